@@ -1,6 +1,8 @@
 package raftkv.node;
 
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
@@ -37,8 +39,8 @@ final class StateLevel {
   private final StateMachine machine;
   private final Transport transport;
 
-  /** The newest raise in the log, or null. */
-  private @Nullable Raise raise;
+  /** The raises in the log to levels above {@link #reached}. */
+  private final Set<Raise> raises = new LinkedHashSet<>();
 
   /** Whether there may be data, for which the earlier version would have to come back. */
   private boolean hasData;
@@ -49,7 +51,7 @@ final class StateLevel {
   /** The highest level that the state has had in this run. It is committed, so it never falls. */
   private int reached;
 
-  /** Whether an operator wants the newest level without the delay. */
+  /** Whether an operator wants the next raise without the delay. */
   private boolean isFinished;
 
   private long lookNanos = Long.MIN_VALUE;
@@ -58,9 +60,6 @@ final class StateLevel {
   private long ledTerm;
 
   private long ledNanos;
-
-  /** The last term in which this node has proposed a raise, or 0. */
-  private long proposedTerm;
 
   StateLevel(NodeContext context, NodePorts ports) {
     this.context = context;
@@ -86,9 +85,11 @@ final class StateLevel {
   /** Called with each write to the log, before the messages of the same turn are sent. */
   void beforeSending(@Nullable Write write) {
     if (write != null && mayRise()) {
-      boolean cut = write.cutAt() > 0 && raise != null && write.cutAt() <= raise.index();
-      if (cut || write.reset() != null) {
-        raise = null;
+      if (write.reset() != null) {
+        raises.clear();
+        hasData = true;
+      } else if (write.cutAt() > 0) {
+        raises.removeIf(raise -> raise.index() >= write.cutAt());
       }
       write.entries().forEach(this::look);
     }
@@ -100,9 +101,9 @@ final class StateLevel {
       return;
     }
     int level = machine.levelRaisedBy(entry.body());
-    if (level > 0) {
-      raise = new Raise(entry.index(), level);
-    } else {
+    if (level > reached) {
+      raises.add(new Raise(entry.index(), level));
+    } else if (level == 0) {
       hasData = true;
     }
   }
@@ -110,18 +111,25 @@ final class StateLevel {
   private void updateLinks() {
     if (machine.level() > reached) {
       reached = machine.level();
+      raises.removeIf(raise -> raise.level() <= reached);
+      isFinished = false;
       LOG.info(
           "the state has level {}: programs that do not know it are refused {}", reached, place());
     }
-    Raise found = raise;
-    int now =
-        found != null && found.index() > machine.appliedIndex()
-            ? Math.max(found.level(), reached)
-            : reached;
+    int now = highestInLog();
     if (now != required) {
       required = now;
       transport.requireLevel(now);
     }
+  }
+
+  /** The level that the state will have if the whole log commits. */
+  private int highestInLog() {
+    int highest = reached;
+    for (Raise raise : raises) {
+      highest = Math.max(highest, raise.level());
+    }
+    return highest;
   }
 
   /** Whether this program knows a newer level than the state has. */
@@ -150,7 +158,7 @@ final class StateLevel {
     if (!mayRise() || !context.raft.isLeader()) {
       return false;
     }
-    if (raise != null && raise.index() > machine.appliedIndex()) {
+    if (!raises.isEmpty()) {
       return true;
     }
     if (ledTerm != context.raft.term()) {
@@ -163,15 +171,12 @@ final class StateLevel {
             .noneMatch(member -> member.newestLevel() == machine.level());
   }
 
-  /**
-   * Proposes the raise, once in a term: a leader's own entries are never cut in its term. If the
-   * term ends before the entry is committed, the next leader proposes it again.
-   */
+  /** Proposes the raise. If a later leader drops the entry, it proposes its own. */
   private void propose(int level) {
     ProposeResult result = context.raft.propose(machine.raiseCommand(level));
-    if (result instanceof ProposeResult.Accepted) {
-      proposedTerm = context.raft.term();
-      LOG.info("raising the state to level {}: all programs know it {}", level, place());
+    if (result instanceof ProposeResult.Accepted accepted) {
+      raises.add(new Raise(accepted.position().index(), level));
+      LOG.info("upgrading to format level {}: all members support it {}", level, place());
     }
   }
 
@@ -183,7 +188,7 @@ final class StateLevel {
     return newest;
   }
 
-  /** Leaves out the delay from now on. Returns what else holds the level back, or nothing. */
+  /** Skips the delay of the next raise. Returns what else holds the level back, or nothing. */
   String finish() {
     isFinished = true;
     return heldBack();
@@ -200,8 +205,8 @@ final class StateLevel {
     int next = machine.level() + 1;
     if (!context.raft.hasAppliedFirstEntry() || !context.mayGiveResults()) {
       return "the leader's state is not complete yet";
-    } else if (proposedTerm == context.raft.term()) {
-      return "the raise to level " + next + " is not committed yet";
+    } else if (!raises.isEmpty()) {
+      return "the raise to level " + highestInLog() + " is not committed yet";
     }
     long held = Long.MAX_VALUE;
     for (MemberLevel member : context.raft.memberLevels()) {
@@ -214,7 +219,7 @@ final class StateLevel {
     return held >= delay
         ? ""
         : "all programs know level "
-            + next
+            + newestOfAll()
             + ", which follows in "
             + TextFormat.seconds(delay - held);
   }

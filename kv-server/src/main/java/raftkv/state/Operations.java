@@ -29,6 +29,7 @@ final class Operations implements Entries {
 
   private final HashSum hash;
   private KvLimits limits = KvLimits.DEFAULTS;
+  private int level = 1;
 
   /** Null at level 1. */
   private @Nullable ModelLimits modelLimits;
@@ -57,6 +58,7 @@ final class Operations implements Entries {
     Operations operations = new Operations(parts.store(), leases, parts.sum());
     operations.limit(limits);
     if (model != null) {
+      operations.level = model.level();
       operations.continueWith(model.limits(), model.history());
     }
     return operations;
@@ -72,9 +74,9 @@ final class Operations implements Entries {
     leases.limit(agreed);
   }
 
-  /** The level of the state. */
-  int level() {
-    return modelLimits == null ? 1 : 2;
+  @Override
+  public int level() {
+    return level;
   }
 
   @Nullable ModelLimits modelLimits() {
@@ -101,7 +103,7 @@ final class Operations implements Entries {
     leases.addTo(sum);
     if (history != null && modelLimits != null) {
       history.addTo(sum);
-      sum.add(modelLimits.hash());
+      sum.add(modelLimits.hash(level));
     }
   }
 
@@ -114,7 +116,7 @@ final class Operations implements Entries {
   @Nullable ModelCapture captureModel() {
     return history == null || modelLimits == null
         ? null
-        : new ModelCapture(modelLimits, leases.capture(), history.capture());
+        : new ModelCapture(level, modelLimits, leases.capture(), history.capture());
   }
 
   /** Returns the refusal of an operation whatever the entries are, or null. */
@@ -226,10 +228,18 @@ final class Operations implements Entries {
   }
 
   @Override
-  public void raise(ModelLimits agreed) {
-    if (history == null) {
-      hash.add(agreed.hash());
-      continueWith(agreed, History.beginningAt(index, agreed.maxHistoryBytes(), hash));
+  public void raise(int target, ModelLimits proposed) {
+    if (target <= level) {
+      return;
     }
+    ModelLimits agreed = modelLimits;
+    if (agreed == null) {
+      agreed = proposed;
+      continueWith(agreed, History.beginningAt(index, agreed.maxHistoryBytes(), hash));
+    } else {
+      hash.subtract(agreed.hash(level));
+    }
+    level = target;
+    hash.add(agreed.hash(level));
   }
 }

@@ -43,7 +43,7 @@ class KvClusterTest {
           return machine(node);
         };
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = 2;
+      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
     }
     cluster.startAll();
     cluster.awaitLeader();

@@ -41,7 +41,7 @@ class LeaseClockTest {
           return machines.get(node.id);
         };
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = 2;
+      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
     }
     cluster.startAll();
     cluster.awaitLeader();

@@ -42,10 +42,10 @@ class StateLevelTest {
     }
   }
 
-  private static void awaitLevel2(MemoryCluster cluster) {
+  private static void awaitLevel(MemoryCluster cluster, int level) {
     cluster.await(
-        "level 2 everywhere",
-        () -> cluster.running().stream().allMatch(node -> node.machine.level() == 2));
+        "level " + level + " everywhere",
+        () -> cluster.running().stream().allMatch(node -> node.machine.level() == level));
   }
 
   private static boolean isRaise(PeerMessage message) {
@@ -75,7 +75,7 @@ class StateLevelTest {
         .isEqualTo("node 3 runs a program that knows level 1");
 
     replace(cluster, cluster.node(3), 2);
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
 
     cluster.pass(1_000);
     assertThat(cluster.leaderNow().status().levelHeldBack()).isEmpty();
@@ -112,7 +112,7 @@ class StateLevelTest {
         .startsWith("all programs know level 2");
     cluster.pass(10_000);
 
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
   }
 
   /** Such as a new cluster whose first leader did not last. */
@@ -135,7 +135,7 @@ class StateLevelTest {
     cluster.startAll();
     cluster.awaitLeader();
 
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
   }
 
   @Test
@@ -180,7 +180,7 @@ class StateLevelTest {
     cluster.awaitLeaderOtherThan(first);
 
     cluster.network.heal();
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
 
     cluster.pass(1_000);
     assertThat(Collections.frequency(first.machine.commands, RAISE)).isEqualTo(1);
@@ -198,7 +198,7 @@ class StateLevelTest {
   void programThatDoesNotKnowTheLevelIsRefusedAndStaysUp() {
     MemoryCluster cluster = formed(307, 0);
     replaceAll(cluster);
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
     ClusterNode old = cluster.otherThan(cluster.leaderNow());
 
     old.kill();
@@ -210,7 +210,7 @@ class StateLevelTest {
     assertThat(old.status().raft().lastIndex()).isZero();
 
     replace(cluster, old, 2);
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
   }
 
   /**
@@ -221,7 +221,7 @@ class StateLevelTest {
   void isRefusedBeforeTheRaiseIsAppliedAgain() {
     MemoryCluster cluster = formed(308, 0);
     replaceAll(cluster);
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
     ClusterNode old = cluster.node(3);
     cluster.node(1).kill();
     cluster.node(2).kill();
@@ -248,7 +248,7 @@ class StateLevelTest {
     cluster.startAll();
     cluster.awaitLeader();
     replaceAll(cluster);
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
     SnapshotFixture.fill(cluster, 150);
     replaceAll(cluster);
     ClusterNode old = cluster.otherThan(cluster.leaderNow());
@@ -262,7 +262,7 @@ class StateLevelTest {
     assertThat(old.snapshots.arrived).isZero();
 
     replace(cluster, old, 2);
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
     assertThat(old.snapshots.arrived).isEqualTo(1);
   }
 
@@ -310,7 +310,7 @@ class StateLevelTest {
     leader.runtime().requests().finishUpgrade(heldBack);
 
     assertThat(cluster.await(heldBack).get()).isEmpty();
-    awaitLevel2(cluster);
+    awaitLevel(cluster, 2);
   }
 
   @Test

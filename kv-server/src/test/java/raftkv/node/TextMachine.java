@@ -91,7 +91,7 @@ public final class TextMachine implements StateMachine {
 
   @Override
   public int levelRaisedBy(Bytes command) {
-    return command.equals(raiseCommand(2)) ? 2 : 0;
+    return text(command).startsWith(LEVEL + "=") ? levelOf(text(command)) : 0;
   }
 
   @Override

@@ -23,6 +23,7 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.OutcomeQuery;
 import raftkv.state.model.Put;
+import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.RequestOutcome;
 import raftkv.state.model.Txn;
@@ -67,7 +68,7 @@ final class NewBeginningTest {
     assertThat(machine.appliedIndex()).isEqualTo(INDEX);
     assertThat(machine.history().oldest).isEqualTo(INDEX);
     assertThat(machine.membership()).isEqualTo(MEMBERS);
-    assertThat(machine.level()).isEqualTo(2);
+    assertThat(machine.level()).isEqualTo(RaiseLevel.NEWEST);
   }
 
   /**

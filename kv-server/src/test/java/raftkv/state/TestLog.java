@@ -1,10 +1,14 @@
 package raftkv.state;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EntryCodec;
+import raftkv.ports.StateReader;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
 import raftkv.raft.EntryKind;
@@ -48,9 +52,13 @@ final class TestLog {
     return log;
   }
 
-  /** Raises the state to level 2. */
+  /** Raises the state to the newest level. */
   TestLog raised(ModelLimits limits) {
-    apply(new RaiseLevel(RaiseLevel.NEWEST, limits));
+    return raised(RaiseLevel.NEWEST, limits);
+  }
+
+  TestLog raised(int level, ModelLimits limits) {
+    apply(new RaiseLevel(level, limits));
     return this;
   }
 
@@ -137,5 +145,21 @@ final class TestLog {
 
   RequestOutcome outcome(String client, long seqNum, long sessionStart) {
     return machine.requestOutcome(new OutcomeQuery(bytes(client), seqNum, sessionStart));
+  }
+
+  Bytes snapshot() {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    machine.captureState().pieces().forEachRemaining(piece -> all.writeBytes(piece.toByteArray()));
+    return Bytes.wrap(all.toByteArray());
+  }
+
+  /** Loads a snapshot of the state into a new state machine, which must have the same hash. */
+  KvStateMachine reloaded() {
+    KvStateMachine copy = new KvStateMachine();
+    StateReader reader = copy.reader();
+    reader.take(snapshot());
+    copy.restore(reader.finish());
+    assertThat(copy.hash()).isEqualTo(machine.hash()).isEqualTo(copy.recomputeHash());
+    return copy;
   }
 }

@@ -87,12 +87,12 @@ final class LevelTwo {
   }
 
   /** Begins to raise the level, and all that needs it. */
-  void start() {
+  void start(int level) {
     for (int i = 0; i < 2; i++) {
       // Two leaders may propose it, with different limits.
       long historyBytes = draw(0, 1) == 0 ? draw(20_000, 60_000) : 4 << 20;
       ModelLimits limits = new ModelLimits(historyBytes, draw(9, 12), 4, 1_000, draw(0, 40_000));
-      probe(new RaiseLevel(RaiseLevel.NEWEST, limits)).begin();
+      probe(new RaiseLevel(level, limits)).begin();
     }
     holders.forEach(LockHolder::start);
     watchers.forEach(Watcher::start);

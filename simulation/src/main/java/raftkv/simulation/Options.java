@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.simulation.check.EventCounts;
+import raftkv.state.model.RaiseLevel;
 
 /**
  * What the seed runner is asked for.
@@ -57,7 +58,7 @@ record Options(
       int dots = seeds.indexOf("..");
       long from = Long.parseLong(dots < 0 ? seeds : seeds.substring(0, dots));
       long to = dots < 0 ? from : Long.parseLong(seeds.substring(dots + 2));
-      boolean valid = jobs >= 1 && (level == 1 || level == 2);
+      boolean valid = jobs >= 1 && level >= 1 && level <= RaiseLevel.NEWEST;
       return valid ? new Options(from, to, level, jobs, traced, shrinks, keepsGoing, limits) : null;
     } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException unreadable) {
       return null;

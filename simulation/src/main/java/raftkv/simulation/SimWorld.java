@@ -50,6 +50,7 @@ public final class SimWorld {
   private static final int TRANSACTION_RATE = 50;
 
   private final long seed;
+  private final int level;
   private final RunLimits limits;
   private final Timeline timeline = new Timeline();
   private final Trace trace;
@@ -88,10 +89,11 @@ public final class SimWorld {
   /**
    * Likewise, without the faults and clients that the limits exclude.
    *
-   * @param level 2 for a seed whose clients raise the level of the state and use what it adds
+   * @param level the level to which the state is raised; clients use what it adds
    */
   public SimWorld(long seed, int level, RunLimits limits, @Nullable Consumer<String> lines) {
     this.seed = seed;
+    this.level = level;
     this.limits = limits;
     Xoshiro256 seeds = new Xoshiro256(seed);
     RandomGenerator networkRandom = new Xoshiro256(seeds.nextLong());
@@ -186,7 +188,7 @@ public final class SimWorld {
     nodes.forEach(this::start);
     clients.forEach(SimClient::start);
     if (levelTwo != null) {
-      levelTwo.start();
+      levelTwo.start(level);
     }
     faults.begin();
     new RareFaults(this, faults, endingRandom).begin();

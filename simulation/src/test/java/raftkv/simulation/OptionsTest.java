@@ -46,7 +46,7 @@ class OptionsTest {
         "--seed x",
         "--seeds 1..",
         "--jobs 0 --seed 1",
-        "--level 3 --seed 1",
+        "--level 4 --seed 1",
         "--without WAR",
         "-v"
       })

@@ -92,7 +92,7 @@ class UpgradeRun {
   private static boolean hasNewLevel(Cluster cluster) {
     return cluster.nodes().stream()
         .map(cluster::status)
-        .allMatch(status -> status != null && status.getLevel() == 2);
+        .allMatch(status -> status != null && status.getLevel() == 3);
   }
 
   /** Puts a key that lives for a minute. Returns the refusal; empty if there is none. */

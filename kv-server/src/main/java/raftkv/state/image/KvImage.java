@@ -28,5 +28,5 @@ public record KvImage(
   public record Parts(KvStore store, Sessions sessions, HashSum sum, @Nullable Model model) {}
 
   /** Leases and history. */
-  public record Model(ModelLimits limits, LeaseTable leases, History history) {}
+  public record Model(int level, ModelLimits limits, LeaseTable leases, History history) {}
 }

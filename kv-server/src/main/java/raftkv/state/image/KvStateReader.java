@@ -84,7 +84,7 @@ public final class KvStateReader implements StateReader {
     if (more != null) {
       MalformedInput.unless(leases == more.leases(), "leases are missing");
       MalformedInput.unless(changes == more.changes(), "changes are missing");
-      sum.add(more.limits().hash());
+      sum.add(more.limits().hash(more.level()));
       sum.add(History.hashOfBounds(more.oldest(), more.compacted()));
     }
     Membership membership = read.membership();

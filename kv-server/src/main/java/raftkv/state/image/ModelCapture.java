@@ -7,9 +7,9 @@ import raftkv.state.model.ModelLimits;
 import raftkv.state.store.CapturedTable;
 import raftkv.state.store.History;
 
-/** What level 2 adds to a captured state. Immutable; for any thread. */
+/** What the levels above 1 add to a captured state. Immutable; for any thread. */
 public record ModelCapture(
-    ModelLimits limits, CapturedTable.View<Lease> leases, History.View history) {
+    int level, ModelLimits limits, CapturedTable.View<Lease> leases, History.View history) {
 
   /** Returns the leases by ascending id. */
   List<Lease> leasesInOrder() {

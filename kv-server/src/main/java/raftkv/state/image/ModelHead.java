@@ -5,16 +5,18 @@ import raftkv.state.model.MalformedInput;
 import raftkv.state.model.ModelLimits;
 
 /**
- * What level 2 adds to the first item of a captured state ({@link StateFormat}).
+ * What the levels above 1 add to the first item of a captured state ({@link StateFormat}).
  *
  * @param oldest the oldest index that can be read
  * @param compacted the highest index at which a client asked for a compaction, 0 if none did
  */
-record ModelHead(ModelLimits limits, long leases, long changes, long oldest, long compacted) {
+record ModelHead(
+    int level, ModelLimits limits, long leases, long changes, long oldest, long compacted) {
 
-  static ModelHead read(ByteReader reader, long index) {
+  static ModelHead read(ByteReader reader, int level, long index) {
     ModelHead head =
         new ModelHead(
+            level,
             ModelLimits.read(reader),
             reader.eightBytes(),
             reader.eightBytes(),

@@ -49,7 +49,7 @@ public final class NewBeginning {
     ModelCapture more = old.model();
     if (more != null) {
       sessions.limit(more.limits());
-      model = model(more.limits(), index, sum);
+      model = model(more.level(), more.limits(), index, sum);
     }
     KvImage.Parts parts = new KvImage.Parts(KvStore.bulkLoad(entries), sessions, sum, model);
     return new KvImage(index, sum.value(), members, old.limits(), parts);
@@ -60,11 +60,11 @@ public final class NewBeginning {
     return new Sessions(sum, new CapturedTable<Session>(), evictedThrough);
   }
 
-  private static KvImage.Model model(ModelLimits limits, long index, HashSum sum) {
-    sum.add(limits.hash());
+  private static KvImage.Model model(int level, ModelLimits limits, long index, HashSum sum) {
+    sum.add(limits.hash(level));
     LeaseTable leases = new LeaseTable(sum);
     leases.limit(limits);
     return new KvImage.Model(
-        limits, leases, History.beginningAt(index, limits.maxHistoryBytes(), sum));
+        level, limits, leases, History.beginningAt(index, limits.maxHistoryBytes(), sum));
   }
 }

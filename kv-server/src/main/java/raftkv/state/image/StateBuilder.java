@@ -141,7 +141,7 @@ final class StateBuilder {
       history.admit(complete.get(i));
     }
     leases().limit(model.limits());
-    return new KvImage.Model(model.limits(), leases(), history);
+    return new KvImage.Model(model.level(), model.limits(), leases(), history);
   }
 
   private long used(int slot) {

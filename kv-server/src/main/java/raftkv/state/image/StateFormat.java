@@ -8,12 +8,12 @@ package raftkv.state.image;
  *   an item:  4 length of what follows, 1 kind, the fields
  *
  *   head (1), first:
- *     1 format, 1              8 index of the last applied entry
+ *     1 level                  8 index of the last applied entry
  *     8 evictedThrough         8 number of entries      8 number of sessions
  *     4 + n limits (KvLimits)  16 cluster id            1 number of members
  *     for each, ascending:     1 node id, 16 incarnation, 1 if named by ADMIT else 0
- *     with format 2, for level 2:
- *     32 limits (ModelLimits)  8 number of leases       8 number of changes
+ *     from level 2 on:
+ *     28 limits (ModelLimits)  8 number of leases       8 number of changes
  *     8 oldest readable index  8 compacted              8 number of users and roles, 0
  *   lease (5), by ascending id:
  *     8 id   8 ttl in ms   8 index of its grant   8 ms left   1 if of one key else 0
@@ -36,12 +36,6 @@ package raftkv.state.image;
  * from the indexes of last use and from the indexes of the completed requests.
  */
 public final class StateFormat {
-  /** The format of states at level 1. */
-  static final int FORMAT = 1;
-
-  /** The format of states at level 2. */
-  static final int FORMAT_2 = 2;
-
   static final int HEAD = 1;
   static final int ENTRY = 2;
   static final int SESSION = 3;

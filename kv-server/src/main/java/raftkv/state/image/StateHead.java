@@ -10,6 +10,7 @@ import raftkv.raft.NodeId;
 import raftkv.state.model.ByteReader;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.MalformedInput;
+import raftkv.state.model.RaiseLevel;
 
 /**
  * The first item of a captured state ({@link StateFormat}).
@@ -27,7 +28,7 @@ public record StateHead(
 
   /** Reads the fields after the kind. */
   static StateHead read(ByteReader reader) {
-    int format = reader.formatUpTo(StateFormat.FORMAT_2, "format of states");
+    int level = reader.formatUpTo(RaiseLevel.NEWEST, "format of states");
     long index = reader.eightBytes();
     long evictedThrough = reader.eightBytes();
     long entries = reader.eightBytes();
@@ -39,7 +40,7 @@ public record StateHead(
     boolean evictedBefore = evictedThrough >= 0 && evictedThrough < index;
     MalformedInput.unless(evictedBefore, "sessions were evicted that were not opened yet");
     MalformedInput.unless(entries >= 0 && sessions >= 0, "counts are negative");
-    ModelHead model = format == StateFormat.FORMAT ? null : ModelHead.read(reader, index);
+    ModelHead model = level == 1 ? null : ModelHead.read(reader, level, index);
     return new StateHead(index, evictedThrough, entries, sessions, limits, membership, model);
   }
 

@@ -114,7 +114,7 @@ final class StateWriter implements Iterator<Bytes> {
             + 1
             + 18 * membership.members().size()
             + (model == null ? 0 : MODEL_HEAD_BYTES));
-    piece.put((byte) (model == null ? StateFormat.FORMAT : StateFormat.FORMAT_2));
+    piece.put((byte) (model == null ? 1 : model.level()));
     piece.putLong(state.index()).putLong(state.evictedThrough());
     piece.putLong(state.entries().count()).putLong(sessions.size());
     put(limits);

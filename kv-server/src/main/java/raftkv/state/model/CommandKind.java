@@ -3,34 +3,40 @@ package raftkv.state.model;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** All kinds of commands. A kind's code is stored in commands and in their results. */
+/**
+ * All kinds of commands, each with its code and the level that introduced it. The code is stored in
+ * commands and in their results.
+ */
 @SuppressWarnings("ImmutableEnumChecker") // the functions are method references without state
 public enum CommandKind {
-  PUT(1, "put", Put::read, Put.Done::read),
-  DELETE(2, "delete", Delete::read, Delete.Done::read),
-  COMPARE_AND_SET(3, "compare-and-set", CompareAndSet::read, CompareAndSet.Done::read),
-  CANCEL(4, "cancel", Cancel::read, Cancel.Done::read),
-  TRANSACTION(5, "transaction", Txn::read, Txn.Done::read),
-  GRANT_LEASE(6, "grant lease", GrantLease::read, GrantLease.Done::read),
-  REVOKE_LEASE(7, "revoke lease", RevokeLease::read, RevokeLease.Done::read),
-  END_LEASES(8, "end leases", EndLeases::read, EndLeases.Done::read),
-  LEASE_TIMES(9, "times of leases", LeaseTimes::read, LeaseTimes.Done::read),
-  COMPACT(10, "compact", Compact::read, Compact.Done::read),
-  RAISE_LEVEL(11, "raise level", RaiseLevel::read, RaiseLevel.Done::read);
-
-  /** Commands above this one need level 2. */
-  private static final int NEWEST_OF_LEVEL_1 = 4;
+  PUT(1, 1, "put", Put::read, Put.Done::read),
+  DELETE(2, 1, "delete", Delete::read, Delete.Done::read),
+  COMPARE_AND_SET(3, 1, "compare-and-set", CompareAndSet::read, CompareAndSet.Done::read),
+  CANCEL(4, 1, "cancel", Cancel::read, Cancel.Done::read),
+  TRANSACTION(5, 2, "transaction", Txn::read, Txn.Done::read),
+  GRANT_LEASE(6, 2, "grant lease", GrantLease::read, GrantLease.Done::read),
+  REVOKE_LEASE(7, 2, "revoke lease", RevokeLease::read, RevokeLease.Done::read),
+  END_LEASES(8, 2, "end leases", EndLeases::read, EndLeases.Done::read),
+  LEASE_TIMES(9, 2, "times of leases", LeaseTimes::read, LeaseTimes.Done::read),
+  COMPACT(10, 2, "compact", Compact::read, Compact.Done::read),
+  RAISE_LEVEL(11, 1, "raise level", RaiseLevel::read, RaiseLevel.Done::read);
 
   private static final CommandKind[] BY_CODE = values();
 
   private final int code;
+  private final int level;
   private final String text;
   private final CommandReader command;
   private final Function<AnswerReader, KvAnswer> result;
 
   CommandKind(
-      int code, String text, CommandReader command, Function<AnswerReader, KvAnswer> result) {
+      int code,
+      int level,
+      String text,
+      CommandReader command,
+      Function<AnswerReader, KvAnswer> result) {
     this.code = code;
+    this.level = level;
     this.text = text;
     this.command = command;
     this.result = result;
@@ -52,7 +58,7 @@ public enum CommandKind {
 
   /** The level that the state needs for this kind of command. The raise itself needs none. */
   public int level() {
-    return code <= NEWEST_OF_LEVEL_1 || this == RAISE_LEVEL ? 1 : 2;
+    return level;
   }
 
   /** The highest known code. */

@@ -8,7 +8,13 @@ public interface Entries {
   /** The index of the applied log entry. */
   long index();
 
-  /** The index of the newest change, this one included. Only at level 2. */
+  /**
+   * The level of the state. Replicas of different versions and replayed logs must agree, so a
+   * command's result at a released level never changes.
+   */
+  int level();
+
+  /** The index of the newest change, this one included. Requires level 2. */
   long newestChange();
 
   /** The entry of a key, or null. */
@@ -33,6 +39,6 @@ public interface Entries {
   /** Forgets the history in front of the index. */
   void compact(long oldest) throws Rejection;
 
-  /** Raises the state to level 2 with these limits, unless it has that level. */
-  void raise(ModelLimits limits);
+  /** Raises the state to at least that level. The limits of the first raise stay in force. */
+  void raise(int level, ModelLimits limits);
 }

@@ -60,8 +60,8 @@ public record ModelLimits(
   }
 
   /** The part of the state hash that covers the level and its limits. */
-  public ItemHash hash() {
-    return new ItemHash(ItemHash.LEVEL).number(RaiseLevel.NEWEST).bytes(encode());
+  public ItemHash hash(int level) {
+    return new ItemHash(ItemHash.LEVEL).number(level).bytes(encode());
   }
 
   /** The encoded limits. */

@@ -5,11 +5,13 @@ import raftkv.raft.Bytes;
 
 /**
  * Raises the level of the state, once every member runs a program that knows it. Only the leader
- * proposes it. It changes no entry.
+ * proposes it. It changes no entry, may skip levels, and never lowers the level.
+ *
+ * @param limits take effect only if the state is still at level 1
  */
 public record RaiseLevel(int level, ModelLimits limits) implements KvCommand.Operation {
   /** The newest level that this version knows. */
-  public static final int NEWEST = 2;
+  public static final int NEWEST = 3;
 
   static RaiseLevel read(@Nullable RequestIdentity identity, int flags, ByteReader reader) {
     MalformedInput.unless(identity == null, "the raise of a level has no client");
@@ -17,7 +19,7 @@ public record RaiseLevel(int level, ModelLimits limits) implements KvCommand.Ope
     if (level > NEWEST) {
       throw MalformedInput.newer("level of the state", level, NEWEST);
     }
-    MalformedInput.unless(level == NEWEST, "the level of the state cannot be raised to 1");
+    MalformedInput.unless(level > 1, "the state cannot be raised to level " + level);
     return new RaiseLevel(level, ModelLimits.read(reader));
   }
 
@@ -53,7 +55,7 @@ public record RaiseLevel(int level, ModelLimits limits) implements KvCommand.Ope
 
   @Override
   public Done applyTo(Entries entries) {
-    entries.raise(limits);
+    entries.raise(level, limits);
     return new Done(entries.index(), false);
   }
 

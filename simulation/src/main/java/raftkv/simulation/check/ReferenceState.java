@@ -61,6 +61,7 @@ final class ReferenceState {
   private final List<History.Change> changes = new ArrayList<>();
 
   private long index;
+  private int level = 1;
 
   // The history that the product still has.
   private @Nullable ModelLimits limits;
@@ -117,7 +118,7 @@ final class ReferenceState {
     } else if (command instanceof Compact compact) {
       return compact(compact.oldest());
     } else if (command instanceof RaiseLevel raise) {
-      return raise(raise.limits());
+      return raise(raise.level(), raise.limits());
     }
     throw new IllegalStateException("no model of " + command);
   }
@@ -493,7 +494,8 @@ final class ReferenceState {
         && (end == null || text.compareTo(text(Bytes.wrap(end))) < 0);
   }
 
-  private RaiseLevel.Done raise(ModelLimits agreed) {
+  private RaiseLevel.Done raise(int target, ModelLimits agreed) {
+    level = Math.max(level, target);
     if (limits == null) {
       limits = agreed;
       raisedAt = index;
