@@ -121,7 +121,7 @@ public final class AsyncKv {
    * line.
    */
   public Turn<Lock> lock(String name, LockOptions options) {
-    return WaitingLine.join(engine, this, name, KvValue.of(""), options, Lock::new);
+    return new LockAttempt<>(engine, this, name, options, Lock::new).start(KvValue.of(""));
   }
 
   /**
@@ -129,16 +129,13 @@ public final class AsyncKv {
    * line.
    */
   public Turn<Election> elect(String name, KvValue value, LockOptions options) {
-    return WaitingLine.join(engine, this, name, value, options, place -> new Election(this, place));
+    return new LockAttempt<>(engine, this, name, options, place -> new Election(this, place))
+        .start(value);
   }
 
   /** Reads who leads, see {@link KvClient#leaderOf}. */
   public CompletableFuture<@Nullable KvEntry> leaderOf(String name) {
-    TxnOperation line = TxnOperation.list(KeyRange.prefix(WaitingLine.below(name)));
-    return txn(Txn.of(line), WriteOptions.DEFAULT)
-        .thenApply(
-            result ->
-                WaitingLine.holder(((OperationResult.Found) result.results().get(0)).entries()));
+    return LineStore.holder(engine, name);
   }
 
   /** Tells what became of a write, see {@link KvClient#fateOf}. */

@@ -1,5 +1,6 @@
 package raftkv.client;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -17,9 +18,9 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Election implements AutoCloseable {
   private final AsyncKv kv;
-  private final WaitingLine.Place place;
+  private final LockAttempt.Place place;
 
-  Election(AsyncKv kv, WaitingLine.Place place) {
+  Election(AsyncKv kv, LockAttempt.Place place) {
     this.kv = kv;
     this.place = place;
   }
@@ -39,9 +40,17 @@ public final class Election implements AutoCloseable {
     return place.token();
   }
 
-  /** Whether this program certainly leads now. */
+  /**
+   * Whether this program leads. Turns false before the lease can expire, but only shortly after
+   * another client deletes the key or revokes the lease.
+   */
   public boolean isLeader() {
     return place.lease().isAlive();
+  }
+
+  /** How long the leadership cannot expire, see {@link Lease#remaining}; zero once it has ended. */
+  public Duration remaining() {
+    return place.lease().remaining();
   }
 
   /** Completes when the leadership is lost, or given up; see {@link Lease#end}. */

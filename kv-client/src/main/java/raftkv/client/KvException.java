@@ -48,6 +48,9 @@ public final class KvException extends RuntimeException {
   /** Reason: the lease has ended, or never existed. */
   public static final String LEASE_NOT_FOUND = "LEASE_NOT_FOUND";
 
+  /** Reason: the key of a client waiting for a lock or an election was deleted. */
+  public static final String KEY_DELETED = "KEY_DELETED";
+
   /** In {@link #details} if no answer, or no connection, came in time. */
   public static final String TIMED_OUT = "timed_out";
 

@@ -39,7 +39,7 @@ public final class Lease implements AutoCloseable {
   public enum End {
     /** This program closed the lease, or the client. */
     CLOSED,
-    /** The lease has ended, and its keys are deleted. Somebody revoked it, or it was too late. */
+    /** The lease was revoked or has expired; or the key of a lock or election was deleted. */
     GONE,
     /** No node confirmed it in time: the lease may have ended, or may soon end. */
     UNCONFIRMED
@@ -76,6 +76,24 @@ public final class Lease implements AutoCloseable {
    */
   public boolean isAlive() {
     return !end.isDone() && engine.loop().nowNanos() - aliveUntilNanos < 0;
+  }
+
+  /** How long the lease is still certain to live without another keep-alive; zero once ended. */
+  public Duration remaining() {
+    long nanos = aliveUntilNanos - engine.loop().nowNanos();
+    return end.isDone() || nanos < 0 ? Duration.ZERO : Duration.ofNanos(nanos);
+  }
+
+  boolean hasEnded() {
+    return end.isDone();
+  }
+
+  /**
+   * Stops the keep-alives of a lock that was lost, on the loop. The lease is left to expire: if its
+   * key still exists, that gives the holder time to stop.
+   */
+  void abandon(End why) {
+    end(why);
   }
 
   /**

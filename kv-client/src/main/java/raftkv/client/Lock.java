@@ -1,5 +1,6 @@
 package raftkv.client;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -16,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
  * protects should remember the highest {@link #token} it has seen, and refuse lower ones.
  */
 public final class Lock implements AutoCloseable {
-  private final WaitingLine.Place place;
+  private final LockAttempt.Place place;
 
-  Lock(WaitingLine.Place place) {
+  Lock(LockAttempt.Place place) {
     this.place = place;
   }
 
@@ -37,9 +38,17 @@ public final class Lock implements AutoCloseable {
     return place.token();
   }
 
-  /** Whether this program certainly holds the lock now. */
+  /**
+   * Whether this program holds the lock. Turns false before the lease can expire, but only shortly
+   * after another client deletes the key or revokes the lease.
+   */
   public boolean isHeld() {
     return place.lease().isAlive();
+  }
+
+  /** How long the lock cannot expire, see {@link Lease#remaining}; zero once it has ended. */
+  public Duration remaining() {
+    return place.lease().remaining();
   }
 
   /**

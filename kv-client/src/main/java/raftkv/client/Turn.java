@@ -1,6 +1,7 @@
 package raftkv.client;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Turn<T> extends CompletableFuture<@Nullable T> {
   private final CompletableFuture<Void> left;
+  private final Object monitor = new Object();
+  private @Nullable KvEntry blocker;
+  private Consumer<KvEntry> listener = entry -> {};
 
   Turn(CompletableFuture<Void> left) {
     this.left = left;
@@ -23,5 +27,39 @@ public final class Turn<T> extends CompletableFuture<@Nullable T> {
    */
   public CompletableFuture<Void> left() {
     return left.copy();
+  }
+
+  /**
+   * The key that blocked this client when it last read the line, without its value; null if none
+   * did. Every older key under {@code name/} blocks. One whose {@link KvEntry#leaseId} is 0 never
+   * expires, and probably belongs to no lock holder.
+   */
+  public @Nullable KvEntry blocker() {
+    synchronized (monitor) {
+      return blocker;
+    }
+  }
+
+  /**
+   * Adds a listener for the {@link #blocker}. It is called at once if that is known, and on the
+   * client's own thread when it changes, so it must not block.
+   */
+  public void onBlocked(Consumer<KvEntry> added) {
+    synchronized (monitor) {
+      listener = listener.andThen(added);
+      if (blocker != null) {
+        added.accept(blocker);
+      }
+    }
+  }
+
+  void blockedBy(KvEntry entry) {
+    synchronized (monitor) {
+      boolean changed = blocker == null || !blocker.key().equals(entry.key());
+      blocker = entry;
+      if (changed) {
+        listener.accept(entry);
+      }
+    }
   }
 }

@@ -11,7 +11,7 @@
  *                              |-- NodeChannel     one connection per endpoint, with its Pipeline
  *                              '-- ErrorReader     turns a gRPC status into a CopyFailure
  *
- *   Lock, Election --&gt; WaitingLine --&gt; Lease          kept alive in the background
+ *   Lock, Election --&gt; LockAttempt --&gt; Lease          kept alive in the background
  *                                  '--&gt; ResumingWatch  goes on at the next node; also for
  *                                                      Watch and WatchPublisher
  * </pre>

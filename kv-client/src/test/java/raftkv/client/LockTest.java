@@ -1,6 +1,7 @@
 package raftkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
@@ -62,6 +63,48 @@ class LockTest {
     assertThat(next.join()).isNotNull();
     assertThat(dead.end().join()).isEqualTo(Lease.End.GONE);
     assertThat(dead.isHeld()).isFalse();
+  }
+
+  @Test
+  void waiterWhoseKeyIsDeletedFailsAndItsSuccessorAcquires() {
+    Lock first = fixture.client().lock("job");
+    CompletableFuture<@Nullable Lock> second = waiting(2);
+    String key =
+        fixture.cluster().store().entries("job/").stream()
+            .map(entry -> entry.getKey())
+            .filter(other -> !other.equals(first.key()))
+            .findFirst()
+            .orElseThrow();
+    CompletableFuture<@Nullable Lock> third = waiting(3);
+
+    fixture.client().delete(key);
+    first.close();
+
+    assertThat(third.join()).isNotNull();
+    assertThatThrownBy(second::join).hasMessageContaining("'" + key + "' was deleted");
+  }
+
+  @Test
+  void holderIsToldThatItsKeyWasDeleted() {
+    Lock lock = fixture.client().lock("job");
+
+    fixture.client().delete(lock.key());
+
+    assertThat(lock.end()).succeedsWithin(Duration.ofSeconds(15)).isEqualTo(Lease.End.GONE);
+    assertThat(lock.isHeld()).isFalse();
+    assertThat(lock.remaining()).isZero();
+  }
+
+  @Test
+  void waiterLearnsWhichKeyBlocksIt() {
+    fixture.client().put("job/timeout", "5");
+    var unused = waiting(2);
+    CompletableFuture<KvEntry> blocker = new CompletableFuture<>();
+
+    fixture.client().async().lock("job", LockOptions.DEFAULT).onBlocked(blocker::complete);
+
+    assertThat(blocker.join().key()).isEqualTo("job/timeout");
+    assertThat(blocker.join().leaseId()).isZero();
   }
 
   @Test

@@ -11,6 +11,7 @@
  *              LeaderMap    which endpoint leads, learned from every answer
  *   SessionWindow           sequence numbers in flight, and which answers may be forgotten
  *   Questions               how often the client may ask who leads
+ *   WaitingLine             when a lock is acquired, and when it is lost
  * </pre>
  *
  * <p>A <b>copy</b> is one sending of a request. Several copies of one write carry the same

@@ -1,0 +1,123 @@
+package raftkv.client;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.client.session.WaitingLine;
+import raftkv.client.session.WaitingLine.Place;
+import raftkv.client.session.WaitingLine.View;
+
+/** The reads and watches of one {@link WaitingLine}, over kv.v1. Owned by the loop. */
+final class LineStore implements WaitingLine.Store {
+  private static final long RETRY_NANOS = 100_000_000L;
+
+  private final Engine engine;
+  private final String name;
+  private final Lease lease;
+  private final Consumer<Throwable> failed;
+  private @Nullable KvEntry blocker;
+
+  /**
+   * Creates the store.
+   *
+   * @param lease reads are retried until it has ended
+   * @param failed receives a failure that retrying cannot fix
+   */
+  LineStore(Engine engine, String name, Lease lease, Consumer<Throwable> failed) {
+    this.engine = engine;
+    this.name = name;
+    this.lease = lease;
+    this.failed = failed;
+  }
+
+  /** The prefix of all keys in a line. etcd's clients use the same keys. */
+  static String prefix(String name) {
+    return name + "/";
+  }
+
+  /** Reads the oldest entry of a line. */
+  static CompletableFuture<@Nullable KvEntry> holder(Engine engine, String name) {
+    return list(engine, name, TxnOperation.Content.ENTRIES)
+        .thenApply(result -> oldest(entries(result)));
+  }
+
+  /** The key that blocked the reader at the last read: one that never expires, else the holder. */
+  @Nullable KvEntry blocker() {
+    return blocker;
+  }
+
+  @Override
+  public void read(Place own, Consumer<View> result) {
+    var unused =
+        list(engine, name, TxnOperation.Content.KEYS)
+            .whenComplete(
+                (response, failure) -> {
+                  if (response != null) {
+                    result.accept(onRead(own, response));
+                  } else if (!(failure instanceof KvException why && why.isTransient())) {
+                    failed.accept(failure);
+                  } else if (!lease.hasEnded()) {
+                    engine.loop().schedule(() -> read(own, result), RETRY_NANOS);
+                  }
+                });
+  }
+
+  private static CompletableFuture<TxnResult> list(
+      Engine engine, String name, TxnOperation.Content content) {
+    KeyRange keys = KeyRange.prefix(prefix(name));
+    Txn txn = Txn.of(new TxnOperation.Read(keys, 0, PageRequest.Order.ASCENDING, content, 0));
+    return engine.submit(Writes.txn(txn, WriteOptions.DEFAULT), CallStyle.UNARY);
+  }
+
+  private View onRead(Place own, TxnResult response) {
+    List<KvEntry> entries = entries(response);
+    List<KvEntry> older =
+        entries.stream().filter(entry -> entry.createIndex() < own.createIndex()).toList();
+    List<KvEntry> permanent = older.stream().filter(entry -> entry.leaseId() == 0).toList();
+    blocker = oldest(permanent.isEmpty() ? older : permanent);
+    return new View(
+        entries.stream().map(entry -> new Place(entry.key(), entry.createIndex())).toList(),
+        response.by().appliedIndex());
+  }
+
+  private static List<KvEntry> entries(TxnResult response) {
+    return response.results().stream()
+        .flatMap(result -> ((OperationResult.Found) result).entries().stream())
+        .toList();
+  }
+
+  private static @Nullable KvEntry oldest(List<KvEntry> entries) {
+    return entries.stream().min(Comparator.comparingLong(KvEntry::createIndex)).orElse(null);
+  }
+
+  @Override
+  public Runnable watch(String key, long fromIndex, Runnable deleted, Runnable interrupted) {
+    // A key that is not UTF-8 arrives empty, and can be watched only through the prefix.
+    boolean exact = !key.isEmpty();
+    ResumingWatch.Receiver receiver =
+        new ResumingWatch.Receiver() {
+          @Override
+          public void changed(WatchBatch batch) {
+            if (batch.events().stream().anyMatch(WatchEvent::isDelete)) {
+              (exact ? deleted : interrupted).run();
+            }
+          }
+
+          @Override
+          public void failed(KvException why) {
+            if (why.isTransient() || why.reason().equals(KvException.COMPACTED)) {
+              interrupted.run();
+            } else {
+              failed.accept(why);
+            }
+          }
+        };
+    KeyRange keys = exact ? KeyRange.key(key) : KeyRange.prefix(prefix(name));
+    ResumingWatch watch = new ResumingWatch(engine, keys, WatchOptions.from(fromIndex), receiver);
+    watch.request(Long.MAX_VALUE);
+    watch.start();
+    return watch::cancel;
+  }
+}
