@@ -249,6 +249,25 @@ class EtcdApiTest {
   }
 
   @Test
+  void abandonedLockCallsKeepTheKeyOfTheHolderWithTheSameLease() {
+    LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(120).build();
+    long lease = LeaseGrpc.newBlockingStub(channels.get(0)).leaseGrant(grant).getID();
+    LockRequest request = LockRequest.newBuilder().setName(bytes("again")).setLease(lease).build();
+    LockGrpc.newBlockingStub(channels.get(0)).lock(request);
+    List<KeyValue> held = kv(1).range(prefix("again/").build()).getKvsList();
+
+    for (int i = 0; i < 20; i++) {
+      var call = LockGrpc.newFutureStub(channels.get(1)).lock(request);
+      // A local read on the same connection returns after the call arrived, before it commits.
+      kv(2).range(prefix("again/").setSerializable(true).build());
+      call.cancel(true);
+      put("barrier", "");
+    }
+
+    assertThat(kv(2).range(prefix("again/").build()).getKvsList()).isEqualTo(held);
+  }
+
+  @Test
   void allNodesHaveTheSameHashAtARevision() {
     long revision = put("hash", "x").getHeader().getRevision();
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();

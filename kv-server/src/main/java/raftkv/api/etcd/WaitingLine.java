@@ -74,7 +74,7 @@ final class WaitingLine {
     }
   }
 
-  /** The caller has gone. His key is deleted at once. Runs on gRPC's thread. */
+  /** The caller has gone. Its key is deleted unless it is first. Runs on gRPC's thread. */
   void leave(Waiter waiter) {
     waiter.gone = true;
     loop.execute(
@@ -135,7 +135,7 @@ final class WaitingLine {
     KvStateMachine machine = node.machine;
     KvEntry own = machine.now().get(key);
     if (waiter.gone) {
-      remove(key, own == null ? 0 : own.createIndex());
+      remove(name, key, own == null ? 0 : own.createIndex());
       return;
     }
     if (own == null) {
@@ -204,11 +204,18 @@ final class WaitingLine {
     }
   }
 
-  /** Deletes a key if it still is the one that was created at the index. */
-  void remove(Bytes key, long createIndex) {
+  /**
+   * Deletes an abandoned key unless it is first in line when the delete is applied: a retry with
+   * the same lease may have been granted the lock through another node.
+   */
+  private void remove(Bytes name, Bytes key, long createIndex) {
     KeyRange own = KeyRange.only(key);
     Compare same = Compare.number(own, Property.CREATE_INDEX, Relation.EQUAL, createIndex);
-    TxnStep remove = new TxnStep.Remove(own, false);
+    Compare isFirst =
+        Compare.number(below(name), Property.CREATE_INDEX, Relation.GREATER, createIndex - 1);
+    TxnStep remove =
+        new TxnStep.Nested(
+            new TxnBranches(List.of(isFirst), List.of(), List.of(new TxnStep.Remove(own, false))));
     node.write(
         new Txn(null, new TxnBranches(List.of(same), List.of(remove), List.of())),
         node.requests.nowNanos() + 10_000_000_000L,
