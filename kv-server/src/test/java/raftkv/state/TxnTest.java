@@ -208,6 +208,42 @@ final class TxnTest {
   }
 
   /**
+   * As an int, the size of the first answer is negative, and that of the second below the limit.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {70, 128, 130})
+  void anAnswerOfGigabytesIsRejected(int reads) {
+    KvAnswer.Rejected rejected = putWithReadsOf32MiB(log, reads);
+
+    assertThat(rejected.reason()).isEqualTo(Rejection.Reason.ANSWER_TOO_LARGE);
+    assertThat(rejected.number()).isGreaterThan(reads * (32L << 20));
+    assertThat(log.version("other")).isZero();
+  }
+
+  /** The rejection is stored in the session, so replicas of every version must agree on it. */
+  @Test
+  void aSizeThatLevelTwoReportedModulo4GiBStaysAsItWas() {
+    TestLog old = TestLog.with(KvLimits.DEFAULTS).raised(2, ModelLimits.withHistory(1 << 20));
+
+    assertThat(putWithReadsOf32MiB(old, 130).number()).isBetween(64L << 20, 65L << 20);
+    assertThat(putWithReadsOf32MiB(old, 70).number()).isGreaterThan(1L << 31);
+  }
+
+  private static KvAnswer.Rejected putWithReadsOf32MiB(TestLog log, int reads) {
+    log.unchecked();
+    for (int key = 0; key < 32; key++) {
+      log.put("large" + key, "x".repeat(1 << 20));
+    }
+    TxnStep read = new TxnStep.Read(RangeQuery.all(prefix("large")), 0);
+    TxnStep half =
+        new TxnStep.Nested(
+            new TxnBranches(List.of(), Collections.nCopies(reads / 2, read), List.of()));
+    List<TxnStep> steps = List.of(put("other", "1"), half, half);
+    return (KvAnswer.Rejected)
+        log.apply(new Txn(null, new TxnBranches(List.of(), steps, List.of())));
+  }
+
+  /**
    * Every answer can be read back. A rejected transaction leaves entries and leases as they were.
    * The parameter is the seed. TestLog compares the hashes after each entry.
    */

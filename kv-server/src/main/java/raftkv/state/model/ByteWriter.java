@@ -18,10 +18,10 @@ final class ByteWriter {
   /** Null if only the size is wanted. */
   private final byte @Nullable [] array;
 
-  private int next;
+  private long next;
 
-  ByteWriter(int sizeBytes) {
-    array = new byte[sizeBytes];
+  ByteWriter(long sizeBytes) {
+    array = new byte[Math.toIntExact(sizeBytes)];
   }
 
   private ByteWriter() {
@@ -29,7 +29,7 @@ final class ByteWriter {
   }
 
   /** Returns the number of bytes that these fields take, without writing any. */
-  static int sizeOf(Consumer<ByteWriter> fields) {
+  static long sizeOf(Consumer<ByteWriter> fields) {
     ByteWriter counter = new ByteWriter();
     fields.accept(counter);
     return counter.next;
@@ -37,7 +37,7 @@ final class ByteWriter {
 
   ByteWriter oneByte(int value) {
     if (array != null) {
-      array[next] = (byte) value;
+      array[(int) next] = (byte) value;
     }
     next++;
     return this;
@@ -45,7 +45,7 @@ final class ByteWriter {
 
   ByteWriter fourBytes(int value) {
     if (array != null) {
-      INT.set(array, next, value);
+      INT.set(array, (int) next, value);
     }
     next += Integer.BYTES;
     return this;
@@ -53,7 +53,7 @@ final class ByteWriter {
 
   ByteWriter eightBytes(long value) {
     if (array != null) {
-      LONG.set(array, next, value);
+      LONG.set(array, (int) next, value);
     }
     next += Long.BYTES;
     return this;
@@ -66,7 +66,7 @@ final class ByteWriter {
 
   ByteWriter raw(Bytes bytes) {
     if (array != null) {
-      System.arraycopy(bytes.array(), bytes.offset(), array, next, bytes.length());
+      System.arraycopy(bytes.array(), bytes.offset(), array, (int) next, bytes.length());
     }
     next += bytes.length();
     return this;

@@ -24,7 +24,7 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches)
 
   @Override
   public int bodyBytes() {
-    return ByteWriter.sizeOf(branches::writeTo);
+    return Math.toIntExact(ByteWriter.sizeOf(branches::writeTo));
   }
 
   @Override
@@ -56,12 +56,22 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches)
   public KvAnswer applyTo(Entries entries) throws Rejection {
     TxnEntries changes = entries.begin();
     TxnResult.Branch result = branches.applyTo(changes);
-    int answerBytes = ByteWriter.sizeOf(result::writeFields);
+    long answerBytes = ByteWriter.sizeOf(result::writeFields);
     if (answerBytes > MAX_ANSWER_BYTES) {
-      throw new Rejection(Rejection.Reason.ANSWER_TOO_LARGE, answerBytes);
+      throw new Rejection(
+          Rejection.Reason.ANSWER_TOO_LARGE, reportedSize(answerBytes, entries.level()));
     }
     changes.commit();
     return new Done(entries.index(), entries.newestChange(), result, false);
+  }
+
+  /**
+   * Level 2 reports a size modulo 4 GiB if that is above the limit too. Sessions store the
+   * rejection, so the number is part of the state hash.
+   */
+  private static long reportedSize(long answerBytes, int level) {
+    int truncated = (int) answerBytes;
+    return level == 2 && truncated > MAX_ANSWER_BYTES ? truncated : answerBytes;
   }
 
   /**
@@ -79,7 +89,7 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches)
     @Override
     public Bytes encode() {
       int flags = deduplicated ? AnswerCodec.DEDUPLICATED : 0;
-      int bytes = 2 * Long.BYTES + ByteWriter.sizeOf(result::writeFields);
+      int bytes = Math.toIntExact(2 * Long.BYTES + ByteWriter.sizeOf(result::writeFields));
       ByteWriter writer = AnswerCodec.begin(CommandKind.TRANSACTION.code(), flags, bytes);
       writer.eightBytes(index).eightBytes(revision);
       result.writeFields(writer);
