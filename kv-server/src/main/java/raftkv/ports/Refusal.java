@@ -77,6 +77,7 @@ public record Refusal(
     // Limits of the cluster.
     KEY_TOO_LARGE(Retry.UNSAID),
     VALUE_TOO_LARGE(Retry.UNSAID),
+    MESSAGE_TOO_LARGE(Retry.UNSAID),
     INVALID_REQUEST(Retry.UNSAID);
 
     private final Retry retry;
@@ -168,6 +169,16 @@ public record Refusal(
   public static Refusal levelTooLow() {
     return notApplied(
         Reason.LEVEL_TOO_LOW, "this needs level 2 of the cluster's data, which has level 1");
+  }
+
+  /** The command does not fit into one log entry. */
+  public static Refusal tooLarge(long sizeBytes, long maxBytes) {
+    String sentence =
+        "request is too large: " + sizeBytes + " bytes, limit " + maxBytes + "; split it up";
+    return notApplied(Reason.MESSAGE_TOO_LARGE, sentence)
+        .with("size_bytes", sizeBytes)
+        .with("max", maxBytes)
+        .withField("request");
   }
 
   /** The state machine rejects the command. */

@@ -57,6 +57,11 @@ class ErrorTableTest {
         row(Outcome.refused(Refusal.dropped()), Code.UNAVAILABLE, "PROPOSAL_DROPPED", -1),
         row(Outcome.refused(Refusal.notReady("forming")), Code.UNAVAILABLE, "NOT_READY", 300),
         row(Outcome.refused(Refusal.overloaded("queue")), Code.UNAVAILABLE, "OVERLOADED", 100),
+        row(
+            Outcome.refused(Refusal.tooLarge(9, 8)),
+            Code.RESOURCE_EXHAUSTED,
+            "MESSAGE_TOO_LARGE",
+            -1),
         row(Outcome.refused(Refusal.diskFull()), Code.RESOURCE_EXHAUSTED, "DISK_FULL", -1),
         row(Outcome.refused(Refusal.invalid("no")), Code.INVALID_ARGUMENT, "INVALID_REQUEST", -1),
         row(Outcome.refused(Refusal.levelTooLow()), Code.UNAVAILABLE, "LEVEL_TOO_LOW", -1),

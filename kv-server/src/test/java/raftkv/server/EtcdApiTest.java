@@ -41,6 +41,7 @@ import raftkv.proto.etcd.PutResponse;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.RangeResponse;
 import raftkv.proto.etcd.StatusRequest;
+import raftkv.proto.etcd.TxnRequest;
 import raftkv.proto.etcd.WatchCreateRequest;
 import raftkv.proto.etcd.WatchGrpc;
 import raftkv.proto.etcd.WatchProgressRequest;
@@ -277,5 +278,37 @@ class EtcdApiTest {
     assertThat(maintenance(2).hashKV(request).getHash())
         .isEqualTo(maintenance(1).hashKV(request).getHash())
         .isEqualTo(maintenance(3).hashKV(request).getHash());
+  }
+
+  @Test
+  void aTransactionThatFitsNoLogEntryIsRejectedByEveryNode() {
+    TxnRequest justUnderTheMessageLimit = transactionOf((4 << 20) - 100);
+
+    for (int node = 1; node <= 3; node++) {
+      KVGrpc.KVBlockingStub kv = kv(node);
+      assertThatThrownBy(() -> kv.txn(justUnderTheMessageLimit))
+          .hasMessage("INVALID_ARGUMENT: etcdserver: request is too large");
+    }
+  }
+
+  @Test
+  void theLargestEntriesAreForwardedAndReplicated() {
+    TxnRequest largest = transactionOf((4 << 20) - (64 << 10) - 132);
+
+    for (int node = 1; node <= 3; node++) {
+      assertThat(kv(node).txn(largest).getSucceeded()).isTrue();
+    }
+  }
+
+  /** Four puts with values of this total size. */
+  private static TxnRequest transactionOf(int valueBytes) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int key = 0; key < 4; key++) {
+      txn.addSuccessBuilder()
+          .getRequestPutBuilder()
+          .setKey(bytes("big/" + key))
+          .setValue(ByteString.copyFrom(new byte[valueBytes / 4]));
+    }
+    return txn.build();
   }
 }

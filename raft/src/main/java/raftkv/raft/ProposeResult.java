@@ -20,6 +20,9 @@ public sealed interface ProposeResult {
   /** Refused: too many proposals, or too many bytes of them, wait to be committed. */
   record Overloaded() implements ProposeResult {}
 
+  /** Refused: the entry would not fit into a message, so no follower could ever receive it. */
+  record TooLarge() implements ProposeResult {}
+
   /** Refused: no majority has free disk space for the command (safety rule 7.3). */
   record DiskFull() implements ProposeResult {}
 }

@@ -76,6 +76,8 @@ public record RaftConfig(
   /**
    * How much may be under way at a time.
    *
+   * @param maxCommandBytes size of the largest command; an append that holds only this command must
+   *     fit into one message of the transport
    * @param maxAppendBytes size of the entries of one append; at least one entry is always sent
    * @param windowMessages appends in flight to one follower
    * @param windowBytes bytes of entries in flight to one follower
@@ -86,6 +88,7 @@ public record RaftConfig(
    *     always handed out
    */
   public record Flow(
+      int maxCommandBytes,
       int maxAppendBytes,
       int windowMessages,
       int windowBytes,
@@ -93,12 +96,20 @@ public record RaftConfig(
       long maxUncommittedBytes,
       int maxCommittedEntries,
       int maxCommittedBytes) {
+    /** Peers accept messages of 4 MiB; the rest is for headers. */
+    private static final int MAX_COMMAND_BYTES = (4 << 20) - (64 << 10);
+
     private static final Flow DEFAULT =
-        new Flow(256 << 10, 64, 4 << 20, 65_536, 64L << 20, 1_024, 1 << 20);
+        new Flow(MAX_COMMAND_BYTES, 256 << 10, 64, 4 << 20, 65_536, 64L << 20, 1_024, 1 << 20);
 
     /** Checks the ranges. */
     public Flow {
       Check.that(maxAppendBytes > 0 && windowMessages > 0 && windowBytes > 0, "window is positive");
+    }
+
+    /** Whether the command is small enough to be replicated. */
+    public boolean fits(Bytes command) {
+      return command.length() <= maxCommandBytes;
     }
   }
 

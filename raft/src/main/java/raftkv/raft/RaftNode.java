@@ -123,6 +123,9 @@ public final class RaftNode {
    * @param space which part of the disks the command may use when they are full
    */
   public ProposeResult propose(Bytes command, DiskSpace space) {
+    if (!config.flow().fits(command)) {
+      return new ProposeResult.TooLarge();
+    }
     changed = true;
     return role.propose(command, space);
   }

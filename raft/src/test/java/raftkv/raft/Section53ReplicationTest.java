@@ -259,4 +259,17 @@ class Section53ReplicationTest {
 
     assertThat(node.logTerms()).isEqualTo(before);
   }
+
+  /** An entry that no follower can receive would block the log and depose the leader. */
+  @Test
+  void leaderRefusesACommandThatFitsNoMessage() {
+    PaperNode node = new PaperNode(3, 1);
+    node.lead();
+    int limit = node.core().config().flow().maxCommandBytes();
+
+    assertThat(node.core().propose(Bytes.wrap(new byte[limit + 1])))
+        .isEqualTo(new ProposeResult.TooLarge());
+    assertThat(node.core().propose(Bytes.wrap(new byte[limit])))
+        .isEqualTo(new ProposeResult.Accepted(at(3, 2)));
+  }
 }

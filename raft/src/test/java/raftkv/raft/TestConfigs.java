@@ -15,6 +15,7 @@ final class TestConfigs {
     return withFlow(
         c,
         new RaftConfig.Flow(
+            flow.maxCommandBytes(),
             appendBytes,
             windowMessages,
             flow.windowBytes(),

@@ -74,7 +74,7 @@ enum EtcdErrors {
       case KEY_NOT_FOUND -> KEY_NOT_FOUND.status(refusal);
       case LEASE_NOT_FOUND -> LEASE_NOT_FOUND.status(refusal);
       case LEASE_EXISTS -> LEASE_EXISTS.status(refusal);
-      case TOO_MANY_KEYS, ANSWER_TOO_LARGE, KEY_TOO_LARGE, VALUE_TOO_LARGE ->
+      case TOO_MANY_KEYS, ANSWER_TOO_LARGE, KEY_TOO_LARGE, VALUE_TOO_LARGE, MESSAGE_TOO_LARGE ->
           TOO_LARGE.status(refusal);
       case INVALID_REQUEST,
           SEQ_NUM_REUSED,

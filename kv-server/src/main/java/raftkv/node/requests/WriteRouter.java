@@ -31,6 +31,7 @@ import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.raft.ProposeResult;
+import raftkv.raft.RaftConfig;
 
 /**
  * Brings each write to the leader and waits until it is decided (safety rules 3.1 to 3.4). Proposes
@@ -90,6 +91,13 @@ public final class WriteRouter {
   private void begin(WriteCall call) {
     if (context.isEnded()) {
       call.answer(Outcome.refused(Refusal.notReady("stopping")));
+      return;
+    }
+    RaftConfig.Flow flow = context.config.raft().flow();
+    if (!flow.fits(call.command())) {
+      // Forwarding it would break the stream that other clients' writes share.
+      call.answer(
+          Outcome.refused(Refusal.tooLarge(call.command().length(), flow.maxCommandBytes())));
       return;
     }
     if (!context.open()) {

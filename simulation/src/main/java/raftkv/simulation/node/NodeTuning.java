@@ -61,6 +61,7 @@ public record NodeTuning(
                 raft.limits(),
                 raft.elections(),
                 new RaftConfig.Flow(
+                    flow.maxCommandBytes(),
                     appendBytes,
                     flow.windowMessages(),
                     flow.windowBytes(),
