@@ -1,7 +1,9 @@
 package raftkv.api.etcd;
 
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.stream.Stream;
 import raftkv.api.ApiServer;
 import raftkv.api.ResponseBudget;
 import raftkv.api.WatchTurns;
@@ -15,7 +17,8 @@ public final class EtcdServices {
       ApiServer.Node server, ResponseBudget budget, WatchTurns turns) {
     EtcdNode node = new EtcdNode(server.requests(), server.machine(), budget);
     WaitingLine line = new WaitingLine(node, turns, server.loop());
-    return List.of(
+    return guarded(
+        server,
         new KvCalls(node, server.limits()).bindService(),
         new WatchCalls(node, server.loop(), turns).service(),
         new LeaseCalls(node).bindService(),
@@ -24,5 +27,14 @@ public final class EtcdServices {
         new AuthCalls(node).bindService(),
         new LockCalls(node, line).bindService(),
         new ElectionCalls(node, server.loop(), turns, line).bindService());
+  }
+
+  private static List<ServerServiceDefinition> guarded(
+      ApiServer.Node server, ServerServiceDefinition... services) {
+    LeaderGuard guard =
+        new LeaderGuard(server.loop(), () -> server.requests().header().leader() != null);
+    return Stream.of(services)
+        .map(service -> ServerInterceptors.intercept(service, guard))
+        .toList();
   }
 }

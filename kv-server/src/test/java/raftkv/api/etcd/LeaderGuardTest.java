@@ -1,0 +1,133 @@
+package raftkv.api.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.node.VirtualTime.MILLI;
+
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.node.VirtualTime;
+import raftkv.proto.etcd.KVGrpc;
+import raftkv.proto.etcd.LeaseGrpc;
+import raftkv.proto.etcd.WatchGrpc;
+import raftkv.proto.etcd.election.ElectionGrpc;
+import raftkv.proto.etcd.lock.LockGrpc;
+
+class LeaderGuardTest {
+  private static final String NO_LEADER = "UNAVAILABLE: etcdserver: no leader";
+
+  private final VirtualTime time = new VirtualTime();
+  private boolean hasLeader = true;
+  private final LeaderGuard guard = new LeaderGuard(time.new Loop(), () -> hasLeader);
+
+  static Stream<MethodDescriptor<?, ?>> longLived() {
+    return Stream.of(
+        LeaseGrpc.getLeaseKeepAliveMethod(),
+        WatchGrpc.getWatchMethod(),
+        ElectionGrpc.getObserveMethod(),
+        ElectionGrpc.getCampaignMethod(),
+        LockGrpc.getLockMethod());
+  }
+
+  @ParameterizedTest
+  @MethodSource("longLived")
+  void longLivedCallSurvivesAnElectionButNotAPartition(MethodDescriptor<?, ?> method) {
+    Recorded<?, ?> call = new Recorded<>(method, true);
+    Recorded<?, ?> plain = new Recorded<>(method, false);
+    pass(2_000, false);
+    pass(1_000, true);
+    pass(2_000, false);
+    assertThat(call.events).containsExactly("started");
+
+    pass(1_500, false);
+    call.listener.onCancel();
+
+    assertThat(call.events).containsExactly("started", NO_LEADER, "cancelled");
+    assertThat(plain.events).containsExactly("started");
+  }
+
+  @Test
+  void newCallIsRefusedButAWriteInFlightIsNot() {
+    Recorded<?, ?> inFlight = new Recorded<>(KVGrpc.getPutMethod(), true);
+    pass(5_000, false);
+
+    assertThat(inFlight.events).containsExactly("started");
+    assertThat(new Recorded<>(KVGrpc.getPutMethod(), true).events).containsExactly(NO_LEADER);
+  }
+
+  @Test
+  void allOfManyStreamsEnd() {
+    var calls =
+        Stream.generate(() -> new Recorded<>(WatchGrpc.getWatchMethod(), true)).limit(600).toList();
+
+    pass(3_100, false);
+
+    assertThat(calls).allMatch(call -> call.events.contains(NO_LEADER));
+  }
+
+  private void pass(long millis, boolean withLeader) {
+    hasLeader = withLeader;
+    time.pass(millis * MILLI);
+  }
+
+  /** A call through the guard, whose handler still tries to respond when it is cancelled. */
+  private final class Recorded<Q, A> extends ServerCall<Q, A> {
+    final List<String> events = new ArrayList<>();
+    final Listener<Q> listener;
+    private final MethodDescriptor<Q, A> method;
+
+    Recorded(MethodDescriptor<Q, A> method, boolean requiresLeader) {
+      this.method = method;
+      Metadata headers = new Metadata();
+      headers.put(LeaderGuard.HAS_LEADER, String.valueOf(requiresLeader));
+      this.listener = guard.interceptCall(this, headers, (call, metadata) -> handle(call));
+    }
+
+    private Listener<Q> handle(ServerCall<Q, A> call) {
+      events.add("started");
+      return new Listener<>() {
+        @Override
+        public void onCancel() {
+          events.add("cancelled");
+          call.sendHeaders(new Metadata());
+          call.close(Status.OK, new Metadata());
+        }
+      };
+    }
+
+    @Override
+    public void request(int messages) {}
+
+    @Override
+    public void sendHeaders(Metadata headers) {
+      events.add("headers");
+    }
+
+    @Override
+    public void sendMessage(A message) {
+      events.add("message");
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      events.add(status.getCode() + ": " + status.getDescription());
+    }
+
+    @Override
+    public boolean isCancelled() {
+      return false;
+    }
+
+    @Override
+    public MethodDescriptor<Q, A> getMethodDescriptor() {
+      return method;
+    }
+  }
+}
