@@ -5,9 +5,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.client.session.RequestKind;
 import raftkv.client.session.WaitingLine;
 import raftkv.client.session.WaitingLine.Place;
 import raftkv.client.session.WaitingLine.View;
+import raftkv.proto.kv.v1.KvServiceGrpc;
+import raftkv.proto.kv.v1.ListOperation;
+import raftkv.proto.kv.v1.TxnRequest;
+import raftkv.proto.kv.v1.TxnResponse;
 
 /** The reads and watches of one {@link WaitingLine}, over kv.v1. Owned by the loop. */
 final class LineStore implements WaitingLine.Store {
@@ -39,8 +44,9 @@ final class LineStore implements WaitingLine.Store {
 
   /** Reads the oldest entry of a line. */
   static CompletableFuture<@Nullable KvEntry> holder(Engine engine, String name) {
-    return list(engine, name, TxnOperation.Content.ENTRIES)
-        .thenApply(result -> oldest(entries(result)));
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    addList(request, name).setOldest(true);
+    return submit(engine, request.build()).thenApply(result -> oldest(entries(result)));
   }
 
   /** The key that blocked the reader at the last read: one that never expires, else the holder. */
@@ -51,7 +57,7 @@ final class LineStore implements WaitingLine.Store {
   @Override
   public void read(Place own, Consumer<View> result) {
     var unused =
-        list(engine, name, TxnOperation.Content.KEYS)
+        submit(engine, neighbors(own))
             .whenComplete(
                 (response, failure) -> {
                   if (response != null) {
@@ -64,11 +70,29 @@ final class LineStore implements WaitingLine.Store {
                 });
   }
 
-  private static CompletableFuture<TxnResult> list(
-      Engine engine, String name, TxnOperation.Content content) {
-    KeyRange keys = KeyRange.prefix(prefix(name));
-    Txn txn = Txn.of(new TxnOperation.Read(keys, 0, PageRequest.Order.ASCENDING, content, 0));
-    return engine.submit(Writes.txn(txn, WriteOptions.DEFAULT), CallStyle.UNARY);
+  /** Reads the own key, its predecessor and the holder. An older node returns the whole line. */
+  private TxnRequest neighbors(Place own) {
+    TxnRequest.Builder request = TxnRequest.newBuilder();
+    addList(request, name).setKeysOnly(true).setOldest(true);
+    addList(request, name).setKeysOnly(true).setNewestBefore(own.createIndex());
+    request.addThenBuilder().getListBuilder().setKeysOnly(true).setPrefix(own.key()).setLimit(1);
+    return request.build();
+  }
+
+  private static ListOperation.Builder addList(TxnRequest.Builder request, String name) {
+    return request.addThenBuilder().getListBuilder().setPrefix(prefix(name));
+  }
+
+  private static CompletableFuture<TxnResult> submit(Engine engine, TxnRequest request) {
+    return engine.submit(
+        new Operation<>(
+            KvServiceGrpc.getTxnMethod(),
+            RequestKind.READ,
+            null,
+            request,
+            TxnResponse::getHeader,
+            response -> TxnResult.of(response, false)),
+        CallStyle.UNARY);
   }
 
   private View onRead(Place own, TxnResult response) {

@@ -191,6 +191,9 @@ final class TxnMessages {
         KeySelection.ofPrefix(list.getPrefix(), list.getFrom(), list.getTo()).orAll(fields);
     Content content =
         list.getCountOnly() ? Content.COUNT : list.getKeysOnly() ? Content.KEYS : Content.ENTRIES;
+    if (list.getOldest() || list.hasNewestBefore()) {
+      return new TxnStep.Read(byAge(list, keys, content), list.getAtIndex());
+    }
     RangeQuery query =
         new RangeQuery(
             keys,
@@ -199,5 +202,22 @@ final class TxnMessages {
             RangeQuery.Filter.NONE,
             content);
     return new TxnStep.Read(query, list.getAtIndex());
+  }
+
+  private static RangeQuery byAge(ListOperation list, KeyRange keys, Content content) {
+    boolean newest = list.hasNewestBefore();
+    InvalidRequest.unless(
+        list.getLimit() == 0 && !list.getReverse(),
+        "KEYS_MISSING",
+        newest ? "newest_before" : "oldest",
+        "oldest and newest_before cannot be combined with limit or reverse");
+    InvalidRequest.unless(
+        !newest || list.getNewestBefore() >= 2,
+        "NUMBER_OUT_OF_RANGE",
+        "newest_before",
+        "newest_before must be between 2 and 2^63-1");
+    RangeQuery.Order order = new RangeQuery.Order(RangeQuery.By.CREATE_INDEX, newest);
+    long maxCreateIndex = newest ? list.getNewestBefore() - 1 : 0;
+    return new RangeQuery(keys, 1, order, new RangeQuery.Filter(0, 0, 0, maxCreateIndex), content);
   }
 }

@@ -1,6 +1,7 @@
 package raftkv.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static raftkv.api.ErrorTableTest.failure;
 
 import com.google.protobuf.ByteString;
@@ -100,6 +101,23 @@ class TxnMethodTest {
     service.kv.put(PutRequest.newBuilder().setKey("b/x").setLeaseId(7).build());
 
     assertThat(txn("{'if':[" + condition + "]}").getSucceeded()).isEqualTo(holds);
+  }
+
+  @Test
+  void listSelectsOneKeyByItsAge() {
+    put("c", "");
+    put("a", "");
+    put("d", "");
+    put("b", "");
+    String before = "{'list':{'newest_before':" + entry("d").getCreateIndex() + "}}";
+
+    assertThat(txn("{'then':[{'list':{'oldest':true}}," + before + "]}").getResultsList())
+        .flatExtracting(result -> result.getRead().getEntriesList())
+        .containsExactly(entry("c"), entry("a"));
+    assertThatThrownBy(() -> txn("{'then':[{'list':{'newest_before':1}}]}"))
+        .hasMessageContaining("must be between 2 and");
+    assertThatThrownBy(() -> txn("{'then':[{'list':{'oldest':true,'limit':2}}]}"))
+        .hasMessageContaining("cannot be combined");
   }
 
   @Test
