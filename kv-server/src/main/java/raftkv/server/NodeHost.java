@@ -1,0 +1,161 @@
+package raftkv.server;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
+import raftkv.api.ApiServer;
+import raftkv.api.etcd.EtcdServices;
+import raftkv.node.contract.Requests;
+import raftkv.peers.GrpcTransport;
+import raftkv.peers.NettyLoop;
+import raftkv.peers.PeerAddress;
+import raftkv.peers.PeerSettings;
+import raftkv.ports.ExitCode;
+import raftkv.ports.SnapshotFile;
+import raftkv.ports.SnapshotStore;
+import raftkv.raft.Incarnation;
+import raftkv.server.runtime.ExecutorEventLoop;
+import raftkv.server.runtime.MachineClock;
+import raftkv.server.runtime.ThreadWorker;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.KvLimits;
+import raftkv.storage.snapshot.FileSnapshotStore;
+import raftkv.storage.snapshot.WriteThrottle;
+import raftkv.tls.NodeCertificate;
+
+/**
+ * What both a {@link Server} and a {@link HealingServer} run on: the event loop, the port, the
+ * links to the other members and the snapshot thread.
+ */
+final class NodeHost implements AutoCloseable {
+  private static final Logger LOG = LogManager.getLogger("raftkv.server");
+  private static final int INBOUND_BYTES = PeerSettings.Limits.DEFAULT.inboundMessageBytes();
+  private static final long CERTIFICATE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  final NettyLoop netty;
+  final ExecutorEventLoop loop;
+  final GrpcTransport transport;
+  final KvStateMachine machine;
+  private final Startup startup;
+  private final ServerConfig config;
+  private final ThreadWorker snapshotWorker;
+
+  /**
+   * Starts the threads, but does not open the port.
+   *
+   * @param run a random number by which peers distinguish this host from earlier ones
+   */
+  NodeHost(Startup startup, KvStateMachine machine, Incarnation incarnation, long run) {
+    Server.Dependencies dependencies = startup.dependencies();
+    this.startup = startup;
+    this.config = startup.config();
+    this.machine = machine;
+    this.netty = new NettyLoop("kv-" + config.self() + "-loop", NodeSettings.security(config));
+    this.loop = new ExecutorEventLoop(netty.executor(), dependencies.fatalListener());
+    this.snapshotWorker = dependencies.startWorker(config, "snapshot");
+    this.transport =
+        new GrpcTransport(
+            NodeSettings.peerSettings(config, dependencies.version(), machine.newestLevel(), run),
+            loop,
+            netty,
+            startup.directory().clusterId(),
+            incarnation);
+    monitorCertificates();
+  }
+
+  private void monitorCertificates() {
+    ServerConfig.Tls tls = config.tls();
+    NodeCertificate used = netty.certificate();
+    if (tls != null && used != null) {
+      CertificateWatch files =
+          new CertificateWatch(
+              tls.files(), config.self(), used, this::renew, MachineClock::wallMillis);
+      loop.execute(() -> checkCertificates(files));
+    }
+  }
+
+  private void checkCertificates(CertificateWatch files) {
+    netty.closeEnded();
+    snapshotWorker.execute(files::check);
+    loop.schedule(() -> checkCertificates(files), CERTIFICATE_CHECK_NANOS);
+  }
+
+  private void renew(NodeCertificate own) {
+    netty.renew(own);
+    startup.monitoring().renew(own);
+  }
+
+  SnapshotStore snapshots(List<SnapshotFile> stored) {
+    return new FileSnapshotStore(
+        startup.directory().disk(),
+        snapshotWorker,
+        WriteThrottle.of(loop),
+        new FileSnapshotStore.Readers(machine::reader, machine::checker),
+        stored,
+        LOG::warn);
+  }
+
+  /** Creates the gRPC server that passes its calls to these requests. */
+  ApiServer api(Requests requests) {
+    String version = startup.dependencies().version();
+    Monitoring monitoring = startup.monitoring();
+    var builder = netty.server(NodeSettings.listenAddress(config), INBOUND_BYTES);
+    return new ApiServer(
+        monitoring.isOpen() ? monitoring.calls.counting(builder) : builder,
+        transport.service(),
+        new ApiServer.Node(
+            requests,
+            machine,
+            loop,
+            netty.connections(),
+            netty.callers(),
+            NodeSettings.endpoints(config),
+            KvLimits.DEFAULTS,
+            TimeUnit.MILLISECONDS.toNanos(config.times().electionTimeoutMaxMs()),
+            version,
+            new DiagnosticTexts(config, version, monitoring.pages::metricsText),
+            netty::certificateEndMillis),
+        EtcdServices::of);
+  }
+
+  /**
+   * Opens the port.
+   *
+   * @throws StartFailure if it cannot be used
+   */
+  void listen(ApiServer api) {
+    ClientLimit.set(config, netty);
+    try {
+      boolean anywhere = config.listen().equals("0.0.0.0") || config.listen().equals("::");
+      api.start(
+          netty.channelTo(
+              config.self(),
+              new PeerAddress(anywhere ? "127.0.0.1" : config.listen(), config.port())));
+    } catch (IOException e) {
+      Throwable cause = e.getCause() == null ? e : e.getCause();
+      throw new StartFailure(
+          ExitCode.UNAVAILABLE,
+          "port "
+              + config.port()
+              + " on "
+              + config.listen()
+              + " cannot be used: "
+              + cause.getMessage());
+    }
+  }
+
+  /** Closes the links to the other members, and the port. */
+  void disconnect(ApiServer api) {
+    loop.execute(transport::close);
+    api.stop();
+  }
+
+  @Override
+  public void close() {
+    loop.close();
+    snapshotWorker.close();
+    netty.close();
+  }
+}

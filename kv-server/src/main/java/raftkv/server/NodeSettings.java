@@ -1,0 +1,129 @@
+package raftkv.server;
+
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import raftkv.api.Endpoints;
+import raftkv.node.turn.NodeConfig;
+import raftkv.node.turn.SnapshotPolicy;
+import raftkv.peers.NettyLoop;
+import raftkv.peers.PeerAddress;
+import raftkv.peers.PeerSettings;
+import raftkv.ports.EntryCodec;
+import raftkv.ports.ExitCode;
+import raftkv.raft.NodeId;
+import raftkv.raft.RaftConfig;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.RaiseLevel;
+import raftkv.tls.TlsFault;
+
+/** Derives the settings of a node's parts from its options and the size of its heap. */
+final class NodeSettings {
+  private static final long MILLISECOND = 1_000_000;
+
+  /** The log that is kept for members that lag takes at most this fraction of the heap. */
+  private static final long RETAINED_PART = 16;
+
+  private NodeSettings() {}
+
+  /** The members' addresses, as this node tells them to clients. */
+  static Endpoints endpoints(ServerConfig config) {
+    SortedMap<NodeId, String> addresses = new TreeMap<>();
+    config.peers().forEach((id, address) -> addresses.put(id, address.toString()));
+    addresses.put(config.self(), config.advertise().toString());
+    return new Endpoints(addresses);
+  }
+
+  static RaftConfig raftConfig(ServerConfig config) {
+    List<NodeId> members = new ArrayList<>(config.peers().keySet());
+    members.add(config.self());
+    RaftConfig defaults =
+        RaftConfig.of(
+            config.self(),
+            members,
+            new EntryCodec(),
+            ClusterSettings.limitsOfNewCluster(config.sessions()).encode());
+    return withTimes(defaults, config.times())
+        .withRetainedLogBytes(
+            Math.min(
+                config.snapshots().retainedLogBytes(),
+                Runtime.getRuntime().maxMemory() / RETAINED_PART));
+  }
+
+  private static RaftConfig withTimes(RaftConfig defaults, ServerConfig.Times times) {
+    long heartbeat = times.heartbeatMs() * MILLISECOND;
+    return times.learns()
+        ? defaults.withHeartbeat(heartbeat)
+        : defaults.withTimes(
+            times.electionTimeoutMinMs() * MILLISECOND,
+            times.electionTimeoutMaxMs() * MILLISECOND,
+            heartbeat);
+  }
+
+  static NodeConfig nodeConfig(ServerConfig config) {
+    SnapshotPolicy fitting = SnapshotPolicy.DEFAULT.withinHeap(Runtime.getRuntime().maxMemory());
+    Long logBytes = config.snapshots().logBytes();
+    return NodeConfig.of(raftConfig(config))
+        .withUpgradeDelay(config.upgradeDelaySeconds() * 1_000L * MILLISECOND)
+        .withSnapshots(logBytes == null ? fitting : fitting.withLogBytes(logBytes));
+  }
+
+  static PeerSettings peerSettings(ServerConfig config, String version, int newestLevel, long run) {
+    SortedMap<NodeId, PeerAddress> peers = new TreeMap<>();
+    for (Map.Entry<NodeId, HostPort> peer : config.peers().entrySet()) {
+      peers.put(peer.getKey(), new PeerAddress(peer.getValue().host(), peer.getValue().port()));
+    }
+    return new PeerSettings(
+        config.self(),
+        peers,
+        run,
+        version,
+        newestLevel,
+        config.times().electionTimeoutMinMs() * MILLISECOND,
+        config.times().electionTimeoutMaxMs() * MILLISECOND,
+        config.times().heartbeatMs() * MILLISECOND,
+        PeerSettings.Limits.DEFAULT);
+  }
+
+  /**
+   * The address to listen on.
+   *
+   * @throws StartFailure if the host name cannot be resolved
+   */
+  static InetSocketAddress listenAddress(ServerConfig config) {
+    InetSocketAddress address = new InetSocketAddress(config.listen(), config.port());
+    if (address.isUnresolved()) {
+      throw new StartFailure(
+          ExitCode.UNAVAILABLE, "--listen " + config.listen() + ": unknown host");
+    }
+    return address;
+  }
+
+  /**
+   * Reads this node's certificate, if TLS is configured.
+   *
+   * @throws StartFailure if a file cannot be used
+   */
+  static NettyLoop.@Nullable Security security(ServerConfig config) {
+    ServerConfig.Tls tls = config.tls();
+    if (tls == null) {
+      return null;
+    }
+    try {
+      return new NettyLoop.Security(
+          tls.files().read(config.self()), tls.clientsNeedCertificate(), tls.isOptional());
+    } catch (TlsFault fault) {
+      throw new StartFailure(ExitCode.USAGE, fault.sentence());
+    }
+  }
+
+  /** Creates the state machine, whose history may take a sixteenth of the heap. */
+  static KvStateMachine machine(ServerConfig config) {
+    long historyBytes = Runtime.getRuntime().maxMemory() / 16;
+    return new KvStateMachine(RaiseLevel.NEWEST, historyBytes);
+  }
+}
