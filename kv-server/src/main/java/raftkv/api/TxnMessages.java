@@ -208,7 +208,7 @@ final class TxnMessages {
     boolean newest = list.hasNewestBefore();
     InvalidRequest.unless(
         list.getLimit() == 0 && !list.getReverse(),
-        "KEYS_MISSING",
+        "KEYS_AMBIGUOUS",
         newest ? "newest_before" : "oldest",
         "oldest and newest_before cannot be combined with limit or reverse");
     InvalidRequest.unless(
