@@ -224,7 +224,7 @@ final class Operations implements Entries {
 
   @Override
   public void compact(long oldest) throws Rejection {
-    Check.present(history, "the history needs level 2").compact(oldest);
+    Check.present(history, "the history needs level 2").compact(oldest, level());
   }
 
   @Override

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.state.model.Compact;
+import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvEntry;
@@ -121,6 +122,44 @@ final class HistoryTest {
 
     assertThat(log.apply(new Compact(null, 4))).isInstanceOf(Compact.Done.class);
     assertThat(log.machine.history().oldest).isEqualTo(log.machine.appliedIndex() - 1);
+  }
+
+  /** A lease grant takes a log index but changes no key. Level 2 cannot record that. */
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void compactionKeepsTheIndexAfterTheLastDroppedChangeWatchable(int level) {
+    log.raised(level, SHORT);
+    log.put("a", "1");
+    long dropped = log.machine.appliedIndex();
+    log.apply(new GrantLease(null, 7, 60_000));
+    log.put("a", "2");
+    log.apply(new Compact(null, dropped + 2));
+
+    assertThat(log.machine.history().completeFrom).isEqualTo(dropped + 1);
+    History.View reloaded = log.reloaded().history();
+    assertThat(reloaded.completeFrom).isEqualTo(level == 2 ? dropped + 2 : dropped + 1);
+    assertThat(reloaded.oldest).isEqualTo(dropped + 2);
+  }
+
+  @Test
+  void heldChangesAreBoundedAndNoPartOfTheState() {
+    TestLog other = TestLog.with(KvLimits.DEFAULTS).raised(SHORT);
+    log.raised(SHORT).machine.history().hold.extendTo(0);
+    for (TestLog each : List.of(log, other)) {
+      for (int i = 0; i < 100; i++) {
+        each.put("a", "x".repeat(10_000));
+      }
+      each.apply(new Compact(null, each.machine.appliedIndex()));
+    }
+
+    History.View history = log.machine.history();
+    assertThat(history.end - history.first).isEqualTo(1);
+    assertThat(history.end - history.firstHeld).isEqualTo(4);
+    assertThat(log.snapshot()).isEqualTo(other.snapshot());
+
+    history.hold.clear();
+    log.put("b", "");
+    assertThat(log.machine.history().firstHeld).isEqualTo(history.first);
   }
 
   private Rejection.Reason rejection(Compact command) {

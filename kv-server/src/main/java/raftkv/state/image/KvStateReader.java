@@ -85,7 +85,7 @@ public final class KvStateReader implements StateReader {
       MalformedInput.unless(leases == more.leases(), "leases are missing");
       MalformedInput.unless(changes == more.changes(), "changes are missing");
       sum.add(more.limits().hash(more.level()));
-      sum.add(History.hashOfBounds(more.oldest(), more.compacted()));
+      sum.add(History.hashOfBounds(more.start(), more.compacted()));
     }
     Membership membership = read.membership();
     sum.add(SettingsHash.of(membership, read.limits()));

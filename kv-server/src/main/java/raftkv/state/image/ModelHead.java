@@ -7,11 +7,11 @@ import raftkv.state.model.ModelLimits;
 /**
  * What the levels above 1 add to the first item of a captured state ({@link StateFormat}).
  *
- * @param oldest the oldest index that can be read
+ * @param start the index from which the history has every change
  * @param compacted the highest index at which a client asked for a compaction, 0 if none did
  */
 record ModelHead(
-    int level, ModelLimits limits, long leases, long changes, long oldest, long compacted) {
+    int level, ModelLimits limits, long leases, long changes, long start, long compacted) {
 
   static ModelHead read(ByteReader reader, int level, long index) {
     ModelHead head =
@@ -27,8 +27,14 @@ record ModelHead(
       throw MalformedInput.newer("users and roles", 1, 0);
     }
     MalformedInput.unless(head.leases >= 0 && head.changes >= 0, "counts are negative");
-    boolean before = head.oldest >= 1 && head.oldest <= index && head.compacted <= head.oldest;
+    long maxCompacted = level >= 3 ? index : head.start;
+    boolean before = head.start >= 1 && head.start <= index && head.compacted <= maxCompacted;
     MalformedInput.unless(before && head.compacted >= 0, "the bounds of the history do not fit");
     return head;
+  }
+
+  /** The oldest index that can be read. */
+  long oldest() {
+    return Math.max(start, compacted);
   }
 }

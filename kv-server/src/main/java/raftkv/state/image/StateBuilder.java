@@ -136,7 +136,7 @@ final class StateBuilder {
       complete.add(change.with(after));
     }
     long maxBytes = model.limits().maxHistoryBytes();
-    History history = new History(sum, maxBytes, model.oldest(), model.compacted());
+    History history = new History(sum, maxBytes, model.start(), model.compacted());
     for (int i = complete.size() - 1; i >= 0; i--) {
       history.admit(complete.get(i));
     }

@@ -130,7 +130,7 @@ final class StateWriter implements Iterator<Bytes> {
       History.View history = model.history();
       piece.put(more.array(), more.offset(), more.length());
       piece.putLong(leases.size()).putLong(history.end - history.first);
-      piece.putLong(history.oldest).putLong(history.compacted);
+      piece.putLong(history.start).putLong(history.compacted);
       piece.putLong(0);
     }
   }

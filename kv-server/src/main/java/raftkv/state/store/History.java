@@ -14,7 +14,8 @@ import raftkv.state.model.Rejection;
  * the loop; a captured {@link View} may be read by any thread.
  *
  * <p>Its size is bounded. The oldest records go first, and the changes of one index stay together.
- * The size is counted by fixed numbers, because it decides what the state contains.
+ * The size is counted by fixed numbers, because it decides what the state contains. Changes that
+ * have left the state may stay on this node for its watches: {@link Hold}.
  */
 public final class History {
   private static final long RECORD_BYTES = 64;
@@ -31,6 +32,14 @@ public final class History {
   private long epoch = 1;
   private long chunksEpoch = 1;
 
+  private final Hold hold = new Hold();
+
+  /** The number of the oldest record in memory. Those before {@link #first} are only held. */
+  private long firstHeld;
+
+  /** The heap that the records from {@link #firstHeld} on added when they were applied. */
+  private long writtenBytes;
+
   /** The number of the oldest record. Records are numbered as they come, from 0. */
   private long first;
 
@@ -39,8 +48,9 @@ public final class History {
 
   private long bytes;
   private long heapBytes;
-  private long oldest;
+  private long start;
   private long compacted;
+  private long completeFrom;
 
   /** A change of a key at an index. At least one of the entries is there, and has the key. */
   public record Change(long index, @Nullable KvEntry before, @Nullable KvEntry after) {
@@ -74,6 +84,10 @@ public final class History {
     private long heapBytes() {
       return RECORD_BYTES + (before == null ? 0 : before.heapBytes());
     }
+
+    private long writtenBytes() {
+      return RECORD_BYTES + (after == null ? 0 : after.heapBytes());
+    }
   }
 
   private static Chunk chunk(@Nullable Chunk[] chunks, long firstChunk, long number) {
@@ -91,7 +105,8 @@ public final class History {
     private static final int HASH_LOW = 2;
     private static final int BYTES = 3;
     private static final int HEAP_BYTES = 4;
-    private static final int NUMBERS = 5;
+    private static final int WRITTEN_BYTES = 5;
+    private static final int NUMBERS = 6;
 
     final long epoch;
     private final long[] numbers;
@@ -129,6 +144,7 @@ public final class History {
       numbers[NUMBERS * at + HASH_LOW] = hash.low();
       numbers[NUMBERS * at + BYTES] = change.sizeBytes();
       numbers[NUMBERS * at + HEAP_BYTES] = change.heapBytes();
+      numbers[NUMBERS * at + WRITTEN_BYTES] = change.writtenBytes();
     }
 
     void forget(long number) {
@@ -155,12 +171,31 @@ public final class History {
     /** The highest index at which a client asked for a compaction, 0 if none did. */
     public final long compacted;
 
+    /**
+     * The replicated start: every change from this index on is present. From level 3 on it can be
+     * below {@link #compacted}, if the log entries in between changed no key.
+     */
+    public final long start;
+
+    /** The first index that can be watched: {@link #start}, or lower if this node knows better. */
+    public final long completeFrom;
+
+    /** The number of the oldest change that {@link #at} can return; at most {@link #first}. */
+    public final long firstHeld;
+
+    /** Shared by all views that number the changes alike. For the loop only. */
+    public final Hold hold;
+
     private View(History history) {
+      this.completeFrom = history.completeFrom;
+      this.firstHeld = history.firstHeld;
+      this.hold = history.hold;
       this.chunks = history.chunks;
       this.firstChunk = history.firstChunk;
       this.first = history.first;
       this.end = history.next;
-      this.oldest = history.oldest;
+      this.start = history.start;
+      this.oldest = history.oldest();
       this.compacted = history.compacted;
     }
 
@@ -174,7 +209,8 @@ public final class History {
       return chunk(chunks, firstChunk, number).change(number);
     }
 
-    private long indexOf(long number) {
+    /** Returns the index of a change by its number. */
+    public long indexOf(long number) {
       return chunk(chunks, firstChunk, number).get(number, Chunk.INDEX);
     }
 
@@ -197,14 +233,15 @@ public final class History {
   /**
    * Creates a history whose changes are added by {@link #admit} and whose hash is in the sum.
    *
-   * @param oldest the oldest index that can be read
+   * @param start see {@link View#start}
    * @param compacted the highest index at which a client asked for a compaction, 0 if none did
    */
-  public History(HashSum hash, long maxBytes, long oldest, long compacted) {
+  public History(HashSum hash, long maxBytes, long start, long compacted) {
     this.hash = hash;
     this.maxBytes = maxBytes;
-    this.oldest = oldest;
+    this.start = start;
     this.compacted = compacted;
+    this.completeFrom = start;
   }
 
   /** Creates the history of a state that has none yet. It begins with the state at the index. */
@@ -230,6 +267,7 @@ public final class History {
     next++;
     bytes += change.sizeBytes();
     heapBytes += change.heapBytes();
+    writtenBytes += change.writtenBytes();
   }
 
   /** Drops the oldest changes until the rest fits. Called after each applied entry. */
@@ -241,36 +279,49 @@ public final class History {
     if (first > before) {
       bounds(indexOf(first), compacted);
     }
+    release();
   }
 
   /** Forgets what is in front of the index, because a client has asked for it. */
-  public void compact(long index) throws Rejection {
+  public void compact(long index, int level) throws Rejection {
     if (index <= compacted) {
-      throw new Rejection(Rejection.Reason.COMPACTED, oldest);
+      throw new Rejection(Rejection.Reason.COMPACTED, oldest());
     }
     if (index > newest()) {
       throw new Rejection(Rejection.Reason.FUTURE_INDEX, newest());
     }
+    long before = first;
     forgetBefore(index);
-    bounds(Math.max(oldest, index), index);
+    long exact = first > before ? completeFrom : start;
+    bounds(level >= 3 ? exact : Math.max(start, index), index);
   }
 
-  private void bounds(long newOldest, long newCompacted) {
-    hash.subtract(hashOfBounds(oldest, compacted));
-    oldest = newOldest;
+  private void bounds(long newStart, long newCompacted) {
+    hash.subtract(hashOfBounds(start, compacted));
+    start = newStart;
     compacted = newCompacted;
-    hash.add(hashOfBounds(oldest, compacted));
+    hash.add(hashOfBounds(start, compacted));
   }
 
   private void forgetBefore(long index) {
     while (first < next && indexOf(first) < index) {
-      Chunk chunk = owned(first / CHUNK);
+      Chunk chunk = chunk(chunks, firstChunk, first);
       hash.subtract(chunk.get(first, Chunk.HASH_HIGH), chunk.get(first, Chunk.HASH_LOW));
       bytes -= chunk.get(first, Chunk.BYTES);
       heapBytes -= chunk.get(first, Chunk.HEAP_BYTES);
-      chunk.forget(first);
+      completeFrom = chunk.get(first, Chunk.INDEX) + 1;
       first++;
-      if (first % CHUNK == 0) {
+    }
+  }
+
+  /** Frees the records that have left the state, unless they are held. */
+  private void release() {
+    while (firstHeld < first && (!hold.covers(firstHeld) || writtenBytes > maxBytes)) {
+      Chunk chunk = owned(firstHeld / CHUNK);
+      writtenBytes -= chunk.get(firstHeld, Chunk.WRITTEN_BYTES);
+      chunk.forget(firstHeld);
+      firstHeld++;
+      if (firstHeld % CHUNK == 0) {
         dropFirstChunk();
       }
     }
@@ -278,12 +329,12 @@ public final class History {
 
   /** The index of the newest change; of the beginning of the history if there is none. */
   public long newest() {
-    return first == next ? oldest : indexOf(next - 1);
+    return first == next ? oldest() : indexOf(next - 1);
   }
 
   /** The oldest index that can be read. */
   public long oldest() {
-    return oldest;
+    return Math.max(start, compacted);
   }
 
   /** Adds the recomputed hashes of all changes and of the bounds to the sum. */
@@ -291,12 +342,12 @@ public final class History {
     for (long number = first; number < next; number++) {
       sum.add(chunk(chunks, firstChunk, number).change(number).hash());
     }
-    sum.add(hashOfBounds(oldest, compacted));
+    sum.add(hashOfBounds(start, compacted));
   }
 
   /** The part of the state hash that covers the bounds of the history. */
-  public static ItemHash hashOfBounds(long oldest, long compacted) {
-    return new ItemHash(ItemHash.HISTORY).number(oldest).number(compacted);
+  public static ItemHash hashOfBounds(long start, long compacted) {
+    return new ItemHash(ItemHash.HISTORY).number(start).number(compacted);
   }
 
   /** The heap that the changes take, with the entries that only they hold. */
