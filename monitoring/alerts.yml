@@ -50,6 +50,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} holds {{ $value | humanize1024 }}B of data, and will only take deletes soon"
+      - alert: RaftkvStoreFull
+        expr: raftkv_store_full == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The store of {{ $labels.instance }} is full: delete keys, or raise KV_HEAP"
       - alert: RaftkvCertificateEnds
         expr: raftkv_certificate_end_seconds - time() < 30 * 86400
         labels: {severity: warning}

@@ -86,6 +86,16 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
             exp_annotations: {summary: "kv1:9101 holds 1GiB of data, and will only take deletes soon"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_store_full{instance="kv1:9101",job="raftkv"}', values: '0x4 1x4'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: RaftkvStoreFull, exp_alerts: []}
+      - eval_time: 6m
+        alertname: RaftkvStoreFull
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "critical"}
+            exp_annotations: {summary: "The store of kv1:9101 is full: delete keys, or raise KV_HEAP"}
   # The clock of these tests begins at 0.
   - interval: 1h
     input_series:

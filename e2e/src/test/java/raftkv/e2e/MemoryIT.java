@@ -68,7 +68,7 @@ class MemoryIT {
       try (KvClient client = KvClient.connect(config)) {
         KvException refused =
             catchThrowableOfType(KvException.class, () -> putUntilRefused(client));
-        assertThat(refused).hasMessageContaining("only deletes are taken");
+        assertThat(refused).hasMessageContaining("store is full");
         Rights.assertTheyHold(cluster, certificates, refused.reason());
 
         for (int i = 0; i < 10; i++) {

@@ -84,7 +84,8 @@ public final class RaftRuntime {
     this.raft = context.raft;
     this.ports = ports;
     HashRing ring = new HashRing();
-    this.routers = new RequestRouters(context, ports, ring, () -> snapshots().own.room(), random);
+    this.routers =
+        new RequestRouters(context, ports, ring, () -> snapshots().own.isOverdue(), random);
     this.notices = new NoticeLog(context, ports);
     this.diskWatch = new DiskWatch(context);
     this.capacityWatch = new CapacityWatch(context, ports.log());

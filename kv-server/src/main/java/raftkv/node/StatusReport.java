@@ -109,7 +109,11 @@ final class StatusReport {
       return "disk hangs";
     }
     Shortage shortage = context.shortage();
-    return shortage == null ? "" : shortage.condition();
+    if (shortage != null) {
+      return shortage.condition();
+    }
+    boolean full = context.config.snapshots().isFull(ports.machine().dataBytes());
+    return full ? NodeStatus.STORE_FULL : "";
   }
 
   private List<NodeStatus.MemberStatus> members(NodeView view) {

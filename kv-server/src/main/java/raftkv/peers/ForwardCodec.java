@@ -93,7 +93,8 @@ final class ForwardCodec {
           TOO_MANY_OPERATIONS ->
           NotAppliedReason.NOT_APPLIED_REASON_INVALID;
       case LEVEL_TOO_LOW -> NotAppliedReason.NOT_APPLIED_REASON_LEVEL_TOO_LOW;
-      case DISK_FULL -> NotAppliedReason.NOT_APPLIED_REASON_DISK_FULL;
+      // Versions without STORE_FULL report a full disk, which clients do not retry either.
+      case DISK_FULL, STORE_FULL -> NotAppliedReason.NOT_APPLIED_REASON_DISK_FULL;
       default -> NotAppliedReason.NOT_APPLIED_REASON_NOT_READY;
     };
   }
@@ -110,7 +111,10 @@ final class ForwardCodec {
               refused.getDetail(),
               refused.getField(),
               refused.getDetailsMap());
-      case NOT_APPLIED_REASON_DISK_FULL -> Refusal.diskFull();
+      case NOT_APPLIED_REASON_DISK_FULL ->
+          refused.getName().equals(Refusal.Reason.STORE_FULL.name())
+              ? Refusal.storeFull()
+              : Refusal.diskFull();
       case NOT_APPLIED_REASON_LEVEL_TOO_LOW -> Refusal.levelTooLow();
       case NOT_APPLIED_REASON_NOT_READY, NOT_APPLIED_REASON_UNSPECIFIED, UNRECOGNIZED ->
           Refusal.notReady(refused.getDetail());

@@ -1,6 +1,6 @@
 package raftkv.ports;
 
-/** Which writes the log still has space for, on its disk (safety rule 7.5) or on the heap. */
+/** Which writes the log still has space for on its disk (safety rule 7.5). */
 public enum LogCapacity {
   /** All writes. */
   FREE,

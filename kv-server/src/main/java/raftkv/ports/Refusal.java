@@ -46,6 +46,7 @@ public record Refusal(
     NOT_READY(Retry.AFTER_ELECTION),
     OVERLOADED(Retry.AFTER_PAUSE),
     DISK_FULL(Retry.UNSAID),
+    STORE_FULL(Retry.UNSAID),
     STATE_DIVERGED(Retry.UNSAID),
     PROPOSAL_DROPPED(Retry.UNSAID),
     OUTCOME_UNKNOWN(Retry.UNSAID),
@@ -140,6 +141,13 @@ public record Refusal(
     return notApplied(
         Reason.DISK_FULL,
         "the disks are full: this write was not applied; delete keys, or make room");
+  }
+
+  /** The data has reached the limit that the leader's heap sets. Waiting does not help. */
+  public static Refusal storeFull() {
+    return notApplied(
+        Reason.STORE_FULL,
+        "the store is full: delete keys, or raise KV_HEAP and restart the nodes one at a time");
   }
 
   /** This replica's state differs from the others', or it is not known which one is right. */

@@ -62,6 +62,7 @@ class ErrorTableTest {
             Code.RESOURCE_EXHAUSTED,
             "MESSAGE_TOO_LARGE",
             -1),
+        row(Outcome.refused(Refusal.storeFull()), Code.RESOURCE_EXHAUSTED, "STORE_FULL", -1),
         row(Outcome.refused(Refusal.diskFull()), Code.RESOURCE_EXHAUSTED, "DISK_FULL", -1),
         row(Outcome.refused(Refusal.invalid("no")), Code.INVALID_ARGUMENT, "INVALID_REQUEST", -1),
         row(Outcome.refused(Refusal.levelTooLow()), Code.UNAVAILABLE, "LEVEL_TOO_LOW", -1),

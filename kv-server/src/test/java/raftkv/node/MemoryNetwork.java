@@ -51,6 +51,9 @@ public final class MemoryNetwork {
   /** The size of a snapshot's pieces, small enough that even a small snapshot has several. */
   int pieceBytes = 64;
 
+  /** If set, forwarded writes do not arrive, and this is their reply. */
+  @Nullable Refusal failsForwards;
+
   /** Selects the messages that are lost. */
   BiPredicate<NodeId, PeerMessage> loses = (from, message) -> false;
 
@@ -83,6 +86,11 @@ public final class MemoryNetwork {
 
   void cutOneWay(int from, int to) {
     cut.add(new Way(from, to));
+  }
+
+  /** Breaks a node's forwarding streams: its writes in flight still arrive, but no reply does. */
+  void breakForwards(NodeId node) {
+    List.copyOf(Objects.requireNonNull(up.get(node)).forwards).forEach(Forward::lost);
   }
 
   void heal() {
@@ -186,6 +194,11 @@ public final class MemoryNetwork {
       if (target == null) {
         time.after(
             latencyNanos, () -> forward.answer(Outcome.refused(Refusal.notReady("refused"))));
+        return;
+      }
+      Refusal failure = failsForwards;
+      if (failure != null) {
+        time.after(latencyNanos, () -> forward.answer(Outcome.refused(failure)));
         return;
       }
       long underWay = forwards.stream().filter(each -> each.to.equals(to)).count();

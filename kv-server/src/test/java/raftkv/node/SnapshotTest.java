@@ -178,9 +178,7 @@ class SnapshotTest {
             219,
             new SnapshotPolicy(1_000, 1_000, 2_000, 1 << 30, 64_000, 8, 500_000_000, 100_000_000));
     ClusterNode leader = cluster.leaderNow();
-    Outcome<Written> full =
-        Outcome.refused(
-            Refusal.overloaded("keys and values for this heap: only deletes are taken"));
+    Outcome<Written> full = Outcome.refused(Refusal.storeFull());
     Outcome<Written> outcome = Outcome.refused(Refusal.noLeader());
     for (int i = 0; i < 100 && !outcome.equals(full); i++) {
       outcome = cluster.await(leader.write("k" + i + "=" + "x".repeat(600)));
@@ -188,11 +186,18 @@ class SnapshotTest {
     }
     assertThat(outcome).isEqualTo(full);
     assertThat(leader.machine.heapBytes()).isBetween(40_000L, 40_700L);
+    assertThat(cluster.await(cluster.otherThan(leader).write("k=1"))).isEqualTo(full);
+    for (ClusterNode node : cluster.running()) {
+      assertThat(node.status().condition()).isEqualTo("store is full");
+      assertThat(node.status().isServing()).isTrue();
+      assertThat(node.status().isOutOfSpace()).isTrue();
+    }
     cluster.await("a snapshot", () -> leader.status().snapshots().logBytes() < 1_000);
 
     for (int i = 0; i < 3; i++) {
       assertThat(cluster.await(leader.write("k" + i + "="))).matches(Outcome::isDone);
     }
+    assertThat(leader.status().condition()).isEmpty();
 
     assertThat(cluster.await(leader.write("k=after"))).matches(Outcome::isDone);
   }

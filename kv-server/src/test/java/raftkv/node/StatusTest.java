@@ -172,11 +172,13 @@ class StatusTest {
     Answer<Outcome<Written>> small = leader.write("z=1");
     cluster.pass(1);
 
-    assertThat(tooMuch.get()).matches(outcome -> outcome.isRefusedFor(Reason.OVERLOADED));
+    assertThat(tooMuch.isThere()).isFalse();
     assertThat(small.isThere()).isFalse();
     leader.log.unhang();
     assertThat(cluster.await(first)).matches(Outcome::isDone);
     assertThat(cluster.await(small)).matches(Outcome::isDone);
+    assertThat(cluster.await(tooMuch)).matches(Outcome::isDone);
+    assertThat(leader.machine.commands).endsWith("z=1", "y=1 bytes");
     assertThat(cluster.await(leader.write("y=" + (17 << 20) + " bytes")))
         .as("one write is always accepted")
         .matches(Outcome::isDone);

@@ -96,6 +96,8 @@ public record Metrics(
         .value(facts.dataBytes());
     text.gauge("raftkv_max_data_bytes", "The size at which only deletes are accepted.")
         .value(maxDataBytes);
+    text.gauge("raftkv_store_full", "1 if the data has reached that size.")
+        .value(facts.dataBytes() > maxDataBytes);
     text.gauge("raftkv_history_bytes", "Size of the earlier changes that are kept.")
         .value(facts.historyBytes());
     text.gauge("etcd_mvcc_db_total_size_in_bytes", "raftkv_data_bytes, as etcd names it.")

@@ -62,7 +62,7 @@ enum EtcdErrors {
       case NOT_LEADER, NO_LEADER, NOT_READY, NO_TARGET, TRANSFER_FAILED, TOO_STALE ->
           NO_LEADER.status(refusal);
       case OVERLOADED, TOO_MANY_LEASES, LEASE_FULL -> TOO_MANY_REQUESTS.status(refusal);
-      case DISK_FULL -> NO_SPACE.status(refusal);
+      case DISK_FULL, STORE_FULL -> NO_SPACE.status(refusal);
       case LEVEL_TOO_LOW -> NOT_CAPABLE.status(refusal);
       case STATE_DIVERGED -> CORRUPT.status(refusal);
       case PROPOSAL_DROPPED -> LEADER_CHANGED.status(refusal);

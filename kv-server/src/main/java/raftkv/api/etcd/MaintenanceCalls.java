@@ -83,7 +83,10 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
     return response.build();
   }
 
-  /** A full disk and a replica that differs are this node's own alarms. They end by themselves. */
+  /**
+   * A full disk or store and a replica that differs are this node's own alarms. They end by
+   * themselves.
+   */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
     Caller<AlarmResponse> caller = node.caller(observer);
@@ -93,7 +96,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
           AlarmType alarm =
               status.fence() != null
                   ? AlarmType.CORRUPT
-                  : status.condition().equals("disk full") ? AlarmType.NOSPACE : AlarmType.NONE;
+                  : status.isOutOfSpace() ? AlarmType.NOSPACE : AlarmType.NONE;
           if (alarm != AlarmType.NONE) {
             response.addAlarms(
                 AlarmMember.newBuilder().setMemberID(status.self().value()).setAlarm(alarm));

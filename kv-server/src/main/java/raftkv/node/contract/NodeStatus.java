@@ -19,7 +19,8 @@ import raftkv.raft.NodeView;
  *     program knows a newer one; else empty
  * @param condition empty if the node is healthy, else its problem: "forming: waiting for members 2,
  *     3", "no leader", "no contact with the leader", "fenced", "diverged", "stopping", "disk
- *     hangs", "disk full" or another {@link Shortage}, "recovering", "comparing its state"
+ *     hangs", "disk full" or another {@link Shortage}, "store is full", "recovering", "comparing
+ *     its state"
  * @param fence the durable fence of this replica, or null
  * @param contactAgeNanos on the leader: the time since a majority was known to follow it; on other
  *     nodes: the time since the last message from the leader; -1 if there was none
@@ -44,6 +45,8 @@ public record NodeStatus(
     List<MemberStatus> members,
     SnapshotStatus snapshots,
     TurnStatus turns) {
+  /** The condition of a node whose data has reached the limit that its heap sets. */
+  public static final String STORE_FULL = "store is full";
 
   /** "member", or "learner" or "recovering" if the node is not a full member yet. */
   public String standing() {
@@ -54,11 +57,16 @@ public record NodeStatus(
   }
 
   /**
-   * Whether the health service reports the node as serving. A node with a shortage still serves
-   * everything except new writes.
+   * Whether the health service reports the node as serving. A node with a shortage or a full store
+   * still serves everything except new writes.
    */
   public boolean isServing() {
-    return condition.isEmpty() || isShort();
+    return condition.isEmpty() || isShort() || isOutOfSpace();
+  }
+
+  /** Whether the store or the disk is full, so that only deletes are accepted. */
+  public boolean isOutOfSpace() {
+    return condition.equals(STORE_FULL) || condition.equals(Shortage.ROOM.condition());
   }
 
   private boolean isShort() {

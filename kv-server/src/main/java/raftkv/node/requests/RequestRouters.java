@@ -1,13 +1,12 @@
 package raftkv.node.requests;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.integrity.HashRing;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.LogCapacity;
 import raftkv.ports.Refusal;
 import raftkv.ports.Refusal.Cause;
 import raftkv.raft.LogPosition;
@@ -29,25 +28,26 @@ public final class RequestRouters {
   private long term;
 
   /**
-   * @param heapRoom the capacity of the heap
+   * @param snapshotOverdue whether writes have to wait for the next snapshot
    * @param random gives a number that no other process has, when one is needed
    */
   public RequestRouters(
       NodeContext context,
       NodePorts ports,
       HashRing ring,
-      Supplier<LogCapacity> heapRoom,
+      BooleanSupplier snapshotOverdue,
       LongSupplier random) {
     this.context = context;
-    this.writes = new WriteRouter(context, ports, heapRoom, random);
+    this.writes = new WriteRouter(context, ports, snapshotOverdue, random);
     this.reads = new ReadRouter(context, ports.machine(), applied);
     this.hashes = new HashQueries(context, ports.machine(), ring, applied);
     this.transfers = new LeadershipTransfers(context);
     this.changes = new ChangeListeners(context, ports.machine());
   }
 
-  /** Forwards queued writes before the turn takes new ones. */
+  /** Continues with held and queued writes before the turn takes new ones. */
   public void beforeRequests() {
+    writes.releaseHeld();
     writes.forwardQueued();
   }
 

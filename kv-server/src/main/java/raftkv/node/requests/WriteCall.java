@@ -14,6 +14,7 @@ import raftkv.raft.Bytes;
  *
  * <pre>
  *   WAITING --> QUEUED            (the leader accepts no more yet)    --> as WAITING
+ *   WAITING --> HELD              (this node leads, but is behind)    --> as WAITING
  *   WAITING --> PROPOSED          (this node leads)                   --> DONE
  *   WAITING --> FORWARDED         (another leads) --> WAITING again   --> DONE
  *   FORWARDED --> WATCHED         (the link broke, no id) --> WAITING --> DONE
@@ -25,6 +26,8 @@ final class WriteCall {
     WAITING,
     /** No copy is under way, because too many other writes are under way to the leader. */
     QUEUED,
+    /** This node leads and will propose the write once it has caught up ({@link HeldWrites}). */
+    HELD,
     /** The write is in this node's log, at the position in {@link PendingProposals}. */
     PROPOSED,
     /** The write was forwarded to another node. */
@@ -41,6 +44,7 @@ final class WriteCall {
   private State state = State.WAITING;
   private int copies;
   private int answerBytes;
+  private String backlog = "";
 
   /** Whether the fate of an earlier copy is unknown (safety rule 3.3). */
   private boolean copyUndecided;
@@ -83,9 +87,21 @@ final class WriteCall {
     answerBytes = bytes;
   }
 
-  /** The expected size of the answer if the write was proposed, else 0. */
-  int answerBytes() {
-    return answerBytes;
+  /** Returns the size reserved for the answer to the last proposal, once; otherwise 0. */
+  int takeAnswerBytes() {
+    int reserved = answerBytes;
+    answerBytes = 0;
+    return reserved;
+  }
+
+  void becomesHeld(String cause) {
+    state = State.HELD;
+    backlog = cause;
+  }
+
+  /** What a held write waits for. */
+  String backlog() {
+    return backlog;
   }
 
   /** Returns the number of this copy. */

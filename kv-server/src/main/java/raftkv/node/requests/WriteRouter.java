@@ -2,9 +2,9 @@
 package raftkv.node.requests;
 
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.WriteRequest;
@@ -14,12 +14,10 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.Budget;
 import raftkv.ports.Fence;
-import raftkv.ports.LogCapacity;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.Refusal.Cause;
 import raftkv.ports.Refusal.Reason;
-import raftkv.ports.Shortage;
 import raftkv.ports.StateMachine;
 import raftkv.ports.Transport.ForwardRequest;
 import raftkv.ports.Written;
@@ -45,8 +43,8 @@ public final class WriteRouter {
   private final NodeContext context;
   private final NodePorts ports;
 
-  /** The capacity of the heap; {@code NONE} until the next snapshot is written. */
-  private final Supplier<LogCapacity> heapRoom;
+  private final WriteAdmission admission;
+  private final HeldWrites held;
 
   private final PendingProposals pending = new PendingProposals();
 
@@ -63,11 +61,12 @@ public final class WriteRouter {
   private final MarkedWrites marked;
 
   WriteRouter(
-      NodeContext context, NodePorts ports, Supplier<LogCapacity> heapRoom, LongSupplier random) {
+      NodeContext context, NodePorts ports, BooleanSupplier snapshotOverdue, LongSupplier random) {
     this.marked = new MarkedWrites(random);
     this.context = context;
     this.ports = ports;
-    this.heapRoom = heapRoom;
+    this.admission = new WriteAdmission(context, ports, snapshotOverdue);
+    this.held = new HeldWrites(context.config);
     this.answers = Budget.ofBytes(context.config.maxAnswerBytes());
     this.waiting = new WaitingWrites(context.config.maxQueuedBytes());
   }
@@ -164,17 +163,18 @@ public final class WriteRouter {
       await(call);
       return;
     }
-    DiskSpace wanted = command.freesSpace() ? DiskSpace.RESERVE : DiskSpace.FREE;
-    Refusal refusal = refusal(call, command, wanted);
+    Refusal refusal = admission.refusal(command, call.command().length());
     if (refusal != null) {
       finish(call, refusal);
       return;
     }
     int answer = command.answerBytes();
-    if (answer > 0 && !answers.hasRoom(answer)) {
-      finish(call, Refusal.overloaded("entries to be answered with"));
+    String backlog = backlog(call, answer);
+    if (backlog != null) {
+      hold(call, answer, backlog);
       return;
     }
+    DiskSpace wanted = command.freesSpace() ? DiskSpace.RESERVE : DiskSpace.FREE;
     onProposed(call, answer, context.raft.propose(call.command(), wanted));
   }
 
@@ -187,9 +187,9 @@ public final class WriteRouter {
       pending.add(accepted.position(), call);
       ledTerm = accepted.position().term();
     } else if (result instanceof ProposeResult.Overloaded) {
-      finish(call, Refusal.overloaded("proposals that wait to be committed"));
+      hold(call, answer, "proposals that wait to be committed");
     } else if (result instanceof ProposeResult.DiskFull) {
-      finish(call, noRoom());
+      finish(call, admission.shortage());
     } else {
       boolean later =
           result instanceof ProposeResult.HandingOver || result instanceof ProposeResult.NotLeader;
@@ -198,48 +198,30 @@ public final class WriteRouter {
     }
   }
 
-  /** Checks a write before it is proposed; returns null if it may be. */
-  private @Nullable Refusal refusal(
-      WriteCall call, StateMachine.Examined command, DiskSpace wanted) {
-    if (command.refusal() != null) {
-      return command.refusal();
+  /** Returns what the write has to wait for before it is proposed, or null. */
+  private @Nullable String backlog(WriteCall call, int answer) {
+    WriteCall ahead = call.state() == State.HELD ? null : held.ahead(answer);
+    if (ahead != null) {
+      return ahead.backlog();
     }
-    if (command.level() > ports.machine().level()) {
-      return Refusal.levelTooLow();
-    }
-    if (ports.log().unwrittenBytes() > context.config.maxUnwrittenBytes()) {
-      return Refusal.overloaded("bytes on their way to the disk");
-    }
-    LogCapacity onHeap = heapRoom.get();
-    if (onHeap == LogCapacity.NONE) {
-      return Refusal.overloaded("log behind the last snapshot");
-    }
-    if (onHeap == LogCapacity.RESERVE && wanted != DiskSpace.RESERVE) {
-      return Refusal.overloaded("keys and values for this heap: only deletes are taken");
-    }
-    return hasRoom(wanted, call.command().length()) ? null : noRoom();
+    return answer > 0 && !answers.hasRoom(answer)
+        ? "entries to be answered with"
+        : admission.backlog();
   }
 
-  /**
-   * The refusal during a shortage. Names the shortage only if this node has it; other nodes report
-   * only that they accept no entries.
-   */
-  private Refusal noRoom() {
-    Shortage shortage = ports.log().shortage();
-    return shortage == null || shortage == Shortage.ROOM
-        ? Refusal.diskFull()
-        : Refusal.overloaded("a node's files: " + shortage.condition());
+  private void hold(WriteCall call, int answer, String backlog) {
+    if (call.state() == State.HELD || held.offer(call, answer)) {
+      call.becomesHeld(backlog);
+    } else {
+      finish(call, Refusal.overloaded(backlog));
+    }
   }
 
-  /**
-   * Whether the log has space for the write. During a known shortage the core decides, because
-   * other nodes may have space.
-   */
-  private boolean hasRoom(DiskSpace wanted, int bytes) {
-    LogCapacity room = ports.log().room(bytes);
-    return wanted == DiskSpace.RESERVE
-        ? room != LogCapacity.NONE
-        : room == LogCapacity.FREE || context.isShort();
+  /** Routes held writes as far as this node has caught up, or no longer leads. */
+  void releaseHeld() {
+    if (!held.isEmpty() && held.release(this::route)) {
+      context.wake();
+    }
   }
 
   private void await(WriteCall call) {
@@ -332,7 +314,7 @@ public final class WriteRouter {
     }
     Check.that(call.state() == State.FORWARDED, "a reply belongs to a forwarded write");
     boolean unknown = reply.isRefusedFor(Reason.OUTCOME_UNKNOWN);
-    if (unknown && findsItsFateHere(call)) {
+    if (unknown && call.mark != null) {
       // This node will apply the write or an entry of a later term (safety rule 3.5).
       call.becomes(State.WATCHED);
       return;
@@ -379,6 +361,9 @@ public final class WriteRouter {
     if (!marked.isEmpty()) {
       watchMarked(entry, answer);
     }
+    if (!held.isEmpty()) {
+      context.wake();
+    }
   }
 
   private void watchMarked(LogEntry entry, Bytes answer) {
@@ -393,11 +378,13 @@ public final class WriteRouter {
 
   /**
    * Whether this node waits for the fate of the write itself instead of calling it unknown. Only
-   * for writes without an id, which must not be sent twice, and only at level 2.
+   * for writes without an id, which must not be sent twice, and only from level 2 on. A fenced
+   * replica must not answer from its own state (safety rule 7.1).
    */
   private boolean findsItsFateHere(WriteCall call) {
     return !call.request.identified()
         && call.request.routing() == WriteRequest.Routing.ANY
+        && context.mayGiveResults()
         && ports.machine().level() >= 2;
   }
 
@@ -405,6 +392,7 @@ public final class WriteRouter {
   private void sendAgain(WriteCall call) {
     if (!call.isDone()) {
       forwarded.remove(call);
+      releaseAnswer(call);
       call.becomesDropped();
       await(call);
       context.wake();
@@ -455,6 +443,10 @@ public final class WriteRouter {
   }
 
   private void onDeadline(WriteCall call) {
+    if (call.state() == State.HELD) {
+      finish(call, Refusal.overloaded(call.backlog()));
+      return;
+    }
     if (call.state() != State.WAITING && call.state() != State.QUEUED) {
       finish(call, call.unknown(Cause.DEADLINE));
       return;
@@ -503,11 +495,16 @@ public final class WriteRouter {
     for (WriteCall call : waiting.takeAll()) {
       finish(call, ofWaiting);
     }
+    held.calls().forEach(call -> finish(call, ofWaiting));
   }
 
   /** Whether this node has no open writes. */
   public boolean isIdle() {
-    return forwarded.isEmpty() && marked.isEmpty() && pending.calls().isEmpty() && waiting.isIdle();
+    return forwarded.isEmpty()
+        && marked.isEmpty()
+        && pending.calls().isEmpty()
+        && waiting.isIdle()
+        && held.isEmpty();
   }
 
   private void finish(WriteCall call, Refusal refusal) {
@@ -525,13 +522,20 @@ public final class WriteRouter {
     context.closed();
     if (call.state() == State.FORWARDED) {
       forwarded.remove(call);
+    } else if (call.state() == State.HELD) {
+      held.remove(call);
     }
     if (!marked.isEmpty()) {
       marked.forget(call);
     }
-    if (call.answerBytes() > 0) {
-      answers.end(call.answerBytes());
-    }
+    releaseAnswer(call);
     call.answer(call.truthOf(outcome));
+  }
+
+  private void releaseAnswer(WriteCall call) {
+    int reserved = call.takeAnswerBytes();
+    if (reserved > 0) {
+      answers.end(reserved);
+    }
   }
 }

@@ -13,7 +13,6 @@ import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Fence;
-import raftkv.ports.LogCapacity;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.Shortage;
@@ -94,15 +93,9 @@ public final class Snapshotter {
     return appliedBytes - coveredBytes;
   }
 
-  /**
-   * Which writes the heap has space for. {@code NONE} until the next snapshot is written, {@code
-   * RESERVE} if only deletes are accepted.
-   */
-  public LogCapacity room() {
-    if (logBytes() > policy().overloadBytes(stateBytes())) {
-      return LogCapacity.NONE;
-    }
-    return policy().isFull(ports.machine().dataBytes()) ? LogCapacity.RESERVE : LogCapacity.FREE;
+  /** Whether the log takes so much heap that writes have to wait for the next snapshot. */
+  public boolean isOverdue() {
+    return logBytes() > policy().overloadBytes(stateBytes());
   }
 
   boolean isSaving() {

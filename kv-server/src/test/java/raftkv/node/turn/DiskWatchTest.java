@@ -10,6 +10,7 @@ import raftkv.node.ClusterNode;
 import raftkv.node.MemoryCluster;
 import raftkv.node.VirtualTime;
 import raftkv.node.contract.NodeFailure;
+import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.ports.ExitCode;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
@@ -144,7 +145,7 @@ class DiskWatchTest {
     Answer<Outcome<Written>> first = node.write("x=" + "1".repeat(2_000));
     cluster.pass(1);
 
-    Outcome<Written> second = cluster.await(node.write("y=1"));
+    Outcome<Written> second = cluster.await(node.write("y=1", true, Routing.ANY, 100));
 
     assertThat(second).matches(outcome -> outcome.isRefusedFor(Reason.OVERLOADED));
     assertThat(second.refusal().fate()).isEqualTo(Refusal.Fate.NOT_APPLIED);

@@ -1,0 +1,68 @@
+package raftkv.node.requests;
+
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
+import raftkv.ports.LogCapacity;
+import raftkv.ports.Refusal;
+import raftkv.ports.Shortage;
+import raftkv.ports.StateMachine;
+
+/**
+ * Decides whether the leader may propose a write. A lasting obstacle is a {@link #refusal}; one
+ * that clears by itself is a {@link #backlog}, for which the write waits (ADR 53). Owned by the
+ * loop.
+ */
+final class WriteAdmission {
+  private final NodeContext context;
+  private final NodePorts ports;
+  private final BooleanSupplier snapshotOverdue;
+
+  WriteAdmission(NodeContext context, NodePorts ports, BooleanSupplier snapshotOverdue) {
+    this.context = context;
+    this.ports = ports;
+    this.snapshotOverdue = snapshotOverdue;
+  }
+
+  /** Returns why the command is rejected, or null. */
+  @Nullable Refusal refusal(StateMachine.Examined command, int sizeBytes) {
+    if (command.refusal() != null) {
+      return command.refusal();
+    }
+    if (command.level() > ports.machine().level()) {
+      return Refusal.levelTooLow();
+    }
+    if (!command.freesSpace() && context.config.snapshots().isFull(ports.machine().dataBytes())) {
+      return Refusal.storeFull();
+    }
+    return hasDiskSpace(command, sizeBytes) ? null : shortage();
+  }
+
+  /** Returns what this node has to work off before it proposes anything, or null. */
+  @Nullable String backlog() {
+    if (ports.log().unwrittenBytes() > context.config.maxUnwrittenBytes()) {
+      return "bytes on their way to the disk";
+    }
+    return snapshotOverdue.getAsBoolean() ? "log behind the last snapshot" : null;
+  }
+
+  /**
+   * The refusal during a shortage. Names the shortage only if this node has it; other nodes report
+   * only that they accept no entries.
+   */
+  Refusal shortage() {
+    Shortage shortage = ports.log().shortage();
+    return shortage == null || shortage == Shortage.ROOM
+        ? Refusal.diskFull()
+        : Refusal.overloaded("a node's files: " + shortage.condition());
+  }
+
+  /** During a known shortage the core decides, because other nodes may have space. */
+  private boolean hasDiskSpace(StateMachine.Examined command, int sizeBytes) {
+    LogCapacity capacity = ports.log().room(sizeBytes);
+    return command.freesSpace()
+        ? capacity != LogCapacity.NONE
+        : capacity == LogCapacity.FREE || context.isShort();
+  }
+}

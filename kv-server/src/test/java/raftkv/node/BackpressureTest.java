@@ -1,0 +1,111 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import raftkv.node.contract.WriteRequest.Routing;
+import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.ports.Written;
+
+/** Writes that reach a leader whose snapshot is overdue (ADR 53). */
+class BackpressureTest {
+  /** A sixteenth of it may be held. */
+  private static final long HEAP_BYTES = 1_600_000;
+
+  private static final Outcome<Written> OVERLOADED =
+      Outcome.refused(Refusal.overloaded("log behind the last snapshot"));
+
+  private final MemoryCluster cluster =
+      SnapshotFixture.formed(
+          214,
+          new SnapshotPolicy(
+              1_000, 1_000, 2_000, 1 << 30, HEAP_BYTES, 8, 500_000_000, 100_000_000));
+  private final ClusterNode leader = cluster.leaderNow();
+
+  @BeforeEach
+  void fallBehind() {
+    leader.snapshots.full = true;
+    cluster.await(leader.write("k=" + "x".repeat(2_000)));
+  }
+
+  @Test
+  void writesWaitAndAreAppliedInArrivalOrder() {
+    List<String> commands = IntStream.range(0, 1_500).mapToObj(i -> "k=" + i).toList();
+    List<Answer<Outcome<Written>>> answers = commands.stream().map(leader::write).toList();
+    Answer<Outcome<Written>> forwarded = cluster.otherThan(leader).write("k=last");
+    cluster.pass(500);
+    assertThat(answers).noneMatch(Answer::isThere);
+
+    leader.snapshots.full = false;
+
+    assertThat(cluster.await(forwarded)).matches(Outcome::isDone);
+    assertThat(answers).allMatch(answer -> answer.get().isDone());
+    assertThat(leader.machine.commands).containsSequence(commands).endsWith("k=last");
+  }
+
+  @Test
+  void aWriteThatExpiresIsNeverAppliedAndFreesItsMemory() {
+    String large = "x".repeat(60_000);
+    Answer<Outcome<Written>> patient = leader.write("patient=1");
+    assertThat(cluster.await(leader.write("expired=" + large, true, Routing.ANY, 100)))
+        .isEqualTo(OVERLOADED);
+    Answer<Outcome<Written>> next = leader.write("next=" + large);
+    cluster.pass(1);
+
+    leader.snapshots.full = false;
+
+    assertThat(cluster.await(patient)).matches(Outcome::isDone);
+    assertThat(cluster.await(next)).matches(Outcome::isDone);
+    assertThat(leader.machine.get("expired")).isNull();
+  }
+
+  @Test
+  void largeWritesAboveTheLimitAreRejectedWhileSmallOnesStillWait() {
+    String half = "k=" + "x".repeat(50_000 - 2);
+    List<Answer<Outcome<Written>>> fitting = List.of(leader.write(half), leader.write(half));
+    Answer<Outcome<Written>> excess = leader.write(half);
+    Answer<Outcome<Written>> small = leader.write("small=1");
+    cluster.pass(1);
+
+    assertThat(fitting).noneMatch(Answer::isThere);
+    assertThat(excess.get()).isEqualTo(OVERLOADED);
+    assertThat(small.isThere()).isFalse();
+  }
+
+  @Test
+  void heldWritesDoNotCrowdOutReads() {
+    for (int i = 0; i < 17_000; i++) {
+      leader.write("k=1");
+      cluster.time.pass(1);
+    }
+
+    assertThat(leader.status().waitingRequests()).isEqualTo(8_192);
+    assertThat(cluster.await(leader.read("k"))).matches(Outcome::isDone);
+  }
+
+  @Test
+  void heldWritesGoToTheNextLeader() {
+    Answer<Outcome<Written>> answer = leader.write("k=1", false, Routing.ANY, 5_000);
+    cluster.pass(1);
+
+    cluster.await(leader.transfer(null));
+
+    assertThat(cluster.await(answer)).matches(Outcome::isDone);
+  }
+
+  @Test
+  void heldWritesAreAnsweredWhenTheNodeStops() {
+    Answer<Outcome<Written>> answer = leader.write("k=1");
+    cluster.pass(1);
+    cluster.cutOff(leader);
+
+    leader.runtime().stop(() -> {});
+
+    assertThat(cluster.await(answer)).isEqualTo(Outcome.refused(Refusal.notReady("stopping")));
+  }
+}

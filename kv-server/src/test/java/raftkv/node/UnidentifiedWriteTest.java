@@ -1,0 +1,105 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import raftkv.node.contract.WriteRequest;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.ports.Written;
+import raftkv.raft.Bytes;
+import raftkv.raft.NodeId;
+import raftkv.state.KvStateMachine;
+import raftkv.state.lease.Lease;
+import raftkv.state.model.CommandCodec;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvCommand;
+import raftkv.state.model.KvLimits;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.ModelLimits;
+import raftkv.state.model.Put;
+import raftkv.state.model.RaiseLevel;
+import raftkv.state.model.RevokeLease;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
+
+/** Writes without an id, whose fate the receiving node finds in its own log (safety rule 3.5). */
+class UnidentifiedWriteTest {
+  private static final Bytes KEY = TextMachine.command("key");
+  private static final Put PUT = new Put(null, KEY, KvValue.text("value"));
+
+  private final MemoryCluster cluster = new MemoryCluster(3, 102);
+  private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
+  private final ClusterNode leader;
+  private final ClusterNode follower;
+
+  UnidentifiedWriteTest() {
+    cluster.limits = KvLimits.DEFAULTS.encode();
+    cluster.machines = node -> machines.computeIfAbsent(node.id, id -> new KvStateMachine());
+    for (int id = 1; id <= 3; id++) {
+      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+    }
+    cluster.startAll();
+    leader = cluster.awaitLeader();
+    follower = cluster.otherThan(leader);
+    raiseTo(2);
+  }
+
+  @Test
+  void aWriteThatIsProposedTwiceReturnsItsResponseBudget() {
+    TxnStep deleteAll = new TxnStep.Remove(KeyRange.prefix(KEY), true);
+    Txn reserves1MiB = new Txn(null, new TxnBranches(List.of(), List.of(deleteAll), List.of()));
+    cluster.cutOff(leader);
+    List<Answer<Outcome<Written>>> answers =
+        Stream.generate(() -> write(leader, reserves1MiB)).limit(16).toList();
+    ClusterNode next = cluster.awaitLeaderOtherThan(leader);
+    answers.forEach(overwritten -> cluster.await(write(next, PUT)));
+    cluster.network.failsForwards = Refusal.notReady("no link");
+    cluster.network.heal();
+    cluster.pass(500);
+
+    assertThat(cluster.await(next.transfer(leader.id))).matches(Outcome::isDone);
+
+    answers.forEach(answer -> assertThat(cluster.await(answer)).matches(Outcome::isDone));
+    assertThat(cluster.await(write(leader, reserves1MiB))).matches(Outcome::isDone);
+  }
+
+  /** Safety rule 7.1. */
+  @Test
+  void aFencedReplicaDoesNotAnswerFromItsOwnState() {
+    cluster.network.losesOffers = true;
+    machine(follower).leases().add(new Lease(7, 60_000, 1, 60_000, false));
+    cluster.await("the fence", () -> follower.status().fence() != null);
+
+    Answer<Outcome<Written>> revoke = write(follower, new RevokeLease(null, 7));
+    cluster.time.pass(1);
+    cluster.network.breakForwards(follower.id);
+
+    assertThat(cluster.await(revoke))
+        .matches(outcome -> outcome.isRefusedFor(Refusal.Reason.OUTCOME_UNKNOWN));
+  }
+
+  private void raiseTo(int level) {
+    cluster.await(write(leader, new RaiseLevel(level, ModelLimits.withHistory(1 << 20))));
+    cluster.await("the level", () -> machine(follower).level() == level);
+  }
+
+  private KvStateMachine machine(ClusterNode node) {
+    return Objects.requireNonNull(machines.get(node.id));
+  }
+
+  private Answer<Outcome<Written>> write(ClusterNode node, KvCommand command) {
+    Answer<Outcome<Written>> answer = new Answer<>();
+    long deadline = cluster.time.nowNanos() + 5_000 * VirtualTime.MILLI;
+    WriteRequest request =
+        new WriteRequest(CommandCodec.encode(command), false, WriteRequest.Routing.ANY, deadline);
+    node.runtime().requests().write(request, answer);
+    return answer;
+  }
+}
