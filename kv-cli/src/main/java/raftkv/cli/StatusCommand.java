@@ -41,7 +41,8 @@ final class StatusCommand implements Callable<Integer> {
       paramLabel = "STATE",
       description =
           "Wait for: leader (one serves, and the nodes asked heard from it within a second), or"
-              + " healthy (all nodes asked answer, are well, and follow one leader).")
+              + " healthy (all nodes asked respond, follow one leader, and lag by at most a"
+              + " second).")
   private @Nullable Awaited awaited;
 
   /** The states that the command can wait for. */
@@ -60,11 +61,15 @@ final class StatusCommand implements Callable<Integer> {
     Duration timeout = awaited == null ? whole.dividedBy(2) : ATTEMPT_TIMEOUT;
     RemainingTime time = new RemainingTime(whole);
     ClusterView view = ClusterView.ask(cluster, time.atMost(timeout));
-    while (!isReached(view) && !time.isOver()) {
+    CatchUp catchUp = new CatchUp(shared.client());
+    while (obstacle(view, catchUp) != null && !time.isOver()) {
+      if (awaited == Awaited.HEALTHY) {
+        catchUp.refresh(time);
+      }
       LockSupport.parkNanos(PAUSE_NANOS);
       view = ClusterView.ask(cluster, time.atMost(timeout));
     }
-    boolean reached = isReached(view);
+    String obstacle = obstacle(view, catchUp);
     // With --port only that node is shown, not its view of the others.
     print(shared, view, shared.isPinned() ? null : view.members(cluster, time.atMost(timeout)));
     if (!view.anyAnswered()) {
@@ -75,17 +80,24 @@ final class StatusCommand implements Callable<Integer> {
           .println("  What now: start the nodes, or name others by --endpoints or --port");
       return ExitCode.UNAVAILABLE;
     }
-    if (!reached) {
-      shared.terminal().err().println("kv-cli: status: still not so when the time was up");
+    if (obstacle != null) {
+      new ResultPrinter(shared).note("status: still not so when the time was up: " + obstacle);
     }
-    return reached ? ExitCode.DONE : ExitCode.UNAVAILABLE;
+    return obstacle == null ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
 
-  private boolean isReached(ClusterView view) {
+  /** Returns why the cluster is not in the awaited state, or null if it is. */
+  private @Nullable String obstacle(ClusterView view, CatchUp catchUp) {
     if (awaited == null) {
-      return true;
+      return null;
     }
-    return awaited == Awaited.LEADER ? view.hasSettledLeader() : view.isHealthy();
+    if (!view.hasSettledLeader()) {
+      return "there is no stable leader";
+    }
+    if (awaited == Awaited.LEADER) {
+      return null;
+    }
+    return view.isHealthy() ? catchUp.lag(view) : "a node is down or not ready";
   }
 
   private static void print(

@@ -1,12 +1,15 @@
 package raftkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status.Code;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -14,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.cli.CallFixture.Call;
+import raftkv.client.fake.FakeStore;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
 
@@ -142,6 +146,37 @@ class ClusterCommandsTest {
 
     assertThat(healthy.code()).isEqualTo(3);
     assertThat(healthy.err()).contains("still not so");
+  }
+
+  @Test
+  void laggingFollowerIsNotHealthy() {
+    fixture.cluster().store().skipTo(5_000);
+    fixture.cluster().node(3).lagBy(3_531);
+
+    assertThat(fixture.call("status", "--wait", "healthy", "--timeout", "300ms").code())
+        .isEqualTo(3);
+    assertThat(fixture.callAt(3, "status", "--wait", "healthy", "--timeout", "300ms").code())
+        .isEqualTo(3);
+    assertThat(fixture.call("status", "--wait", "leader").code()).isZero();
+  }
+
+  @Test
+  void followerThatTrailsUnderWriteLoadIsHealthy() {
+    FakeStore store = fixture.cluster().store();
+    store.skipTo(5_000);
+    fixture.cluster().node(3).lagBy(100);
+
+    CompletableFuture<Call> call =
+        CompletableFuture.supplyAsync(() -> fixture.call("status", "--wait", "healthy"));
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .until(
+            () -> {
+              store.skipTo(store.index() + 100);
+              return call.isDone();
+            });
+
+    assertThat(call.join().code()).isZero();
   }
 
   /** The leader is not asked, but the followers hear from it. */

@@ -45,7 +45,7 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
 
   private StatusResponse status() {
     FakeCluster.Leadership leadership = node.cluster().leadership();
-    long index = node.cluster().store().index();
+    long index = node.cluster().store().index() - node.lag();
     boolean leads = leadership.leaderId() == node.id();
     StatusResponse.Builder status =
         StatusResponse.newBuilder()

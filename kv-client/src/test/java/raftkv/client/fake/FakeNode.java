@@ -33,6 +33,7 @@ public final class FakeNode implements AutoCloseable {
   private int leaderQuestions;
   private int pipelinesRefused;
   private boolean hung;
+  private long lag;
   private boolean old;
 
   FakeNode(FakeCluster cluster, int id) {
@@ -132,6 +133,15 @@ public final class FakeNode implements AutoCloseable {
    */
   public synchronized int leaderQuestions() {
     return leaderQuestions;
+  }
+
+  /** Makes this node report that it lacks the last entries of the log. */
+  public synchronized void lagBy(long entries) {
+    lag = entries;
+  }
+
+  synchronized long lag() {
+    return lag;
   }
 
   ResponseHeader header() {
