@@ -7,9 +7,10 @@ health_usage() {
   cat <<'END'
 Whether the node of a data directory serves, as its own health service says. Starts no Java.
 
-  kv-server health [--data-dir DIR]
+  kv-server health [--data-dir DIR | --config FILE]
 
   --data-dir DIR   the node's data directory; default: KV_DATA_DIR, else data/node<id> with KV_ID
+  --config FILE    the node's configuration file, for its data-dir or id; default: KV_CONFIG
 
 Exit codes: 0 it serves; 1 it does not, or has said nothing for 5 seconds, and why; 2 wrong options.
 END
@@ -23,21 +24,25 @@ not_serving() {
 health() {
   data=${KV_DATA_DIR:-}
   id=${KV_ID:-}
+  config=${KV_CONFIG:-}
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) health_usage; exit 0 ;;
       --data-dir=*) data=${1#*=} ;;
       --id=*) id=${1#*=} ;;
-      --data-dir | --id)
+      --config=*) config=${1#*=} ;;
+      --data-dir | --id | --config)
         [ $# -gt 1 ] || die "health: $1 needs a value"
-        if [ "$1" = --id ]; then id=$2; else data=$2; fi
+        case $1 in --id) id=$2 ;; --config) config=$2 ;; *) data=$2 ;; esac
         shift ;;
       *) die "health: unexpected '$1'; see kv-server health --help" ;;
     esac
     shift
   done
+  if [ -z "$data" ] && [ -n "$config" ]; then read_config "$config"; fi
+  case $data in \~ | \~/*) [ -e "$data" ] || data=${HOME:-}${data#?} ;; esac
   if [ -z "$data" ]; then
-    [ -n "$id" ] || die "health: --data-dir is missing (or the variable KV_DATA_DIR)"
+    [ -n "$id" ] || die "health: --data-dir is missing (or --config, or the variable KV_DATA_DIR)"
     data=data/node$id
   fi
   read_health "$data/health"
@@ -48,6 +53,52 @@ health() {
   case $state in
     serving*) printf '%s\n' "$state" ;;
     *) not_serving "$state" ;;
+  esac
+}
+
+# Sets data and id, unless they are set, by the rules of class raftkv.server.ConfigValue.
+read_config() {
+  [ -r "$1" ] && [ ! -d "$1" ] || die "health: --config $1 cannot be read"
+  bom=$(printf '\357\273\277')
+  cr=$(printf '\r')
+  while IFS= read -r lines || [ -n "$lines" ]; do
+    # A carriage return ends a line too.
+    lines=$lines$cr
+    while [ -n "$lines" ]; do
+      line=${lines%%"$cr"*}
+      lines=${lines#*"$cr"}
+      read_setting "${line#"$bom"}"
+    done
+  done <"$1"
+}
+
+read_setting() {
+  trim "${1%%=*}"
+  name=$value
+  trim "${1#*=}"
+  case $name in
+    id) unquote; id=${id:-$value} ;;
+    data-dir)
+      literal=$value
+      case $value in \"*\") literal=${value#?}; literal=${literal%?} ;; esac
+      if [ -e "$literal" ]; then value=$literal; else unquote; fi
+      data=${data:-$value} ;;
+  esac
+}
+
+# Sets value to the argument without surrounding whitespace.
+trim() {
+  value=${1#"${1%%[![:space:]]*}"}
+  value=${value%"${value##*[![:space:]]}"}
+}
+
+# Removes the quotes and the comment from value.
+unquote() {
+  case $value in
+    \"*) value=${value#?}; value=${value%%\"*} ;;
+    \'*) value=${value#?}; value=${value%%\'*} ;;
+    \#*) value= ;;
+    *) trim "${value%%[[:space:]]\#*}" ;;
   esac
 }
 

@@ -3,6 +3,8 @@ package raftkv.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
@@ -60,6 +64,24 @@ class HealthIT {
     assertThat(missing.lastErrorLine()).contains("no node has started in " + directory);
     assertThat(nothing.exitCode()).isEqualTo(2);
     assertThat(nothing.lastErrorLine()).contains("--data-dir");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      quoteCharacter = '`',
+      value = {
+        "data-dir = r1 # on the SSD, r1",
+        "data-dir='d #1' # quoted,   d #1",
+        "data-dir = \"d1\",          d1",
+        "data-dir = old # in use,    old # in use",
+        "data-dir = # the default,   data/node7"
+      })
+  void findsTheDirectoryInTheConfigurationFile(String line, String expected) throws IOException {
+    Files.createDirectory(directory.resolve("old # in use"));
+    Files.writeString(directory.resolve("conf"), "\ufeff" + line + "\r\n#id = 1\r\nid = 7");
+
+    assertThat(health("--config", "conf").lastErrorLine())
+        .contains("(" + expected + "/health is missing)");
   }
 
   private void awaitHealth(NodeProcess node, int code, String words) {

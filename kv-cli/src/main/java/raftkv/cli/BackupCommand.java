@@ -2,7 +2,6 @@ package raftkv.cli;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -76,9 +75,8 @@ final class BackupCommand implements Callable<Integer> {
   }
 
   private int notWritten(RootCommand shared, IOException cause) {
-    String kind = cause instanceof FileSystemException ? cause.getClass().getSimpleName() : "";
     new ResultPrinter(shared)
-        .note("backup: not written to " + path + ": " + kind + " " + cause.getMessage());
+        .note("backup: not written to " + path + ": " + FileError.describe(cause));
     return ExitCode.UNAVAILABLE;
   }
 

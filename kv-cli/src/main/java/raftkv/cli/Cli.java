@@ -240,9 +240,7 @@ public final class Cli {
       return ExitCode.DONE;
     }
     if (failure instanceof IOException || failure instanceof UncheckedIOException) {
-      terminal
-          .err()
-          .println("kv-cli: cannot read: " + Excerpt.of(String.valueOf(failure.getMessage())));
+      terminal.err().println("kv-cli: cannot read: " + Excerpt.of(FileError.describe(failure)));
       return ExitCode.USAGE;
     }
     StringWriter trace = new StringWriter();

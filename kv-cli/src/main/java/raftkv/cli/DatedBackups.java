@@ -24,7 +24,7 @@ record DatedBackups(Path directory) {
   /** Returns the name for a backup of this time. Creates the directory if it does not exist. */
   Path at(Instant time) throws IOException {
     if (!Files.exists(directory)) {
-      Files.createDirectory(
+      Files.createDirectories(
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
     }

@@ -70,7 +70,7 @@ final class DiagnoseCommand implements Callable<Integer> {
     } catch (FileAlreadyExistsException e) {
       throw new UsageError(target + " exists already");
     } catch (IOException e) {
-      throw new UsageError(target + " cannot be written: " + e);
+      throw new UsageError("the zip file cannot be written: " + FileError.describe(e));
     }
     new ResultPrinter(shared).print("wrote " + target, new Json().with("file", target.toString()));
     return silent == 0 ? ExitCode.DONE : ExitCode.UNAVAILABLE;

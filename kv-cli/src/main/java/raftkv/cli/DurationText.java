@@ -2,43 +2,67 @@ package raftkv.cli;
 
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
 
-/** Parses durations: 5 and 5s are seconds; 500ms, 1m and 0.5s are valid too. */
+/** Parses durations: 5 and 5s are seconds; 500ms, 0.5s, 1m, 1h30m and 7d are valid too. */
 final class DurationText implements CommandLine.ITypeConverter<Duration> {
-  /** The maximum. Deadlines count nanoseconds in 63 bits, which is far more. */
-  private static final Duration LONGEST = Duration.ofDays(1);
+  /** Deadlines count nanoseconds in 63 bits, which is 292 years. */
+  private static final int MAX_DAYS = 3_650;
 
-  private static final Pattern TIME = Pattern.compile("([0-9]+(?:[.][0-9]+)?)(ms|s|m|h|)");
+  private static final String NUMBER = "[0-9]+(?:[.][0-9]+)?";
+  private static final Pattern PART = Pattern.compile("(" + NUMBER + ")(ms|s|m|h|d)");
+
+  /** Parses the timeout of a request, which is at most a day. */
+  static final class Timeout implements CommandLine.ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      return atMost(1, text);
+    }
+  }
 
   @Override
   public Duration convert(String text) {
-    Matcher time = TIME.matcher(text);
-    if (!time.matches()) {
-      throw mistake(text);
+    return atMost(MAX_DAYS, text);
+  }
+
+  /** Parses a duration that is not the value of an option. */
+  static Duration parse(String text) {
+    try {
+      return atMost(MAX_DAYS, text);
+    } catch (CommandLine.TypeConversionException mistake) {
+      throw new UsageError(String.valueOf(mistake.getMessage()));
     }
-    BigDecimal unitNanos =
-        switch (time.group(2)) {
-          case "ms" -> BigDecimal.valueOf(1_000_000L);
-          case "m" -> BigDecimal.valueOf(60_000_000_000L);
-          case "h" -> BigDecimal.valueOf(3_600_000_000_000L);
-          default -> BigDecimal.valueOf(1_000_000_000L);
-        };
-    BigDecimal nanos = new BigDecimal(time.group(1)).multiply(unitNanos);
-    if (nanos.compareTo(BigDecimal.valueOf(LONGEST.toNanos())) > 0) {
+  }
+
+  private static Duration atMost(int days, String text) {
+    Matcher part = PART.matcher(text.matches(NUMBER) ? text + "s" : text);
+    BigDecimal nanos = BigDecimal.ZERO;
+    while (part.lookingAt()) {
+      BigDecimal unit = BigDecimal.valueOf(unit(part.group(2)).toNanos(1));
+      nanos = nanos.add(new BigDecimal(part.group(1)).multiply(unit));
+      part.region(part.end(), part.regionEnd());
+    }
+    if (part.regionStart() < part.regionEnd() || nanos.compareTo(BigDecimal.ONE) < 0) {
       throw new CommandLine.TypeConversionException(
-          "'" + text + "' is too long: a day, 24h, is the most");
+          "invalid duration '" + text + "': use a positive number with ms, s, m, h or d");
     }
-    if (nanos.compareTo(BigDecimal.ONE) < 0) {
-      throw mistake(text);
+    if (nanos.compareTo(BigDecimal.valueOf(TimeUnit.DAYS.toNanos(days))) > 0) {
+      throw new CommandLine.TypeConversionException(
+          "'" + text + "' is too long: the maximum is " + days + "d");
     }
     return Duration.ofNanos(nanos.longValue());
   }
 
-  private static CommandLine.TypeConversionException mistake(String text) {
-    return new CommandLine.TypeConversionException(
-        "'" + text + "' is no time above zero: write 5 or 5s for seconds, 500ms, 1m");
+  private static TimeUnit unit(String suffix) {
+    return switch (suffix) {
+      case "ms" -> TimeUnit.MILLISECONDS;
+      case "m" -> TimeUnit.MINUTES;
+      case "h" -> TimeUnit.HOURS;
+      case "d" -> TimeUnit.DAYS;
+      default -> TimeUnit.SECONDS;
+    };
   }
 }

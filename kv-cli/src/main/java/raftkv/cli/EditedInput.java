@@ -5,6 +5,7 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jline.reader.Candidate;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
@@ -61,6 +62,19 @@ final class EditedInput implements ShellInput, AutoCloseable {
       throw new InterruptedIOException("the input was given up");
     } catch (EndOfFileException end) {
       return null;
+    }
+  }
+
+  @Override
+  public Stream<String> preview() {
+    return Stream.empty();
+  }
+
+  @Override
+  public void discard(ResultPrinter printer) throws InterruptedIOException {
+    printer.note("ignoring the rest of this command's input: press Ctrl-C to continue");
+    while (next("ignored> ") != null) {
+      // Pasted lines keep arriving after the error.
     }
   }
 

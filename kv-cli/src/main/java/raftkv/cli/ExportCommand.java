@@ -43,6 +43,8 @@ final class ExportCommand implements Callable<Integer> {
 
   private long highestIndex;
   private long entries;
+  private long leasedEntries;
+  private String firstLeasedKey = "";
 
   @Override
   public Integer call() {
@@ -67,8 +69,20 @@ final class ExportCommand implements Callable<Integer> {
     out.println(END);
     if (!out.checkError()) {
       new ResultPrinter(shared).note(entries + " entries exported, " + state());
+      warnOfLeases(new ResultPrinter(shared));
     }
     return ExitCode.DONE;
+  }
+
+  private void warnOfLeases(ResultPrinter printer) {
+    if (leasedEntries > 0) {
+      printer.note(
+          "warning: keys with a lease or TTL: "
+              + leasedEntries
+              + ", such as '"
+              + firstLeasedKey
+              + "'. Once loaded they never expire, and a lock among them stays held");
+    }
   }
 
   private void write(ListPage page, PrintStream out) {
@@ -77,6 +91,9 @@ final class ExportCommand implements Callable<Integer> {
     for (KvEntry entry : page.entries()) {
       out.println(LoadEntry.line(entry));
       entries++;
+      if (entry.leaseId() != 0 && leasedEntries++ == 0) {
+        firstLeasedKey = entry.key();
+      }
     }
   }
 

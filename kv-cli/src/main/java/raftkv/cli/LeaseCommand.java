@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -67,7 +66,7 @@ final class LeaseCommand implements Callable<Integer> {
     ResultPrinter printer = new ResultPrinter(shared);
     try {
       switch (action) {
-        case GRANT -> print(printer, Futures.on(leases.grant(time(word))));
+        case GRANT -> print(printer, Futures.on(leases.grant(DurationText.parse(word))));
         case KEEP_ALIVE -> keepAlive(shared, leases, id(word));
         case INFO -> print(printer, id(word), Futures.on(leases.info(id(word))));
         case REVOKE -> print(printer, id(word), Futures.on(leases.revoke(id(word))));
@@ -80,14 +79,6 @@ final class LeaseCommand implements Callable<Integer> {
         return ExitCode.NOT_MET;
       }
       return new FailureReporter(shared).report("lease " + action + " " + word, failure);
-    }
-  }
-
-  private static Duration time(String text) {
-    try {
-      return new DurationText().convert(text);
-    } catch (CommandLine.TypeConversionException mistake) {
-      throw new UsageError(String.valueOf(mistake.getMessage()));
     }
   }
 

@@ -12,6 +12,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
+import raftkv.address.NodeAddress;
 import raftkv.client.CallStyle;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
@@ -67,7 +68,7 @@ final class RootCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       scope = ScopeType.INHERIT,
-      converter = DurationText.class,
+      converter = DurationText.Timeout.class,
       description =
           "For the whole call, or for each entry of a file: 5 or 5s, 500ms, 1m. Default:"
               + " KV_TIMEOUT, else 5s, if the command's own help names no other.")
@@ -176,7 +177,10 @@ final class RootCommand implements Callable<Integer> {
       endpoints = List.of(variable("KV_ENDPOINTS"));
       try {
         configOf(endpoints);
-      } catch (UsageError wrong) {
+        if (tlsCa == null) {
+          NodeAddress.checkPlaintext(endpoints);
+        }
+      } catch (UsageError | IllegalArgumentException wrong) {
         throw new UsageError("KV_ENDPOINTS: " + wrong.getMessage());
       }
     }
@@ -230,7 +234,7 @@ final class RootCommand implements Callable<Integer> {
 
   private static @Nullable Duration timeoutOf(String variable) {
     try {
-      return variable.isEmpty() ? null : new DurationText().convert(variable);
+      return variable.isEmpty() ? null : new DurationText.Timeout().convert(variable);
     } catch (CommandLine.TypeConversionException wrong) {
       throw new UsageError("KV_TIMEOUT: " + wrong.getMessage());
     }

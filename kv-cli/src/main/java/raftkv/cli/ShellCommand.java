@@ -1,11 +1,7 @@
 package raftkv.cli;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.InterruptedIOException;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +14,10 @@ import picocli.CommandLine.ParentCommand;
     description = "Read commands, one a line, and run them on one connection.",
     footer = {
       "",
-      "Words with blanks stand in double quotes. What a command reads from stdin follows its",
-      "line, up to an empty one. On a terminal the tab key completes commands and keys;",
-      "'exit' or Ctrl-D ends the shell. From a pipe, the exit code is the highest of all.",
+      "Quote arguments that contain spaces. A command's stdin follows its line, up to an empty"
+          + " line; a quoted \"-\" is a value, not stdin. A malformed transaction stops a script.",
+      "On a terminal, Tab completes commands and keys, and 'exit' or Ctrl-D ends the shell. From a"
+          + " pipe, the exit code is the highest of all commands.",
     })
 final class ShellCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
@@ -34,34 +31,52 @@ final class ShellCommand implements Callable<Integer> {
         return ExitCode.DONE;
       }
     }
-    BufferedReader lines =
-        new BufferedReader(new InputStreamReader(shared.terminal().in(), StandardCharsets.UTF_8));
-    return runAll(shared, prompt -> lines.readLine());
+    return runAll(shared, new ScriptInput(shared.terminal().in()));
   }
 
   private static int runAll(RootCommand shared, ShellInput input) throws IOException {
     int worst = ExitCode.DONE;
     while (true) {
       try {
-        String line = input.next("kv> ");
-        List<Word> words = line == null ? List.of() : Word.all(line);
-        if (line == null || isEnd(words)) {
+        String text = input.next("kv> ");
+        if (text == null || isEnd(ShellLine.approximate(text))) {
           return worst;
         }
-        if (!words.isEmpty()) {
-          String[] call = words.stream().map(Word::text).toArray(String[]::new);
-          worst = ExitCode.worse(worst, shared.run(input.block(), call));
-        }
-      } catch (UsageError mistake) {
-        new ResultPrinter(shared).note(String.valueOf(mistake.getMessage()));
-        worst = ExitCode.worse(worst, ExitCode.USAGE);
+        worst = ExitCode.worse(worst, run(shared, input, text));
+      } catch (UsageError undecodable) {
+        return ExitCode.worse(worst, report(shared, undecodable));
       } catch (InterruptedIOException lineIsGivenUp) {
         // The next one follows.
       }
     }
   }
 
-  private static boolean isEnd(List<Word> words) {
-    return !words.isEmpty() && (words.get(0).is("exit") || words.get(0).is("quit"));
+  private static int run(RootCommand shared, ShellInput input, String text) throws IOException {
+    ShellBlock stdin;
+    int code;
+    try {
+      ShellLine line = new ShellLine(Word.all(text));
+      if (line.isTxnClause()) {
+        throw new UsageError("'" + text.strip() + "' is outside a transaction");
+      }
+      stdin = new ShellBlock(input, line);
+      code = line.words().isEmpty() ? ExitCode.DONE : shared.run(stdin, line.arguments());
+    } catch (UsageError mistake) {
+      stdin = new ShellBlock(input, ShellLine.approximate(text));
+      code = report(shared, mistake);
+    }
+    if (stdin.mayContinueAfter(code)) {
+      input.discard(new ResultPrinter(shared));
+    }
+    return code;
+  }
+
+  private static int report(RootCommand shared, UsageError mistake) {
+    new ResultPrinter(shared).note(String.valueOf(mistake.getMessage()));
+    return ExitCode.USAGE;
+  }
+
+  private static boolean isEnd(ShellLine line) {
+    return line.startsWith("exit") || line.startsWith("quit");
   }
 }

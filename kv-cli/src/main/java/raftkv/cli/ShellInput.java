@@ -1,9 +1,8 @@
 package raftkv.cli;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.io.InterruptedIOException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The lines of a shell. */
@@ -11,44 +10,13 @@ interface ShellInput {
   /**
    * Returns the next line, or null after the last one.
    *
-   * @throws java.io.InterruptedIOException if the user gives the line up
+   * @throws InterruptedIOException if the user cancels the line
    */
   @Nullable String next(String prompt) throws IOException;
 
-  /**
-   * Returns the stdin of a command: the lines up to an empty one. They are read once the command
-   * needs them.
-   */
-  default InputStream block() {
-    return new InputStream() {
-      private @Nullable InputStream lines;
+  /** Returns lines that have already arrived, without consuming them or waiting for more. */
+  Stream<String> preview() throws IOException;
 
-      @Override
-      public int read() throws IOException {
-        return lines().read();
-      }
-
-      @Override
-      public int read(byte[] into, int offset, int length) throws IOException {
-        return lines().read(into, offset, length);
-      }
-
-      private InputStream lines() throws IOException {
-        InputStream known = lines;
-        if (known != null) {
-          return known;
-        }
-        StringBuilder text = new StringBuilder();
-        String line = next("  > ");
-        while (line != null && !line.isEmpty()) {
-          text.append(line).append('\n');
-          line = next("  > ");
-        }
-        InputStream read =
-            new ByteArrayInputStream(text.toString().getBytes(StandardCharsets.UTF_8));
-        lines = read;
-        return read;
-      }
-    };
-  }
+  /** Discards the input after an error, because it may be data and must not run as commands. */
+  void discard(ResultPrinter printer) throws IOException;
 }

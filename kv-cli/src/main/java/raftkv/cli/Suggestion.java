@@ -1,6 +1,7 @@
 package raftkv.cli;
 
 import java.util.Collection;
+import java.util.Locale;
 import java.util.Map;
 
 /** Suggests a known word for an unknown one. */
@@ -14,6 +15,10 @@ final class Suggestion {
           Map.entry("unset", "del"),
           Map.entry("set", "put"),
           Map.entry("read", "get"),
+          Map.entry("begin", "txn"),
+          Map.entry("multi", "txn"),
+          Map.entry("transaction", "txn"),
+          Map.entry("tx", "txn"),
           Map.entry("ls", "list"),
           Map.entry("keys", "list"),
           Map.entry("scan", "list"),
@@ -32,9 +37,15 @@ final class Suggestion {
 
   /** Returns the suggestion as the end of a sentence, or an empty string. */
   static String after(String word, Collection<String> known) {
-    String elsewhere = ELSEWHERE.getOrDefault(word, "");
-    String meant = known.contains(elsewhere) ? elsewhere : nearest(word, known);
+    String meant = meantBy(word, known);
     return meant.isEmpty() ? "" : ", did you mean '" + meant + "'?";
+  }
+
+  /** Returns the known word that was probably meant, or an empty string. */
+  static String meantBy(String word, Collection<String> known) {
+    String lower = word.toLowerCase(Locale.ROOT);
+    String elsewhere = ELSEWHERE.getOrDefault(lower, "");
+    return known.contains(elsewhere) ? elsewhere : nearest(lower, known);
   }
 
   /** Returns the known word with the fewest typing errors. Short words may have fewer errors. */

@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +53,7 @@ final class TxnCommand implements Callable<Integer> {
         file.equals("-")
             ? shared.terminal().in().readAllBytes()
             : Files.readAllBytes(Path.of(file));
+    Utf8.begin(new ByteArrayInputStream(bytes), "the transaction");
     String text = Utf8.text(bytes, 0, bytes.length);
     if (text == null) {
       throw new UsageError("the transaction is not UTF-8");

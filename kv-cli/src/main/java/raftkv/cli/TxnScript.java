@@ -3,7 +3,6 @@ package raftkv.cli;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import picocli.CommandLine;
 import raftkv.client.Compare;
 import raftkv.client.Compare.Property;
 import raftkv.client.Compare.Relation;
@@ -58,7 +57,7 @@ final class TxnScript {
   static Txn parse(String text) {
     TxnScript script = new TxnScript();
     int number = 0;
-    for (String line : text.split("\n", -1)) {
+    for (String line : text.lines().toList()) {
       number++;
       try {
         script.add(Word.all(line));
@@ -99,7 +98,7 @@ final class TxnScript {
     if (count < 2 || count > 4) {
       throw new UsageError(form);
     }
-    String key = words.get(0).text();
+    String key = operand(words.get(0));
     if (count == 2) {
       if (words.get(1).is("absent")) {
         return Compare.absent(key);
@@ -151,7 +150,7 @@ final class TxnScript {
     if (words.size() != 2 && words.size() != 4) {
       throw new UsageError("put needs a key and a value; one with blanks stands in quotes");
     }
-    TxnOperation.Put put = TxnOperation.put(words.get(0).text(), words.get(1).text());
+    TxnOperation.Put put = TxnOperation.put(operand(words.get(0)), operand(words.get(1)));
     if (words.size() == 2) {
       return put;
     }
@@ -162,18 +161,23 @@ final class TxnScript {
     if (!words.get(2).is("--ttl")) {
       throw new UsageError("behind the value stands --ttl TIME or --lease ID");
     }
-    try {
-      return put.withTtl(new DurationText().convert(value));
-    } catch (CommandLine.TypeConversionException mistake) {
-      throw new UsageError(String.valueOf(mistake.getMessage()));
-    }
+    return put.withTtl(DurationText.parse(value));
   }
 
   private static String only(List<Word> words, String operation, String what) {
     if (words.size() != 1) {
       throw new UsageError(operation + " needs " + what + "; one with blanks stands in quotes");
     }
-    return words.get(0).text();
+    return operand(words.get(0));
+  }
+
+  /** Returns a key or value. An option in its place is a mistake, as on the command line. */
+  private static String operand(Word word) {
+    if (!word.isQuoted() && word.text().matches("--[a-z].*")) {
+      throw new UsageError(
+          "unexpected option '" + word.text() + "': quote it if it is a key or a value");
+    }
+    return word.text();
   }
 
   private static long number(String text) {

@@ -76,10 +76,18 @@ final class WatchCommand implements Callable<Integer> {
       printer.changed(event);
       return;
     }
+    if (event.key().isEmpty() || event.key().indexOf('\0') >= 0) {
+      printer.note(
+          "skipped the change at index "
+              + event.index()
+              + ": KV_KEY cannot hold a key that has a zero byte or is not UTF-8");
+      return;
+    }
     ProcessBuilder shell =
         new ProcessBuilder("sh", "-c", wanted)
             .redirectOutput(ProcessBuilder.Redirect.INHERIT)
             .redirectError(ProcessBuilder.Redirect.INHERIT);
+    CallerEnvironment.restore(shell.environment());
     shell.environment().put("KV_EVENT", event.isDelete() ? "del" : "put");
     shell.environment().put("KV_KEY", event.key());
     shell.environment().put("KV_INDEX", Long.toString(event.index()));

@@ -9,44 +9,62 @@ import java.util.List;
  * @param isQuoted whether it stood in quotes; then it is never a keyword
  */
 record Word(String text, boolean isQuoted) {
+  /** Editors substitute these for ASCII quotes. Taken literally, they would name another key. */
+  private static final String TYPOGRAPHIC_QUOTES = "‘’‚“”„";
+
   boolean is(String keyword) {
     return !isQuoted && text.equals(keyword);
   }
 
-  /** Splits a line at its blanks. A '#' at the beginning of a word begins a comment. */
+  /**
+   * Splits a line at whitespace. A quote is special at the start of a word and after {@code
+   * --option=}; a '#' at the start of a word begins a comment.
+   */
   static List<Word> all(String line) {
     List<Word> words = new ArrayList<>();
-    int at = 0;
+    // Concatenated files have a byte-order mark on any line.
+    int at = line.startsWith("\ufeff") ? 1 : 0;
     while (at < line.length() && line.charAt(at) != '#') {
-      if (Character.isWhitespace(line.charAt(at))) {
-        at++;
-      } else if (line.charAt(at) == '"') {
-        StringBuilder text = new StringBuilder();
-        at = quoted(line, at + 1, text);
-        words.add(new Word(text.toString(), true));
-      } else {
-        int from = at;
-        while (at < line.length() && !Character.isWhitespace(line.charAt(at))) {
-          at++;
-        }
-        words.add(new Word(line.substring(from, at), false));
-      }
+      at = Character.isWhitespace(line.charAt(at)) ? at + 1 : read(line, at, words);
     }
     return words;
   }
 
-  /** Reads a word in quotes. Returns the place behind it. */
-  private static int quoted(String line, int from, StringBuilder text) {
-    for (int at = from; at < line.length(); at++) {
+  /** Adds the word that starts at a position, and returns the position after it. */
+  private static int read(String line, int from, List<Word> words) {
+    int end = from;
+    while (end < line.length() && !Character.isWhitespace(line.charAt(end))) {
+      end++;
+    }
+    String bare = line.substring(from, end);
+    int value = bare.startsWith("--") ? bare.indexOf('=') + 1 : 0;
+    char first = value < bare.length() ? bare.charAt(value) : ' ';
+    if (TYPOGRAPHIC_QUOTES.indexOf(first) >= 0) {
+      throw new UsageError(bare + " has a typographic quote: use \" or ', or quote the whole word");
+    }
+    if (first != '"' && first != '\'') {
+      words.add(new Word(bare, false));
+      return end;
+    }
+    StringBuilder text = new StringBuilder(bare.substring(0, value));
+    int after = quoted(line, from + value, text);
+    words.add(new Word(text.toString(), value == 0));
+    return after;
+  }
+
+  /** Reads quoted text, and returns the position after it. Single quotes have no escapes. */
+  private static int quoted(String line, int opening, StringBuilder text) {
+    char quote = line.charAt(opening);
+    for (int at = opening + 1; at < line.length(); at++) {
       char one = line.charAt(at);
-      if (one == '"') {
+      if (one == quote) {
         if (at + 1 < line.length() && !Character.isWhitespace(line.charAt(at + 1))) {
           throw new UsageError(
-              "behind the closing quote stands a blank; \\\" is a quote in a word");
+              "a space must follow the closing quote; within double quotes, \\\" is a quote");
         }
         return at + 1;
       }
-      text.append(one == '\\' ? escaped(line, ++at) : one);
+      text.append(one == '\\' && quote == '"' ? escaped(line, ++at) : one);
     }
     throw new UsageError("a quote is not closed");
   }

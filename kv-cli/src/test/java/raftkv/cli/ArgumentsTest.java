@@ -176,7 +176,7 @@ class ArgumentsTest {
     Call put = fixture.call(Map.of(name, value), "put", "k", "v");
 
     assertThat(put.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(put.err()).startsWith("kv-cli: " + name + ": '" + value + "'");
+    assertThat(put.err()).startsWith("kv-cli: " + name + ": ").contains("'" + value + "'");
     assertThat(fixture.call(Map.of(name, value), "put", "--help").code()).isZero();
   }
 

@@ -11,6 +11,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.client.KvValue;
 import raftkv.client.fake.FakeCluster.BackupFlaw;
@@ -113,5 +115,21 @@ class BackupCommandTest {
     assertThat(names()).hasSize(3).contains("kv-backup-mine.snap", "notes");
     assertThat(names()).doesNotContain(old, future);
     assertThat(fixture.call("backup", "--keep", "0", directory.toString()).code()).isEqualTo(2);
+  }
+
+  @Test
+  void keepCreatesMissingParentDirectories() {
+    Path nested = directory.resolve("missing/kv");
+
+    assertThat(fixture.call("backup", "--keep", "2", nested.toString()).code()).isZero();
+    assertThat(nested).isNotEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"backup", "diagnose"})
+  void missingDirectoryIsOneSentence(String command) {
+    assertThat(fixture.call(command, directory.resolve("missing/kv").toString()).err())
+        .contains("no such file or directory")
+        .doesNotContain("Exception");
   }
 }

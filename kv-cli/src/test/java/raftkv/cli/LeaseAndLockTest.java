@@ -12,6 +12,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.client.KvClient;
 import raftkv.client.KvValue;
@@ -194,5 +196,35 @@ class LeaseAndLockTest {
 
     assertThat(call.code()).isEqualTo(ExitCode.REFUSED);
     assertThat(call.err()).contains("the past is kept from index 2 on");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"7d, 604800000", "48h, 172800000", "1h30m, 5400000", "3650d, 315360000000"})
+  void ttlMayBeDaysOrHaveSeveralUnits(String ttl, long millis) {
+    assertThat(fixture.call("lease", "grant", ttl, "-o", "json").out())
+        .contains("\"ttl_ms\":" + millis + "}");
+    assertThat(fixture.call("put", "k", "v", "--ttl", ttl).code()).isZero();
+  }
+
+  @Test
+  void watchSkipsAKeyThatTheEnvironmentCannotHold() {
+    fixture.store("a\0b", KvValue.of("1"));
+    fixture.store("c", KvValue.of("2"));
+    Path seen = directory.resolve("seen");
+
+    Call call =
+        fixture.call("watch", "--from", "1", "--limit", "2", "--exec", "echo $KV_KEY >> " + seen);
+
+    assertThat(call.err()).hasLineCount(1).contains("index 1", "zero byte");
+    assertThat(seen).hasContent("c");
+  }
+
+  @Test
+  void exportWarnsAboutLeasedKeys() {
+    fixture.call("put", "plain", "v");
+    fixture.call("put", "job/1", "v", "--ttl", "1h");
+
+    assertThat(fixture.call("export").err()).contains("lease or TTL: 1, such as 'job/1'");
+    assertThat(fixture.call("export", "plain").err()).doesNotContain("warning");
   }
 }

@@ -6,6 +6,8 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 
 /** The command shell with lines from a pipe. */
@@ -67,5 +69,64 @@ class ShellTest {
     assertThat(call.err()).contains("a quote is not closed", "unknown command 'frobnicate'");
     assertThat(call.out()).contains("stored");
     assertThat(call.code()).isEqualTo(ExitCode.USAGE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "txn\nif owner absent\n\nput owner alice\n",
+        "txn\n\nput owner alice\n",
+        "txn\r\nif owner absent\r\n# then\r\n\r\nput owner alice\r\n",
+        "txn --tiemout 5\nif owner absent\nput owner alice\n",
+        "--tiemout 5 txn\nput a 1\n\nput b 2\n",
+        "txn --client-id \"x\nput a 1\n",
+        "txn json\nput a 1\n",
+        "tnx\nput a 1\n",
+        "TXN\nput a 1\n",
+        "atomically\nif owner absent\nput owner alice\n",
+        "txn\nif owner absent\nput a 1\n\nelse\nput b 2\n",
+        "txn\nif owner absent\nput a 1\n\nput b 2\n\nelse\nput c 3\n",
+        "txn\nif owner absent\nput a 1\nelse\n\nput b 2\n",
+        "txn\nif owner absent\nput a 1\n \nput b 2\n",
+        "put script - --tll 5\nput a 1\n",
+        "load --rwa -\nput a 1\n",
+      })
+  void inputOfAMalformedCommandNeverRunsAsCommands(String script) {
+    Call call = shell(script);
+
+    assertThat(fixture.cluster().store().entries("")).isEmpty();
+    assertThat(call.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(call.err()).contains("stopped after line");
+  }
+
+  @Test
+  void transactionsFollowEachOtherEvenAfterAByteOrderMark() {
+    String claim = "\ufefftxn\nif owner absent\nput owner NAME\nelse\nput loser NAME\n\n";
+
+    Call call = shell(claim.replace("NAME", "bob") + claim.replace("NAME", "alice") + "list\n");
+
+    assertThat(call.out()).endsWith("loser\talice\nowner\tbob\n");
+    assertThat(call.code()).isEqualTo(ExitCode.NOT_MET);
+  }
+
+  @Test
+  void quotedDashIsAValue() {
+    shell("put a \"-\"\ncas b '-' --if-absent\nput c '-'\ncas c - --if-value \"-\"\nnew\n\n");
+
+    assertThat(shell("get a\nget b\nget c\n", "-o", "raw").out()).isEqualTo("--new\n");
+  }
+
+  @Test
+  void valueOfAnOptionMayBeQuoted() {
+    assertThat(shell("put a 'x y'\ncas a {\"n\":1} --if-value=\"x y\"\nget a\n").out())
+        .endsWith("\n{\"n\":1}\n");
+  }
+
+  @Test
+  void lineThatIsNotUtf8StopsTheScript() {
+    fixture.stdin("txn\nput a café\nput b 2\n".getBytes(StandardCharsets.ISO_8859_1));
+
+    assertThat(fixture.call("shell").err()).contains("line 2 is not UTF-8");
+    assertThat(fixture.cluster().store().entries("")).isEmpty();
   }
 }

@@ -73,8 +73,10 @@ class TimeoutTest {
     "put k v --timeout 200000000m, too long",
     "get k --timeout 1441m, too long",
     "get k --timeout 9999999999999999999s, too long",
-    "get k --timeout 0ms, no time above zero",
-    "get k --timeout s, no time above zero",
+    "get k --timeout 0ms, invalid duration",
+    "get k --timeout s, invalid duration",
+    "put k v --ttl 1h30, invalid duration",
+    "put k v --ttl 3651d, too long",
     "hash --index=-5, no index",
     "hash --index 0, no index",
   })

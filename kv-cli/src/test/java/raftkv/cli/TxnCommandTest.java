@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 
 /** The command txn and the text that it reads. */
@@ -89,9 +90,12 @@ class TxnCommandTest {
         "if a size = 1         | line 2: 'size' is none of index",
         "if a index = x        | line 2: 'x' is no number",
         "put a                 | line 2: put needs a key and a value",
-        "put a 1 --ttl soon    | line 2: 'soon' is no time",
+        "put a 1 --ttl soon    | line 2: invalid duration 'soon'",
         "put a \"1             | line 2: a quote is not closed",
-        "put a \"1\"2          | line 2: behind the closing quote",
+        "put a \"1\"2          | line 2: a space must follow the closing quote",
+        "if “a” absent         | line 2: “a” has a typographic quote",
+        "del --prefix=a        | line 2: unexpected option '--prefix=a'",
+        "put a --ttl=5s        | line 2: unexpected option '--ttl=5s'",
         "put a \"\\x\"         | line 2: a backslash in quotes",
         "del a b               | line 2: del needs a key",
         "frob a                | line 2: 'frob' is none of if",
@@ -108,5 +112,24 @@ class TxnCommandTest {
   @Test
   void textWithoutAnOperationIsRefused() {
     assertThat(txn("if a = 1\n").err()).contains("no operation");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "if 'owner' absent\nput owner alice",
+        "\ufeffif owner absent\r\nput owner alice\r\n",
+        "# claim\rif owner absent\rput owner alice\r"
+      })
+  void conditionIsHonoredHoweverItIsWritten(String text) {
+    fixture.call("put", "owner", "bob");
+
+    assertThat(txn(text).code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(fixture.call("get", "owner").out()).isEqualTo("bob\n");
+  }
+
+  @Test
+  void missingFileIsNamedWithTheReason() {
+    assertThat(fixture.call("txn", "missing").err()).contains("missing: no such file or directory");
   }
 }

@@ -11,8 +11,7 @@ import raftkv.address.NodeAddress;
 public record Address(String host, int port) {
   /**
    * Parses {@code host:port}, {@code [IPv6]:port}, or a port alone, which means localhost. Blanks
-   * around the text are ignored, and so is the scheme of a plain connection, as in {@code
-   * http://a:1}.
+   * around the text are ignored, and so is a scheme, as in {@code http://a:1}.
    *
    * @throws IllegalArgumentException if the text is malformed; the message is made for the user
    */

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.client.session.LeaderMap;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Questions;
@@ -53,6 +54,9 @@ final class Engine implements AutoCloseable {
 
   Engine(ClientConfig config) {
     this.config = config;
+    if (config.tls() == null) {
+      NodeAddress.checkPlaintext(config.endpoints());
+    }
     SslContext tls = config.tls() == null ? null : config.tls().context();
     for (String endpoint : config.endpoints()) {
       nodes.add(new NodeChannel(Address.parse(endpoint), loop, tls));

@@ -14,9 +14,9 @@ import picocli.CommandLine;
 import raftkv.storage.IoCause;
 
 /**
- * The options in a file: {@code name = value} a line, with the names of the command line. Lines
- * that begin with {@code #} are comments. A mistake in the file is an error, because nobody would
- * notice an option that is ignored.
+ * The options in a file: {@code name = value} a line, with the names of the command line. A {@code
+ * #} at the start of a line or after a space begins a comment. A mistake in the file is an error,
+ * because nobody would notice an option that is ignored.
  *
  * @param path the file; empty if there is none
  * @param settings by the option's name without dashes
@@ -52,7 +52,8 @@ record ConfigFile(String path, Map<String, Setting> settings) {
       }
       String name = text.substring(0, equals).strip();
       check(name, line, place);
-      String value = unquoted(text.substring(equals + 1).strip());
+      boolean isPath = line.getCommandSpec().findOption(name).type() == Path.class;
+      String value = value(text.substring(equals + 1).strip(), isPath, place);
       if (!value.isEmpty() && settings.put(name, new Setting(value, number)) != null) {
         throw new UsageError(place + name + " is there a second time");
       }
@@ -64,8 +65,8 @@ record ConfigFile(String path, Map<String, Setting> settings) {
     try {
       byte[] bytes = Files.readAllBytes(Path.of(path));
       String text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-      // Some editors put this mark at the beginning.
-      return text.startsWith("\ufeff") ? text.substring(1) : text;
+      // Some editors write a byte-order mark, which concatenation moves to any line.
+      return text.replaceAll("(?m)^\ufeff", "");
     } catch (CharacterCodingException e) {
       throw new UsageError("--config " + path + " is not a text in UTF-8");
     } catch (IOException e) {
@@ -91,9 +92,11 @@ record ConfigFile(String path, Map<String, Setting> settings) {
     }
   }
 
-  /** Many people put values in quotes. */
-  private static String unquoted(String value) {
-    boolean isQuoted = value.length() >= 2 && value.startsWith("\"") && value.endsWith("\"");
-    return isQuoted ? value.substring(1, value.length() - 1) : value;
+  private static String value(String written, boolean isPath, String place) {
+    try {
+      return isPath ? ConfigValue.path(written) : ConfigValue.text(written);
+    } catch (UsageError | InvalidPathException wrong) {
+      throw new UsageError(place + wrong.getMessage());
+    }
   }
 }

@@ -58,7 +58,7 @@ final class LogSetup {
     }
   }
 
-  private BuiltConfiguration configuration(@Nullable Path file) {
+  BuiltConfiguration configuration(@Nullable Path file) {
     ConfigurationBuilder<BuiltConfiguration> builder =
         ConfigurationBuilderFactory.newConfigurationBuilder();
     builder.setStatusLevel(Level.ERROR).setConfigurationName("kv-server");
@@ -94,6 +94,8 @@ final class LogSetup {
   }
 
   private static AppenderComponentBuilder file(ConfigurationBuilder<?> builder, Path file) {
+    // Log4j expands the pattern twice: now, and at each rotation.
+    String pattern = file.toString().replace("%", "%%") + ".%i";
     ComponentBuilder<?> policies =
         builder
             .newComponent("Policies")
@@ -101,8 +103,8 @@ final class LogSetup {
                 builder.newComponent("SizeBasedTriggeringPolicy").addAttribute("size", FILE_SIZE));
     return builder
         .newAppender("file", "RollingFile")
-        .addAttribute("fileName", file.toString())
-        .addAttribute("filePattern", file + ".%i")
+        .addAttribute("fileName", withoutLookups(file.toString()))
+        .addAttribute("filePattern", withoutLookups(withoutLookups(pattern)))
         .add(builder.newLayout("PatternLayout").addAttribute("pattern", PATTERN))
         .addComponent(policies)
         .addComponent(
@@ -110,5 +112,9 @@ final class LogSetup {
                 .newComponent("DefaultRolloverStrategy")
                 .addAttribute("fileIndex", "min")
                 .addAttribute("max", FILES_KEPT));
+  }
+
+  private static String withoutLookups(String path) {
+    return path.replace("${", "$${");
   }
 }

@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import raftkv.address.NodeAddress;
 import raftkv.tls.TlsFiles;
 
 /** Parses the command line and the environment, which are both parameters. */
@@ -40,6 +42,7 @@ public final class OptionParser {
     // Arguments and variables are taken literally: no @file, no removal of quotes, no ${...}.
     CommandLine line =
         new CommandLine(options)
+            .registerConverter(Path.class, new HomePaths(environment.getOrDefault("HOME", "")))
             .setExpandAtFiles(false)
             .setTrimQuotes(false)
             .setInterpolateVariables(false)
@@ -49,13 +52,11 @@ public final class OptionParser {
       return new Show(line.getUsageMessage(CommandLine.Help.Ansi.OFF).stripTrailing());
     }
     OptionSources sources = new OptionSources(environment, ConfigFile.NONE);
-    line.setDefaultValueProvider(sources);
-    CommandLine.ParseResult parsed = parse(line, words);
+    CommandLine.ParseResult parsed = parse(line, words, sources);
     if (options.config != null) {
       // Parsed once more, now with the values of the file.
       sources = new OptionSources(environment, ConfigFile.read(options.config, line));
-      line.setDefaultValueProvider(sources);
-      parsed = parse(line, words);
+      parsed = parse(line, words, sources);
     }
     if (options.version) {
       return new Show("kv-server " + version);
@@ -64,14 +65,16 @@ public final class OptionParser {
     return shows ? new Show(sources.table(parsed)) : new Serve(config);
   }
 
-  private static CommandLine.ParseResult parse(CommandLine line, String[] words) {
+  private static CommandLine.ParseResult parse(
+      CommandLine line, String[] words, OptionSources sources) {
+    line.setDefaultValueProvider(sources);
     try {
       CommandLine.ParseResult parsed = line.parseArgs(words);
       if (line.getUnmatchedArguments().isEmpty()) {
         return parsed;
       }
     } catch (CommandLine.ParameterException wrong) {
-      throw new UsageError(firstLine(wrong));
+      throw new UsageError(sources.placeInFile(wrong.getArgSpec()) + firstLine(wrong));
     }
     // picocli takes -hello for -h, and then reports no error.
     throw new UsageError("unknown option: " + line.getUnmatchedArguments());
@@ -125,6 +128,7 @@ public final class OptionParser {
     boolean needed = isYes("--tls-client-auth", options.tlsClientAuth);
     boolean optional = isYes("--tls-optional", options.tlsOptional);
     if (certificate == null && key == null && authorities == null) {
+      checkPlaintext(options);
       return null;
     }
     if (certificate == null || key == null || authorities == null) {
@@ -136,10 +140,19 @@ public final class OptionParser {
     return new ServerConfig.Tls(new TlsFiles(certificate, key, authorities), needed, optional);
   }
 
+  private static void checkPlaintext(Options options) {
+    try {
+      NodeAddress.checkPlaintext(options.peers);
+      NodeAddress.checkPlaintext(Stream.ofNullable(options.advertise).toList());
+    } catch (IllegalArgumentException needsTls) {
+      throw new UsageError(String.valueOf(needsTls.getMessage()));
+    }
+  }
+
   private static boolean isYes(String option, String word) {
     return switch (word.toLowerCase(Locale.ROOT)) {
-      case "yes" -> true;
-      case "no" -> false;
+      case "yes", "true", "on", "1" -> true;
+      case "no", "false", "off", "0" -> false;
       default -> throw new UsageError(option + " '" + word + "' is neither yes nor no");
     };
   }

@@ -36,6 +36,13 @@ final class OptionSources implements CommandLine.IDefaultValueProvider {
     return setting == null ? null : setting.value();
   }
 
+  /** The file and line that set an option, as the start of an error message; empty if none does. */
+  String placeInFile(@Nullable ArgSpec argument) {
+    ConfigFile.Setting setting =
+        argument instanceof OptionSpec option ? file.settings().get(name(option)) : null;
+    return setting == null ? "" : file.path() + " line " + setting.line() + ": ";
+  }
+
   /** What each option is, and where that comes from: a line for each. */
   String table(CommandLine.ParseResult parsed) {
     StringBuilder table = new StringBuilder();

@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
       "  kv-server cert --help",
       "",
       "Health check, whether the node of a data directory serves:",
-      "  kv-server health [--data-dir DIR]",
+      "  kv-server health [--data-dir DIR | --config FILE]",
       "",
       "To inspect a data directory (only reads, takes no lock):",
       "  kv-server verify [--json] DIR            whether a node would start from it",
@@ -161,6 +161,7 @@ final class Options {
   @Option(
       names = "--snapshot-log-bytes",
       paramLabel = "BYTES",
+      converter = ByteSize.class,
       description =
           "Take a snapshot after this much log. Default: half of the last snapshot's size, from 64"
               + " to 256 MiB, and no more than an eighth of the heap.")
@@ -169,8 +170,8 @@ final class Options {
   @Option(
       names = "--retained-log-bytes",
       paramLabel = "BYTES",
-      description =
-          "Keep this much log after a snapshot, for members that lag. Default: 33554432 (32 MiB).")
+      converter = ByteSize.class,
+      description = "Keep this much log after a snapshot, for members that lag. Default: 32MiB.")
   long retainedLogBytes = ServerConfig.Snapshots.DEFAULT_RETAINED_LOG_BYTES;
 
   @Option(
@@ -227,6 +228,7 @@ final class Options {
   @Option(
       names = "--max-stored-answer-bytes",
       paramLabel = "BYTES",
+      converter = ByteSize.class,
       description = "New cluster: size of all kept answers.")
   @Nullable Long maxStoredAnswerBytes;
 

@@ -5,6 +5,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
 
 /** Describes an {@link IOException} in a few words. Java's own message is often only a path. */
 public final class IoCause {
@@ -14,6 +15,9 @@ public final class IoCause {
   public static String of(IOException cause) {
     if (cause instanceof AccessDeniedException) {
       return "permission denied";
+    }
+    if (cause instanceof NoSuchFileException) {
+      return cause.getMessage() + " does not exist";
     }
     if (cause instanceof FileAlreadyExistsException) {
       return "a file of that name exists";

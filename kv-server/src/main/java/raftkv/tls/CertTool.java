@@ -2,6 +2,8 @@ package raftkv.tls;
 
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -35,6 +37,10 @@ public final class CertTool {
   private static final String COMMAND = "cert";
   private static final String DEFAULT_CLUSTER = "raftkv";
   private static final int MAX_DAYS = 3_650;
+  private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1?[0-9]{1,2})";
+  private static final String IPV4 = OCTET + "(\\." + OCTET + "){3}";
+  private static final String LABEL = "\\p{Alnum}[\\p{Alnum}-]*";
+  private static final String DNS_NAME = LABEL + "(\\." + LABEL + ")*";
 
   private static final Comparator<Identity> BY_NUMBER =
       Comparator.comparingInt(node -> Integer.parseInt(node.name()));
@@ -94,12 +100,20 @@ public final class CertTool {
       err.println("kv-server cert: " + sentence + " (see kv-server cert --help)");
       return ExitCode.USAGE;
     } catch (IOException unwritable) {
-      err.println("kv-server cert: a file cannot be written: " + unwritable);
+      err.println("kv-server cert: a file cannot be written: " + describe(unwritable));
       return ExitCode.UNAVAILABLE;
     } catch (TlsFault fault) {
       err.println("kv-server cert: " + fault.sentence());
       return ExitCode.UNAVAILABLE;
     }
+  }
+
+  /** For these two errors, Java's own message is only the path. */
+  private static String describe(IOException error) {
+    if (error instanceof AccessDeniedException) {
+      return error.getMessage() + ": permission denied";
+    }
+    return error.getMessage() + (error instanceof FileAlreadyExistsException ? " exists" : "");
   }
 
   private void run() throws WrongWords, TlsFault, IOException {
@@ -150,7 +164,7 @@ public final class CertTool {
   /** The nodes and their hosts. A port is ignored, so that the list of --peers can be used. */
   private Map<Identity, Set<String>> nodes(String cluster) throws WrongWords {
     Map<Identity, Set<String>> nodes = new TreeMap<>(BY_NUMBER);
-    for (String item : options.nodes) {
+    for (String item : NodeAddress.items(options.nodes)) {
       int equals = item.indexOf('=');
       if (equals < 1) {
         throw new WrongWords("'" + item + "' in --nodes is not id=host");
@@ -167,10 +181,20 @@ public final class CertTool {
     return nodes;
   }
 
-  private static String host(String text) {
-    return text.matches("(.*\\]|[^:]*):[0-9]+")
-        ? NodeAddress.parse(text).host()
-        : NodeAddress.host(text);
+  private static String host(String text) throws WrongWords {
+    boolean hasPort = text.contains("://") || text.matches("(.*\\]|[^:]*):[0-9]+");
+    String host = hasPort ? NodeAddress.parse(text).host() : NodeAddress.host(text);
+    // Neither the final dot of a name nor the zone of an address is part of a certificate.
+    String name = host.replaceFirst("\\.$|%.*", "");
+    boolean isValid = name.contains(":") || name.matches(name.matches("[0-9.]+") ? IPV4 : DNS_NAME);
+    if (!isValid) {
+      throw new WrongWords(
+          "'"
+              + host
+              + "' cannot be in a certificate: use an IP address, or a host name of ASCII letters,"
+              + " digits, hyphens and dots");
+    }
+    return name;
   }
 
   private void single(Role role, List<String> words) throws WrongWords, TlsFault, IOException {

@@ -21,6 +21,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Reads and writes keys and certificates in the text form that other programs use too. */
 final class PemFiles {
@@ -69,8 +70,9 @@ final class PemFiles {
 
   /** Reads all certificates of a file, at least one. */
   static List<X509Certificate> readCertificates(Path file) throws TlsFault {
-    byte[] content = read(file);
-    if (!new String(content, StandardCharsets.ISO_8859_1).contains(CERTIFICATE)) {
+    String text = KEY.matcher(readText(file)).replaceAll("");
+    byte[] content = text.getBytes(StandardCharsets.UTF_8);
+    if (!text.contains(CERTIFICATE)) {
       throw new TlsFault(file + " has no certificate (" + CERTIFICATE + ")");
     }
     try {
@@ -86,7 +88,7 @@ final class PemFiles {
 
   /** Reads the key of a file. */
   static PrivateKey readKey(Path file) throws TlsFault {
-    Matcher block = KEY.matcher(new String(read(file), StandardCharsets.ISO_8859_1));
+    Matcher block = KEY.matcher(readText(file));
     if (!block.find()) {
       throw new TlsFault(file + " has no private key in PKCS #8 form (BEGIN PRIVATE KEY)");
     }
@@ -103,6 +105,19 @@ final class PemFiles {
       throw new TlsFault(file + " has a private key that cannot be read: it is damaged");
     }
     throw new TlsFault(file + " has a private key that is damaged, or neither EC, RSA nor EdDSA");
+  }
+
+  /**
+   * Reads a file without byte-order marks and indentation. Java silently skips a certificate whose
+   * first line has either.
+   */
+  private static String readText(Path file) throws TlsFault {
+    return new String(read(file), StandardCharsets.UTF_8)
+        .replace("\ufeff", "")
+        .replace("----------", "-----\n-----") // files concatenated without a final newline
+        .lines()
+        .map(String::strip)
+        .collect(Collectors.joining("\n"));
   }
 
   private static byte[] read(Path file) throws TlsFault {

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigFileTest {
   @TempDir private Path directory;
@@ -82,6 +83,13 @@ class ConfigFileTest {
         "port 9001,             line 1: 'port 9001' is not of the form name = value",
         "~port = 1\nport = 2~, line 2: port is there a second time",
         "config = other,        line 1: a file cannot name another one",
+        "data-dir = $HOME/d1,   line 1: ambiguous path",
+        "data-dir = d1 ; SSD,   line 1: ambiguous path",
+        "data-dir = 'd1,        line 1: unbalanced quotes",
+        "data-dir = “d1”,       line 1: unbalanced quotes",
+        "data-dir = ~bob/d1,    line 1: Invalid value for option '--data-dir': cannot expand",
+        "retained-log-bytes = 9999999TiB, '9999999TiB' is not a size",
+        "retained-log-bytes = 64.000, '64.000' is not a size",
         "port = many,           'many' is not an int"
       })
   void mistakeIsOneSentence(String text, String sentence) throws IOException {
@@ -100,5 +108,50 @@ class ConfigFileTest {
         .hasMessage("--config " + path + " is not a text in UTF-8");
     assertThatThrownBy(() -> parse(Map.of(), "--config", path + "x"))
         .hasMessageStartingWith("--config " + path + "x cannot be read: ");
+  }
+
+  private ServerConfig parseLines(String lines) throws IOException {
+    String path = file("id = 1 # first\nport = '9001'\n" + lines, StandardCharsets.UTF_8);
+    return parse(Map.of("HOME", "/home/kv"), "--config", path);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      quoteCharacter = '`',
+      value = {
+        "r1 # on the SSD,        r1",
+        "'d1',                   d1",
+        "\"d #1\" # the \"SSD\", d #1",
+        "d#1,                    d#1",
+        "'$d;',                  $d;",
+        "~/d1,                   /home/kv/d1",
+        "`# the default`,        data/node1"
+      })
+  void pathIsReadAsIntended(String written, Path intended) throws IOException {
+    assertThat(parseLines("data-dir = " + written).dataDirectory()).isEqualTo(intended);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"r1 # on the SSD", "$HOME", "d1'"})
+  void dataUnderTheLiteralNameStillOpens(String name) throws IOException {
+    Path existing = Files.createDirectory(directory.resolve(name));
+
+    assertThat(parseLines("data-dir = " + existing).dataDirectory()).isEqualTo(existing);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"64MiB, 67108864", "64m, 67108864", "64 MB, 64000000", "1.5Ki, 1536", "4096, 4096"})
+  void sizeMayHaveAUnit(String written, long bytes) throws IOException {
+    assertThat(parseLines("retained-log-bytes = " + written).snapshots().retainedLogBytes())
+        .isEqualTo(bytes);
+  }
+
+  @Test
+  void booleansAndHttpsMeanTheSameAsTheirPlainForms() throws IOException {
+    String tls = "tls-ca = a\ntls-cert = b\ntls-key = c\n";
+
+    assertThat(
+            parseLines(tls + "tls-client-auth = false\ntls-optional = On\npeers = 2=https://b:1"))
+        .isEqualTo(parseLines(tls + "tls-client-auth = no\ntls-optional = yes\npeers = 2=b:1"));
   }
 }

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
@@ -87,6 +88,20 @@ final class TlsFilesTest {
                   .authorities())
           .hasSize(2);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\ufeff", "\n  ", ""})
+  void concatenatedFilesFromAnEditorLoseNothing(String start) throws Exception {
+    StringBuilder text = new StringBuilder();
+    for (String part : List.of("node1/tls.key", "node1/tls.crt", "node1/ca.crt")) {
+      text.append(start)
+          .append(Files.readString(CERTS.resolve(part)).strip().replace("\n", " \r\n"));
+    }
+    Path all = Files.writeString(temporary.resolve("all.pem"), text);
+
+    assertThat(PemFiles.readCertificates(all)).hasSize(2);
+    assertThat(PemFiles.readKey(all)).isEqualTo(PemFiles.readKey(CERTS.resolve("node1/tls.key")));
   }
 
   private static TlsFiles files(String certificate, String key, String authority) {

@@ -21,8 +21,8 @@ public record NodeAddress(String host, int port) {
 
   /**
    * Reads {@code host:port}, the host in brackets if it has colons itself. Blanks around it are
-   * ignored, and so is a scheme that means a plain connection: {@code http://}, {@code grpc://},
-   * {@code dns:///}.
+   * ignored, and so is a scheme such as {@code http://}, {@code https://} or {@code dns:///}. A
+   * caller that connects without TLS also calls {@link #checkPlaintext}.
    *
    * @throws IllegalArgumentException with a sentence for the user
    */
@@ -41,6 +41,21 @@ public record NodeAddress(String host, int port) {
     }
     int port = port(address.substring(colon + 1), text);
     return new NodeAddress(host(host, text), port);
+  }
+
+  /**
+   * Checks that no address in these lists asks for TLS, so that {@code https://} never results in a
+   * plaintext connection.
+   *
+   * @throws IllegalArgumentException with a sentence for the user
+   */
+  public static void checkPlaintext(Iterable<String> lists) {
+    for (String address : items(lists)) {
+      if (address.contains("://") && address.matches("(?i).*(https|grpcs|tls)://.*")) {
+        throw new IllegalArgumentException(
+            shown(address) + " asks for TLS, but no CA certificate is configured (--tls-ca)");
+      }
+    }
   }
 
   /** The items of a list with commas, without blanks around them; empty ones are left out. */
@@ -123,16 +138,10 @@ public record NodeAddress(String host, int port) {
     String scheme = address.substring(0, end).toLowerCase(Locale.ROOT);
     String rest = address.substring(end + 3);
     return switch (scheme) {
-      case "http", "grpc", "tcp" ->
+      case "http", "grpc", "tcp", "https", "grpcs", "tls" ->
           rest.endsWith("/") ? rest.substring(0, rest.length() - 1) : rest;
       // dns://SERVER/host:port, and the server is mostly left out.
       case "dns" -> rest.substring(rest.indexOf('/') + 1);
-      case "https", "grpcs", "tls" ->
-          throw new IllegalArgumentException(
-              shown(whole)
-                  + " asks for TLS, which certificates turn on (--tls-ca): leave out "
-                  + scheme
-                  + "://");
       default ->
           throw new IllegalArgumentException(
               shown(whole) + " is no host:port: leave out " + cut(scheme) + "://");

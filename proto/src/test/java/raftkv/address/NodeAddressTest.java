@@ -7,6 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeAddressTest {
   @ParameterizedTest
@@ -50,7 +51,6 @@ class NodeAddressTest {
     "[::1::]:9001,       names no host that can be",
     "[::1%]:9001,        names no host that can be",
     "::1:9001,           write [::1] for that host",
-    "https://a:1,        asks for TLS",
     "etcd://a:1,         leave out etcd://",
     "http://a:1/x,       needs a port",
   })
@@ -77,5 +77,13 @@ class NodeAddressTest {
     for (String text : List.of("kv_node2:9001", "[::1]:9001", "[fe80::1%eth0]:9001")) {
       assertThat(NodeAddress.parse(text)).hasToString(text);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"https://a:1", "HTTPS://a:1/", "grpcs://a:1", "tls://a:1"})
+  void schemeOfTlsIsAcceptedButNotForPlaintext(String text) {
+    assertThat(NodeAddress.parse(text)).isEqualTo(new NodeAddress("a", 1));
+    assertThatThrownBy(() -> NodeAddress.checkPlaintext(List.of("http://b:2," + text)))
+        .hasMessageStartingWith("'" + text + "' asks for TLS");
   }
 }

@@ -1,0 +1,71 @@
+package raftkv.cli;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+
+/** A line of the shell, examined for whether the lines after it are commands or its input. */
+record ShellLine(List<Word> words) {
+  private static final Set<String> READING_STDIN = Set.of("put", "cas", "load");
+  private static final Set<String> FILE_OPTIONS = Set.of("--from", "--from-file");
+
+  /** Splits a line without regard to quotes, so that even a malformed line can be examined. */
+  static ShellLine approximate(String line) {
+    return new ShellLine(
+        Arrays.stream(line.split("[\\s\\h\ufeff]+"))
+            .filter(word -> !word.isEmpty())
+            .takeWhile(word -> !word.startsWith("#"))
+            .map(word -> new Word(word, false))
+            .toList());
+  }
+
+  String[] arguments() {
+    return words.stream().map(Word::text).toArray(String[]::new);
+  }
+
+  boolean startsWith(String keyword) {
+    return !words.isEmpty() && words.get(0).text().equalsIgnoreCase(keyword);
+  }
+
+  /** Whether the line is valid only inside a transaction. */
+  boolean isTxnClause() {
+    return startsWith("if") || startsWith("else");
+  }
+
+  /** Whether the line starts a transaction, or was probably meant to. */
+  boolean isTxn() {
+    return command().equals("txn");
+  }
+
+  /** Whether the line asks for a value or a file from stdin. */
+  boolean namesStdin() {
+    return READING_STDIN.contains(command())
+        && !hasLiteralDash()
+        && words.stream().anyMatch(word -> word.text().matches("(--.*=)?-"));
+  }
+
+  /**
+   * Whether the value to store is a quoted dash. The value follows the key, which may be one too.
+   */
+  boolean hasLiteralDash() {
+    for (int i = words.size() - 1; i > 0; i--) {
+      String previous = words.get(i - 1).text();
+      if (words.get(i).text().equals("-") && !previous.equals("--if-value")) {
+        boolean takesValue = command().equals("put") || command().equals("cas");
+        return takesValue && words.get(i).isQuoted() && !FILE_OPTIONS.contains(previous);
+      }
+    }
+    return false;
+  }
+
+  /** Returns the intended command, even if it or an option before it is mistyped. */
+  private String command() {
+    for (Word word : words) {
+      if (Cli.commandNames().contains(word.text())) {
+        return word.text();
+      }
+    }
+    String first = words.isEmpty() ? "" : words.get(0).text();
+    return Suggestion.meantBy(first, Cli.commandNames());
+  }
+}

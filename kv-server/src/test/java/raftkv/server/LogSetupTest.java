@@ -1,0 +1,37 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.apache.logging.log4j.core.LoggerContext;
+import org.apache.logging.log4j.core.appender.RollingFileAppender;
+import org.apache.logging.log4j.core.impl.Log4jLogEvent;
+import org.apache.logging.log4j.message.SimpleMessage;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class LogSetupTest {
+  @TempDir private Path directory;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"plain", "100%", "my%20data", "%d%i", "${sys:user.name}", "a\\tb"})
+  void logIsRotatedWithinADirectoryOfAnyName(String name) throws IOException {
+    Path data = Files.createDirectory(directory.resolve(name));
+    LogSetup setup = new LogSetup("info", ServerConfig.LogTarget.FILE);
+
+    try (LoggerContext context = new LoggerContext("rotation")) {
+      context.start(setup.configuration(data.resolve(LogSetup.FILE)));
+      RollingFileAppender file = context.getConfiguration().getAppender("file");
+      for (int i = 0; i < 2; i++) {
+        file.append(Log4jLogEvent.newBuilder().setMessage(new SimpleMessage("line")).build());
+        file.getManager().rollover();
+      }
+    }
+
+    assertThat(directory.toFile().list()).containsExactly(name);
+    assertThat(data.toFile().list()).containsOnly("node.log", "node.log.1", "node.log.2");
+  }
+}
