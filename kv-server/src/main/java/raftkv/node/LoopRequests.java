@@ -20,14 +20,12 @@ import raftkv.node.turn.AfterTurn;
 import raftkv.node.turn.Inbox;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Written;
 import raftkv.raft.NodeId;
 
 /** Puts requests into the inbox, or refuses them if it is full. */
 final class LoopRequests implements Requests {
-  private static final String FULL = "the queue of requests";
 
   /** The assumed size of a request without a command. */
   private static final int SMALL_BYTES = 64;
@@ -60,58 +58,42 @@ final class LoopRequests implements Requests {
   @Override
   public void write(WriteRequest request, Consumer<Outcome<Written>> answer) {
     int size = SMALL_BYTES + request.command().length();
-    if (!inbox.offerRequest(size, () -> routers.writes.begin(request, answer))) {
-      answer.accept(Outcome.refused(Refusal.overloaded(FULL)));
-    }
+    inbox.submit(size, answer, () -> routers.writes.begin(request, answer));
   }
 
   @Override
   public void read(ReadRequest request, Consumer<Outcome<Long>> answer) {
-    if (!inbox.offerRequest(SMALL_BYTES, () -> routers.reads.begin(request, answer))) {
-      answer.accept(Outcome.refused(Refusal.overloaded(FULL)));
-    }
+    inbox.submit(SMALL_BYTES, answer, () -> routers.reads.begin(request, answer));
   }
 
   @Override
   public void transfer(TransferRequest request, Consumer<Outcome<NodeId>> answer) {
-    if (!inbox.offerRequest(SMALL_BYTES, () -> routers.transfers.begin(request, answer))) {
-      answer.accept(Outcome.refused(Refusal.overloaded(FULL)));
-    }
+    inbox.submit(SMALL_BYTES, answer, () -> routers.transfers.begin(request, answer));
   }
 
   @Override
   public void lease(LeaseRequest request, Consumer<Outcome<LeaseRequest.LeaseTime>> answer) {
-    if (!inbox.offerRequest(SMALL_BYTES, () -> leases.begin(request, answer))) {
-      answer.accept(Outcome.refused(Refusal.overloaded(FULL)));
-    }
+    inbox.submit(SMALL_BYTES, answer, () -> leases.begin(request, answer));
   }
 
   @Override
   public void stateHash(HashRequest request, Consumer<Outcome<HashAnswer>> answer) {
-    if (!inbox.offerRequest(SMALL_BYTES, () -> routers.hashes.begin(request, answer))) {
-      answer.accept(Outcome.refused(Refusal.overloaded(FULL)));
-    }
+    inbox.submit(SMALL_BYTES, answer, () -> routers.hashes.begin(request, answer));
   }
 
   @Override
   public void snapshot(SnapshotRequest request, Consumer<Outcome<SnapshotFile>> answer) {
-    if (!inbox.offerRequest(SMALL_BYTES, () -> snapshots.own.begin(request, answer))) {
-      answer.accept(Outcome.refused(Refusal.overloaded(FULL)));
-    }
+    inbox.submit(SMALL_BYTES, answer, () -> snapshots.own.begin(request, answer));
   }
 
   @Override
   public void finishUpgrade(Consumer<Outcome<String>> answer) {
-    if (!inbox.offerRequest(SMALL_BYTES, () -> answer.accept(report.finishUpgrade()))) {
-      answer.accept(Outcome.refused(Refusal.overloaded(FULL)));
-    }
+    inbox.submit(SMALL_BYTES, answer, () -> answer.accept(report.finishUpgrade()));
   }
 
   @Override
   public void backup(SnapshotRequest request, Consumer<Outcome<Backup>> answer) {
-    if (!inbox.offerRequest(SMALL_BYTES, () -> snapshots.backups.begin(request, answer))) {
-      answer.accept(Outcome.refused(Refusal.overloaded(FULL)));
-    }
+    inbox.submit(SMALL_BYTES, answer, () -> snapshots.backups.begin(request, answer));
   }
 
   @Override

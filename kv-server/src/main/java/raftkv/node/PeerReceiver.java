@@ -8,7 +8,6 @@ import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
 import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
-import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Transport;
@@ -57,9 +56,7 @@ final class PeerReceiver implements Transport.Receiver {
   public void forwarded(
       NodeId from, Transport.ForwardRequest request, Consumer<Outcome<Written>> answer) {
     int size = request.command().length();
-    if (!inbox.offerRequest(size, () -> routers.writes.beginForwarded(request, answer))) {
-      answer.accept(Outcome.refused(Refusal.overloaded("the queue of requests")));
-    }
+    inbox.submit(size, answer, () -> routers.writes.beginForwarded(request, answer));
   }
 
   @Override

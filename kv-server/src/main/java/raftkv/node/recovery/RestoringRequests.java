@@ -32,7 +32,7 @@ import raftkv.raft.NodeView;
  * Refuses requests while the node's log is being repaired, and reports the progress in its status.
  */
 final class RestoringRequests implements Requests {
-  private static final String RECOVERING = "recovering";
+  private static final Refusal RECOVERING = Refusal.notReady("recovering");
 
   private final NodeConfig config;
   private final EventLoop loop;
@@ -57,44 +57,47 @@ final class RestoringRequests implements Requests {
 
   @Override
   public void write(WriteRequest request, Consumer<Outcome<Written>> answer) {
-    loop.execute(() -> answer.accept(Outcome.refused(Refusal.notReady(RECOVERING))));
+    refuse(answer, RECOVERING);
   }
 
   @Override
   public void read(ReadRequest request, Consumer<Outcome<Long>> answer) {
-    loop.execute(() -> answer.accept(Outcome.refused(Refusal.notReady(RECOVERING))));
+    refuse(answer, RECOVERING);
   }
 
   @Override
   public void transfer(TransferRequest request, Consumer<Outcome<NodeId>> answer) {
-    loop.execute(() -> answer.accept(Outcome.refused(Refusal.notLeader())));
+    refuse(answer, Refusal.notLeader());
   }
 
   /** Nothing is applied yet. */
   @Override
   public void stateHash(HashRequest request, Consumer<Outcome<HashAnswer>> answer) {
-    loop.execute(
-        () -> answer.accept(Outcome.refused(Refusal.futureIndex(Math.max(1, request.index()), 0))));
+    refuse(answer, Refusal.futureIndex(Math.max(1, request.index()), 0));
   }
 
   @Override
   public void snapshot(SnapshotRequest request, Consumer<Outcome<SnapshotFile>> answer) {
-    loop.execute(() -> answer.accept(Outcome.refused(Refusal.notReady(RECOVERING))));
+    refuse(answer, RECOVERING);
   }
 
   @Override
   public void backup(SnapshotRequest request, Consumer<Outcome<Backup>> answer) {
-    loop.execute(() -> answer.accept(Outcome.refused(Refusal.notReady(RECOVERING))));
+    refuse(answer, RECOVERING);
   }
 
   @Override
   public void lease(LeaseRequest request, Consumer<Outcome<LeaseRequest.LeaseTime>> answer) {
-    loop.execute(() -> answer.accept(Outcome.refused(Refusal.notReady(RECOVERING))));
+    refuse(answer, RECOVERING);
   }
 
   @Override
   public void finishUpgrade(Consumer<Outcome<String>> answer) {
-    loop.execute(() -> answer.accept(Outcome.refused(Refusal.notLeader())));
+    refuse(answer, Refusal.notLeader());
+  }
+
+  private <T> void refuse(Consumer<Outcome<T>> answer, Refusal refusal) {
+    loop.execute(() -> answer.accept(Outcome.refused(refusal)));
   }
 
   /** Nothing changes until the node runs, which has other requests. */

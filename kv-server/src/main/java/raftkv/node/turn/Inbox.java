@@ -6,11 +6,14 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Budget;
 import raftkv.ports.EventLoop;
 import raftkv.ports.LogStore;
+import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
+import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.NodeId;
@@ -220,6 +223,13 @@ public final class Inbox implements LogStore.Listener {
       wake();
     }
     return taken;
+  }
+
+  /** Queues a request, or refuses it on the calling thread if the queue is full. */
+  public <T> void submit(int sizeBytes, Consumer<Outcome<T>> answer, Runnable request) {
+    if (!offerRequest(sizeBytes, request)) {
+      answer.accept(Outcome.refused(Refusal.overloaded("the queue of requests")));
+    }
   }
 
   /** Runs waiting requests, up to the limits of a turn. Returns whether some are left. */
