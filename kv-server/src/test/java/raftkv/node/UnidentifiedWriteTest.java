@@ -33,6 +33,7 @@ import raftkv.state.model.TxnStep;
 class UnidentifiedWriteTest {
   private static final Bytes KEY = TextMachine.command("key");
   private static final Put PUT = new Put(null, KEY, KvValue.text("value"));
+  private static final Refusal LINK_LOST = Refusal.unknown(Refusal.Cause.LINK_LOST, false);
 
   private final MemoryCluster cluster = new MemoryCluster(3, 102);
   private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
@@ -83,6 +84,55 @@ class UnidentifiedWriteTest {
 
     assertThat(cluster.await(revoke))
         .matches(outcome -> outcome.isRefusedFor(Refusal.Reason.OUTCOME_UNKNOWN));
+  }
+
+  @Test
+  void aForwardThatIsLostWithinOneTermIsResent() {
+    raiseTo(3);
+    cluster.network.failsForwards = LINK_LOST;
+    Answer<Outcome<Written>> answer = write(follower, PUT);
+    cluster.pass(250);
+
+    cluster.network.failsForwards = null;
+
+    assertAppliedOnce(answer);
+  }
+
+  /** The first copy is proposed, but not committed; later ones are refused, or arrive too. */
+  @Test
+  void aForwardWhoseReplyIsLostIsAppliedOnce() {
+    raiseTo(3);
+    cluster.running().forEach(node -> node.log.hangs = true);
+    Answer<Outcome<Written>> answer = write(follower, PUT);
+    cluster.pass(1);
+    cluster.network.breakForwards(follower.id);
+    cluster.network.failsForwards = Refusal.notReady("no link");
+    cluster.pass(150);
+    cluster.network.failsForwards = null;
+    cluster.pass(250);
+
+    cluster.running().forEach(node -> node.log.unhang());
+
+    assertAppliedOnce(answer);
+  }
+
+  /** The leader may run a version that would propose both copies. */
+  @Test
+  void nothingIsResentAtLevelTwo() {
+    cluster.network.failsForwards = LINK_LOST;
+    Answer<Outcome<Written>> answer = write(follower, PUT);
+    cluster.pass(1);
+
+    cluster.network.failsForwards = null;
+
+    assertThat(cluster.await(answer))
+        .isEqualTo(Outcome.refused(Refusal.unknown(Refusal.Cause.DEADLINE, false)));
+  }
+
+  private void assertAppliedOnce(Answer<Outcome<Written>> answer) {
+    assertThat(cluster.await(answer)).matches(Outcome::isDone);
+    cluster.pass(500);
+    assertThat(machine(leader).get(KEY).version()).isEqualTo(1);
   }
 
   private void raiseTo(int level) {

@@ -42,6 +42,13 @@ final class MarkedWrites {
     return new Mark(run, lastNumber);
   }
 
+  /** The mark of the write's open copy if that was sent in this term, else null. */
+  @Nullable Mark markIn(long term, WriteCall call) {
+    Integer number = call.mark;
+    Marked copy = number == null ? null : byNumber.get(number);
+    return number != null && copy != null && copy.term == term ? new Mark(run, number) : null;
+  }
+
   boolean isEmpty() {
     return byNumber.isEmpty();
   }

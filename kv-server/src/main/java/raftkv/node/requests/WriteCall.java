@@ -18,6 +18,7 @@ import raftkv.raft.Bytes;
  *   WAITING --> PROPOSED          (this node leads)                   --> DONE
  *   WAITING --> FORWARDED         (another leads) --> WAITING again   --> DONE
  *   FORWARDED --> WATCHED         (the link broke, no id) --> WAITING --> DONE
+ *   WATCHED --> FORWARDED         (resent with the same mark)
  * </pre>
  */
 final class WriteCall {
@@ -43,6 +44,7 @@ final class WriteCall {
   private @Nullable Deadline deadline;
   private State state = State.WAITING;
   private int copies;
+  private boolean resent;
   private int answerBytes;
   private String backlog = "";
 
@@ -106,8 +108,14 @@ final class WriteCall {
 
   /** Returns the number of this copy. */
   int becomesForwarded() {
+    resent = state == State.WATCHED;
     state = State.FORWARDED;
     return ++copies;
+  }
+
+  /** Whether the last copy repeats an earlier one, which may have been proposed. */
+  boolean isResent() {
+    return resent;
   }
 
   /** The last copy was certainly not applied. A late reply to it means nothing. */

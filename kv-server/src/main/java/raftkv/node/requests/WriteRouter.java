@@ -19,6 +19,7 @@ import raftkv.ports.Refusal;
 import raftkv.ports.Refusal.Cause;
 import raftkv.ports.Refusal.Reason;
 import raftkv.ports.StateMachine;
+import raftkv.ports.StateMachine.Mark;
 import raftkv.ports.Transport.ForwardRequest;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
@@ -40,6 +41,11 @@ public final class WriteRouter {
   private static final Refusal NO_ROOM_AT_LEADER =
       Refusal.overloaded("writes under way to the leader");
 
+  /** From this level on, every member recognizes a marked write that it has proposed already. */
+  private static final int RESEND_LEVEL = 3;
+
+  private static final long RESEND_NANOS = 100_000_000;
+
   private final NodeContext context;
   private final NodePorts ports;
 
@@ -57,8 +63,10 @@ public final class WriteRouter {
   /** Limits the answers to undecided writes that were proposed on this node. */
   private final Budget answers;
 
-  /** Forwarded writes without an id, at level 2. */
+  /** Forwarded writes without an id, from level 2 on. */
   private final MarkedWrites marked;
+
+  private final ProposedMarks proposedMarks = new ProposedMarks();
 
   WriteRouter(
       NodeContext context, NodePorts ports, BooleanSupplier snapshotOverdue, LongSupplier random) {
@@ -155,6 +163,12 @@ public final class WriteRouter {
       finish(call, Refusal.notLeader());
       return;
     }
+    Mark mark = markOf(call);
+    if (mark != null && proposedMarks.mayContain(mark)) {
+      // Its sender sees the first copy's fate in the log.
+      finish(call, call.unknown(Cause.LINK_LOST));
+      return;
+    }
     StateMachine.Examined command = ports.machine().examine(call.command());
     boolean mayHaveRisen = context.doesLevelRise() || !context.raft.hasAppliedFirstEntry();
     if (command.level() > ports.machine().level() && mayHaveRisen) {
@@ -178,11 +192,20 @@ public final class WriteRouter {
     onProposed(call, answer, context.raft.propose(call.command(), wanted));
   }
 
+  /** The mark that another node gave the write, or null. */
+  private @Nullable Mark markOf(WriteCall call) {
+    return call.onlyInTerm == 0 ? null : ports.machine().markOf(call.command());
+  }
+
   private void onProposed(WriteCall call, int answer, ProposeResult result) {
     if (result instanceof ProposeResult.Accepted accepted) {
       call.becomesProposed(answer);
       if (answer > 0) {
         answers.add(answer);
+      }
+      Mark mark = markOf(call);
+      if (mark != null) {
+        proposedMarks.add(mark);
       }
       pending.add(accepted.position(), call);
       ledTerm = accepted.position().term();
@@ -271,13 +294,16 @@ public final class WriteRouter {
   // Forwarding.
 
   private void forward(WriteCall call, NodeId leader) {
+    send(call, leader, findsItsFateHere(call) ? marked.add(call, context.raft.term()) : null);
+  }
+
+  private void send(WriteCall call, NodeId leader, @Nullable Mark mark) {
     long remaining = RequestDeadline.shortened(call.request.deadlineNanos() - context.now());
     ForwardRequest request =
         new ForwardRequest(call.command(), call.request.identified(), remaining);
-    if (findsItsFateHere(call)) {
-      long term = context.raft.term();
-      Bytes command = ports.machine().marked(call.command(), marked.add(call, term));
-      request = new ForwardRequest(command, false, remaining, term);
+    if (mark != null) {
+      Bytes command = ports.machine().marked(call.command(), mark);
+      request = new ForwardRequest(command, false, remaining, context.raft.term());
     }
     int copy = call.becomesForwarded();
     forwarded.add(call, leader);
@@ -314,9 +340,9 @@ public final class WriteRouter {
     }
     Check.that(call.state() == State.FORWARDED, "a reply belongs to a forwarded write");
     boolean unknown = reply.isRefusedFor(Reason.OUTCOME_UNKNOWN);
-    if (unknown && call.mark != null) {
-      // This node will apply the write or an entry of a later term (safety rule 3.5).
-      call.becomes(State.WATCHED);
+    boolean undecided = unknown || (call.isResent() && !reply.isDone());
+    if (undecided && call.mark != null) {
+      watch(call);
       return;
     }
     marked.forget(call);
@@ -331,6 +357,30 @@ public final class WriteRouter {
       await(call);
     } else {
       finish(call, call.unknown(Cause.LINK_LOST));
+    }
+  }
+
+  /**
+   * Waits until this node applies the write or an entry of a later term (safety rule 3.5). Neither
+   * happens if the copy was lost and the leader stays, so it is resent meanwhile (ADR 54).
+   */
+  private void watch(WriteCall call) {
+    call.becomes(State.WATCHED);
+    if (ports.machine().level() >= RESEND_LEVEL) {
+      context.deadlines.at(context.now() + RESEND_NANOS, () -> resend(call));
+    }
+  }
+
+  private void resend(WriteCall call) {
+    Mark mark = marked.markIn(context.raft.term(), call);
+    if (call.state() != State.WATCHED || mark == null) {
+      return;
+    }
+    NodeId leader = context.raft.leader();
+    if (leader != null && forwarded.hasRoomFor(call, leader)) {
+      send(call, leader, mark);
+    } else {
+      watch(call);
     }
   }
 
@@ -428,6 +478,7 @@ public final class WriteRouter {
       return;
     }
     ledTerm = 0;
+    proposedMarks.clear();
     long patience = 2 * context.raft.longestTimeoutNanos();
     context.deadlines.at(context.now() + patience, giveUpOn(pending.calls()));
   }
