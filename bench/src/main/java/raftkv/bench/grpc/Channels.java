@@ -17,6 +17,7 @@ import raftkv.bench.target.Failure;
 /** Connections with the settings that every gRPC target has, those of kv-client. */
 public final class Channels implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 4 * 1024 * 1024;
+  private static final int FIXED_WINDOW_BYTES = 512 * 1024;
 
   private final MultiThreadIoEventLoopGroup loop =
       new MultiThreadIoEventLoopGroup(
@@ -26,15 +27,31 @@ public final class Channels implements AutoCloseable {
 
   /** A connection to {@code host:port}, made at the first call. */
   public ManagedChannel open(String endpoint) {
-    ManagedChannel channel =
-        NodeResolver.channelTo(NodeAddress.parse(endpoint), NettyChannelBuilder::forTarget)
-            .usePlaintext()
-            .directExecutor()
-            .disableRetry()
-            .eventLoopGroup(loop)
-            .channelType(NioSocketChannel.class)
-            .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-            .build();
+    return build(builder(endpoint).maxInboundMessageSize(MAX_MESSAGE_BYTES));
+  }
+
+  /**
+   * A connection that accepts responses of any size. Its flow-control window is fixed, so what the
+   * caller does not read stays on the server.
+   */
+  public ManagedChannel openForLargeResponses(String endpoint) {
+    return build(
+        builder(endpoint)
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .flowControlWindow(FIXED_WINDOW_BYTES));
+  }
+
+  private NettyChannelBuilder builder(String endpoint) {
+    return NodeResolver.channelTo(NodeAddress.parse(endpoint), NettyChannelBuilder::forTarget)
+        .usePlaintext()
+        .directExecutor()
+        .disableRetry()
+        .eventLoopGroup(loop)
+        .channelType(NioSocketChannel.class);
+  }
+
+  private ManagedChannel build(NettyChannelBuilder builder) {
+    ManagedChannel channel = builder.build();
     channels.add(channel);
     return channel;
   }

@@ -1,0 +1,113 @@
+package raftkv.bench.pressure;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import raftkv.bench.grpc.Channels;
+
+/** Makes gRPC calls on a connection with its own thread. Thread-safe. */
+final class Calls implements AutoCloseable {
+  /** Bounds every wait in this package. */
+  static final long TIMEOUT_SECONDS = 60;
+
+  private final Channels channels = new Channels();
+  private final ManagedChannel channel;
+
+  Calls(String endpoint) {
+    channel = channels.openForLargeResponses(endpoint);
+  }
+
+  <Q, R> CompletableFuture<R> unary(MethodDescriptor<Q, R> method, Q request) {
+    CompletableFuture<R> response = new CompletableFuture<>();
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    ClientCalls.asyncUnaryCall(
+        channel.newCall(method, options),
+        request,
+        new StreamObserver<>() {
+          @Override
+          public void onNext(R value) {
+            response.complete(value);
+          }
+
+          @Override
+          public void onError(Throwable failure) {
+            response.completeExceptionally(failure);
+          }
+
+          @Override
+          public void onCompleted() {}
+        });
+    return response;
+  }
+
+  /** Opens a stream that reads all responses and is expected to stay open. */
+  <Q, R> ClientCall<Q, R> stream(
+      MethodDescriptor<Q, R> method, Consumer<R> onResponse, Consumer<Throwable> onClose) {
+    ClientCall<Q, R> call = channel.newCall(method, CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(R response) {
+            onResponse.accept(response);
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            onClose.accept(status.asRuntimeException());
+          }
+        },
+        new Metadata());
+    call.request(Integer.MAX_VALUE);
+    return call;
+  }
+
+  /**
+   * Sends a request and reads no response, so the stream's flow-control window fills up.
+   *
+   * @return completes with the response headers
+   */
+  <Q, R> CompletableFuture<Metadata> unread(MethodDescriptor<Q, R> method, Q request) {
+    CompletableFuture<Metadata> started = new CompletableFuture<>();
+    ClientCall<Q, R> call = channel.newCall(method, CallOptions.DEFAULT);
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onHeaders(Metadata headers) {
+            started.complete(headers);
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            started.completeExceptionally(status.asRuntimeException());
+          }
+        },
+        new Metadata());
+    call.sendMessage(request);
+    if (method.getType().clientSendsOneMessage()) {
+      call.halfClose();
+    }
+    return started.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  @Override
+  public void close() {
+    if (channel.isShutdown()) {
+      return;
+    }
+    try {
+      // Cancelling the calls needs the connection's thread.
+      channel.shutdownNow().awaitTermination(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    channels.close();
+  }
+}

@@ -1,0 +1,87 @@
+#!/usr/bin/env bash
+# Compares the throughput of small puts and gets with that of another version, in interleaved pairs.
+#
+#   bench/versus.sh [--pairs N] [--seconds N] [--warm-up N] TREE
+#
+#   TREE       a built source tree of the other version
+#   --pairs    pairs per operation (default 5, which takes about four minutes)
+#   --seconds  length of each measurement (default 4)
+#   --warm-up  seconds of puts per cluster before the first pair, after half as many of gets (default 30)
+#
+# Both clusters stay up, and this tree's client loads one at a time with 64 requests in flight. Prints the
+# ratio of this version to the other for each pair, and the medians. The output is also in bench_versus.log.
+set -euo pipefail
+
+home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
+. "$home/bin/find-java.sh"
+pairs=5
+seconds=4
+warm_up=30
+other=
+keys=100000
+value_bytes=256
+
+usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
+
+while [ $# -gt 0 ]; do
+  case $1 in
+    --pairs) pairs=${2:?}; shift ;;
+    --seconds) seconds=${2:?}; shift ;;
+    --warm-up) warm_up=${2:?}; shift ;;
+    -h | --help) usage; exit 0 ;;
+    -*) die "unknown option '$1'; see --help" ;;
+    *) other=$1 ;;
+  esac
+  shift
+done
+for number in "$pairs" "$seconds" "$warm_up"; do
+  [[ $number =~ ^[1-9][0-9]*$ ]] || die "--pairs, --seconds and --warm-up need a positive whole number, not '$number'"
+done
+[ -r "$other/kv-server/target/kv-server.jar" ] || die "'$other' is not a built source tree; see --help"
+. "$home/bench/lib.sh"
+begin versus
+declare -A endpoints rate
+
+# start_version NAME TREE OFFSET: starts a cluster as nodes OFFSET + 1 to OFFSET + 3.
+start_version() {
+  local id node
+  for id in 1 2 3; do
+    node=$(($3 + id))
+    "$2/bin/kv-server" --id $id --port "${ports[node]}" --data-dir "$work/node$node" \
+      --peers "${ports[$3 + (id == 1 ? 2 : 1)]},${ports[$3 + (id == 3 ? 2 : 3)]}" \
+      >>"$work/node$node.out" 2>&1 </dev/null &
+    pids[node]=$!
+  done
+  endpoints[$1]=localhost:${ports[$3 + 1]},localhost:${ports[$3 + 2]},localhost:${ports[$3 + 3]}
+  KV_ENDPOINTS=${endpoints[$1]} await_healthy 60s
+}
+
+# load NAME OPERATION OPTION...
+load() {
+  KV_ENDPOINTS=${endpoints[$1]} put_load "$1" --target raftkv-client --in-flight 64 --operation "${@:2}"
+  rate[$1]=$(line_of "$1" result | sed 's/,//g; s/ .*//')
+}
+
+median() { printf '%s\n' "$@" | sort -n | awk '{all[NR] = $1} END {print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2}'; }
+
+nodes=6
+choose_ports
+start_version this "$home" 0
+start_version other "$other" 3
+for name in this other; do
+  load $name put --ops $keys
+  load $name get --seconds $(((warm_up + 1) / 2))
+  load $name put --seconds "$warm_up"
+done
+
+for operation in put get; do
+  ratios=()
+  for ((pair = 1; pair <= pairs; pair++)); do
+    if ((pair % 2)); then order='this other'; else order='other this'; fi
+    for name in $order; do load "$name" $operation --seconds "$seconds"; done
+    ratios+=("$(awk -v a="${rate[this]}" -v b="${rate[other]}" 'BEGIN {printf "%.3f", a / b}')")
+    say "${operation}s, pair $pair: ${rate[this]}/s against ${rate[other]}/s, ratio ${ratios[-1]}"
+  done
+  say "${operation}s: median ratio $(median "${ratios[@]}")"
+done
+say "took $((SECONDS - begun)) s"
