@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -113,6 +114,11 @@ public final class NodeProcess {
 
   /** Starts the node with a heap of the given size, such as {@code 64m}. */
   public void startWithHeap(String heap) {
+    startWith(Map.of("KV_HEAP", heap));
+  }
+
+  /** Starts the node with additional environment variables. */
+  public void startWith(Map<String, String> environment) {
     if (isRunning()) {
       throw new IllegalStateException("node " + id + " is already running");
     }
@@ -123,7 +129,7 @@ public final class NodeProcess {
       command.addAll(0, List.of("sh", "-c", limited, Integer.toString(openFiles)));
     }
     ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
-    builder.environment().put("KV_HEAP", heap);
+    builder.environment().putAll(environment);
     builder.redirectErrorStream(true).redirectOutput(consoleFile().toFile());
     try {
       process = builder.start();

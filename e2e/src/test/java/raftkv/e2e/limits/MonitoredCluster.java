@@ -1,0 +1,162 @@
+package raftkv.e2e.limits;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.AfterAllCallback;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.function.Executable;
+import raftkv.bench.pressure.Api;
+import raftkv.bench.pressure.Bulk;
+import raftkv.bench.pressure.Connection;
+import raftkv.bench.pressure.KeyRange;
+import raftkv.e2e.cluster.Cluster;
+import raftkv.e2e.cluster.Installation;
+import raftkv.e2e.cluster.NodeProcess;
+
+/**
+ * Three nodes, with a {@link SmallClient} for each API on the leader and on a follower. A test
+ * fails if a node exits, the term changes, or one of those clients is not served.
+ *
+ * <p>The tests of a class share the nodes, so leaks add up. After a failure, the next test gets new
+ * nodes, and the logs of the old ones stay in {@code target}. On a busy machine, {@code
+ * -Dlimits.patient=true} lengthens the election timeout to one second.
+ */
+final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, AfterAllCallback {
+  /** The keys that are deleted after each test. One delete accepts up to 10,000. */
+  static final KeyRange DATA = KeyRange.prefix("data/");
+
+  private static final List<String> OPTIONS =
+      Boolean.getBoolean("limits.patient") ? Cluster.PATIENT_ELECTIONS : List.of();
+
+  private final Map<String, String> environment;
+  private final List<Connection> connections = new ArrayList<>();
+  private final List<SmallClient> bystanders = new ArrayList<>();
+  private @Nullable Cluster cluster;
+  private int leaderId;
+  private long term;
+
+  private MonitoredCluster(String heap, String direct) {
+    environment = Map.of("KV_HEAP", heap, "KV_DIRECT", direct);
+  }
+
+  /**
+   * Nodes with 24 MiB of history, an outbound budget of 64 MiB, responses of up to 48 MiB, and
+   * 6,144 streams per connection.
+   */
+  static MonitoredCluster withCappedMemory() {
+    return new MonitoredCluster("384m", "128m");
+  }
+
+  static MonitoredCluster withDefaultMemory() {
+    return new MonitoredCluster("", "");
+  }
+
+  List<NodeProcess> nodes() {
+    return requireNonNull(cluster).nodes();
+  }
+
+  NodeProcess leader() {
+    return nodes().get(leaderId - 1);
+  }
+
+  NodeProcess follower() {
+    return nodes().get(leaderId % nodes().size());
+  }
+
+  /** Opens a connection to the leader, which is closed after the test. */
+  Connection connect(Api api) {
+    return connect(api, leader());
+  }
+
+  /** Opens a connection, which is closed after the test. */
+  Connection connect(Api api, NodeProcess node) {
+    Connection connection = api.connect(node.endpoint());
+    connections.add(connection);
+    return connection;
+  }
+
+  /** Adds a bystander that shares a connection with the test's load. */
+  void addBystander(Connection connection) {
+    bystanders.add(new SmallClient("bystander-on-same-connection", connection));
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext test) throws IOException {
+    if (cluster == null) {
+      start();
+    }
+    leaderId = requireNonNull(cluster).awaitHealthy().id();
+    term = termOf(leader());
+    for (Api api : Api.values()) {
+      bystanders.add(new SmallClient("bystander-on-leader-" + api, connect(api)));
+      bystanders.add(new SmallClient("bystander-on-follower-" + api, connect(api, follower())));
+    }
+  }
+
+  private void start() throws IOException {
+    Path directory = Files.createTempDirectory(Installation.home().resolve("e2e/target"), "limits");
+    cluster = Cluster.of(3, directory, OPTIONS);
+    nodes().forEach(node -> node.startWith(environment));
+    Connection first = connect(Api.ETCD, cluster.awaitHealthy());
+    await("a state level that supports transactions")
+        .ignoreExceptions()
+        .until(() -> Bulk.fill(first, KeyRange.prefix("first/"), 1, 1) > 0);
+  }
+
+  @Override
+  public void afterEach(ExtensionContext test) {
+    boolean isReusable = false;
+    try {
+      List<Executable> checks = new ArrayList<>();
+      checks.add(() -> connect(Api.KV).delete(DATA).join());
+      bystanders.forEach(bystander -> checks.add(bystander::stopAndVerify));
+      nodes().forEach(node -> checks.add(() -> assertUndisturbed(node)));
+      assertAll("logs are in " + nodes().get(0).dataDirectory().getParent(), checks);
+      isReusable = test.getExecutionException().isEmpty();
+    } finally {
+      bystanders.clear();
+      connections.forEach(Connection::close);
+      connections.clear();
+      if (!isReusable) {
+        stop();
+      }
+    }
+  }
+
+  private void assertUndisturbed(NodeProcess node) {
+    assertThat(node.isRunning())
+        .withFailMessage(() -> node + " exited with code " + node.exitCode())
+        .isTrue();
+    assertThat(termOf(node)).as("term of %s", node).isEqualTo(term);
+  }
+
+  private long termOf(NodeProcess node) {
+    Cluster running = requireNonNull(cluster);
+    return running.awaitValue("the status of " + node, () -> running.status(node)).getTerm();
+  }
+
+  @Override
+  public void afterAll(ExtensionContext tests) {
+    stop();
+  }
+
+  private void stop() {
+    if (cluster != null) {
+      cluster.close();
+      nodes().forEach(NodeProcess::wipe);
+      cluster = null;
+    }
+  }
+}
