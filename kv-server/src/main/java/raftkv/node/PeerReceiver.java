@@ -1,6 +1,7 @@
 package raftkv.node;
 
 import java.util.function.Consumer;
+import raftkv.node.leases.LeaseRouter;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.Inbox;
@@ -21,19 +22,30 @@ final class PeerReceiver implements Transport.Receiver {
 
   private final Inbox inbox;
   private final RequestRouters routers;
+  private final LeaseRouter leases;
   private final Snapshots snapshots;
   private final LogReader log;
 
-  PeerReceiver(Inbox inbox, RequestRouters routers, Snapshots snapshots, LogReader log) {
+  PeerReceiver(
+      Inbox inbox, RequestRouters routers, LeaseRouter leases, Snapshots snapshots, LogReader log) {
     this.inbox = inbox;
     this.routers = routers;
+    this.leases = leases;
     this.snapshots = snapshots;
     this.log = log;
   }
 
   @Override
   public void received(NodeId from, PeerMessage message, int sizeBytes) {
-    inbox.fromPeer(from, message, sizeBytes);
+    // Lease messages queue with client requests, so that a burst cannot crowd out Raft's messages.
+    // If that queue is full they are dropped, and the follower repeats its request.
+    if (message instanceof PeerMessage.LeaseAsked asked) {
+      inbox.offerRequest(sizeBytes, () -> leases.onAsked(from, asked));
+    } else if (message instanceof PeerMessage.LeaseAnswer answer) {
+      inbox.offerRequest(sizeBytes, () -> leases.onAnswer(answer));
+    } else {
+      inbox.fromPeer(from, message, sizeBytes);
+    }
   }
 
   @Override

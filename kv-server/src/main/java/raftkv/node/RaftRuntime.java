@@ -115,7 +115,9 @@ public final class RaftRuntime {
     notices.start();
     new LatenessWatch(context).start();
     level.start();
-    ports.transport().start(new PeerReceiver(inbox, routers, snapshots, LogReader.of(raft)));
+    ports
+        .transport()
+        .start(new PeerReceiver(inbox, routers, leases.router, snapshots, LogReader.of(raft)));
     inbox.onArrival(this::turn);
   }
 
@@ -191,7 +193,7 @@ public final class RaftRuntime {
       perform(raft.takeReady());
     }
     routers.watchLeadership();
-    leases.clock.watch();
+    leases.advance();
     snapshots.watch();
     level.watch();
     notices.watch();
@@ -276,10 +278,6 @@ public final class RaftRuntime {
       replicas.onStatement(peer, digest.index(), digest.hash());
     } else if (message instanceof PeerMessage.DigestWanted wanted) {
       replicas.onAsked(peer, wanted.index());
-    } else if (message instanceof PeerMessage.LeaseAsked asked) {
-      leases.router.onAsked(peer, asked);
-    } else if (message instanceof PeerMessage.LeaseAnswer answer) {
-      leases.router.onAnswer(answer);
     } else {
       snapshots.sending.onWanted(peer, ((PeerMessage.SnapshotWanted) message).minIndex());
     }
@@ -342,7 +340,7 @@ public final class RaftRuntime {
       Bytes answer = applyOne(entry);
       last = entry.index();
       routers.writes.onApplied(entry, answer);
-      leases.clock.onApplied(entry.position());
+      leases.onApplied(entry.position());
       replicas.onApplied(last);
       snapshots.onApplied(entry);
     }

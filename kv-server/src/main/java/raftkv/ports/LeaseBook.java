@@ -1,7 +1,6 @@
 package raftkv.ports;
 
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 
@@ -17,7 +16,19 @@ public interface LeaseBook {
         public void follow(Listener listener) {}
 
         @Override
-        public void visit(Consumer<Lease> visitor) {}
+        public List<Lease> page(long fromId, int limit) {
+          return List.of();
+        }
+
+        @Override
+        public boolean hasTicks() {
+          return false;
+        }
+
+        @Override
+        public int silentCount() {
+          return 0;
+        }
 
         @Override
         public @Nullable Lease find(long id) {
@@ -35,7 +46,7 @@ public interface LeaseBook {
         }
 
         @Override
-        public Bytes timesCommand(List<Lease> leases) {
+        public Bytes timesCommand(long elapsedMillis, List<Lease> leases) {
           throw new UnsupportedOperationException("there are no leases");
         }
       };
@@ -45,7 +56,8 @@ public interface LeaseBook {
    *
    * @param grantIndex the index of its grant, which tells it from an earlier lease with the same id
    * @param ttlMillis the time without a keep-alive after which it ends
-   * @param leftMillis what was left when a leader last stored it; {@code ttlMillis} if none did
+   * @param leftMillis what was left when a leader last stored it, less the ticks since; {@code
+   *     ttlMillis} if none did
    */
   record Lease(long id, long grantIndex, long ttlMillis, long leftMillis) {}
 
@@ -59,8 +71,14 @@ public interface LeaseBook {
   /** Sets the listener. */
   void follow(Listener listener);
 
-  /** Visits all leases, in no order. */
-  void visit(Consumer<Lease> visitor);
+  /** Up to {@code limit} leases by ascending id, starting at {@code fromId}. */
+  List<Lease> page(long fromId, int limit);
+
+  /** Whether the state counts silent leases down by ticks, which it does from level 3 on. */
+  boolean hasTicks();
+
+  /** The number of leases that are stored with less than their full TTL. */
+  int silentCount();
 
   /** The lease with the id, or null. */
   @Nullable Lease find(long id);
@@ -71,6 +89,9 @@ public interface LeaseBook {
   /** The command that ends these leases. */
   Bytes endCommand(List<Lease> leases);
 
-  /** The command that stores {@code leftMillis} of these leases. */
-  Bytes timesCommand(List<Lease> leases);
+  /**
+   * The command that stores {@code leftMillis} of these leases. If the state has ticks, it first
+   * counts all silent leases down by {@code elapsedMillis}.
+   */
+  Bytes timesCommand(long elapsedMillis, List<Lease> leases);
 }

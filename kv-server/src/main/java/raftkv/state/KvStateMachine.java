@@ -60,7 +60,7 @@ public final class KvStateMachine implements StateMachine {
   private Operations operations = new Operations(hash);
   private Sessions sessions = new Sessions(hash);
   private final PastReads past = new PastReads();
-  private final LeaseCommands leaseBook = new LeaseCommands(operations.leases);
+  private final LeaseCommands leaseBook = new LeaseCommands(operations.leases, this::level);
 
   private KvLimits limits = KvLimits.DEFAULTS;
   private @Nullable Membership membership;

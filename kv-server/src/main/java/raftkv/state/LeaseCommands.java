@@ -1,21 +1,25 @@
 package raftkv.state;
 
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.LeaseBook;
 import raftkv.raft.Bytes;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.CommandCodec;
+import raftkv.state.model.CommandKind;
 import raftkv.state.model.EndLeases;
+import raftkv.state.model.LeaseTick;
 import raftkv.state.model.LeaseTimes;
 
 /** The leases of the state machine, also after a snapshot has replaced them. */
 final class LeaseCommands implements LeaseBook {
+  private final IntSupplier level;
   private LeaseTable table;
   private @Nullable Listener listener;
 
-  LeaseCommands(LeaseTable table) {
+  LeaseCommands(LeaseTable table, IntSupplier level) {
+    this.level = level;
     this.table = table;
   }
 
@@ -33,14 +37,24 @@ final class LeaseCommands implements LeaseBook {
   }
 
   @Override
-  public void visit(Consumer<Lease> visitor) {
-    table.forEach(lease -> visitor.accept(lease.facts()));
+  public List<Lease> page(long fromId, int limit) {
+    return table.page(fromId, limit).stream().map(table::facts).toList();
+  }
+
+  @Override
+  public boolean hasTicks() {
+    return level.getAsInt() >= CommandKind.LEASE_TICK.level();
+  }
+
+  @Override
+  public int silentCount() {
+    return table.silentCount();
   }
 
   @Override
   public @Nullable Lease find(long id) {
     raftkv.state.lease.Lease found = table.get(id);
-    return found == null ? null : found.facts();
+    return found == null ? null : table.facts(found);
   }
 
   @Override
@@ -58,13 +72,12 @@ final class LeaseCommands implements LeaseBook {
   }
 
   @Override
-  public Bytes timesCommand(List<Lease> leases) {
-    return CommandCodec.encode(
-        new LeaseTimes(
-            leases.stream()
-                .map(
-                    lease ->
-                        new LeaseTimes.Left(lease.id(), lease.grantIndex(), lease.leftMillis()))
-                .toList()));
+  public Bytes timesCommand(long elapsedMillis, List<Lease> leases) {
+    LeaseTimes times = new LeaseTimes(leases.stream().map(LeaseCommands::left).toList());
+    return CommandCodec.encode(hasTicks() ? new LeaseTick(elapsedMillis, times) : times);
+  }
+
+  private static LeaseTimes.Left left(Lease lease) {
+    return new LeaseTimes.Left(lease.id(), lease.grantIndex(), lease.leftMillis());
   }
 }

@@ -116,7 +116,8 @@ final class Operations implements Entries {
   @Nullable ModelCapture captureModel() {
     return history == null || modelLimits == null
         ? null
-        : new ModelCapture(level, modelLimits, leases.capture(), history.capture());
+        : new ModelCapture(
+            level, modelLimits, leases.capture(), leases.tickedMillis(), history.capture());
   }
 
   /** Returns the refusal of an operation whatever the entries are, or null. */

@@ -143,7 +143,7 @@ final class Transaction implements TxnEntries {
   public long ownLease(long ttlMillis) throws Rejection {
     entries.leases.checkRoom(ownLeases.size() + 1);
     long id = entries.leases.freeId(entries.index(), ownLeases.size());
-    ownLeases.add(new Lease(id, ttlMillis, entries.index(), ttlMillis, true));
+    ownLeases.add(Lease.granted(id, ttlMillis, entries.index(), true));
     return id;
   }
 

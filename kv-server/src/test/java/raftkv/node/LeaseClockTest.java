@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.ports.Outcome;
@@ -27,13 +29,15 @@ import raftkv.state.model.TxnStep;
 import raftkv.state.model.TxnStep.LeaseChange;
 
 /** The time of leases: never too short for a holder that renews, and not for ever without one. */
+@ParameterizedClass
+@ValueSource(ints = {2, 3})
 class LeaseClockTest {
   private static final long TTL = 3_000;
 
   private final MemoryCluster cluster = new MemoryCluster(3, 7);
   private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
 
-  LeaseClockTest() {
+  LeaseClockTest(int level) {
     cluster.limits = KvLimits.DEFAULTS.encode();
     cluster.machines =
         node -> {
@@ -45,7 +49,7 @@ class LeaseClockTest {
     }
     cluster.startAll();
     cluster.awaitLeader();
-    apply(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 20)));
+    apply(new RaiseLevel(level, ModelLimits.withHistory(1 << 20)));
     apply(new GrantLease(null, 7, TTL));
     Bytes key = Bytes.wrap("lock".getBytes(StandardCharsets.UTF_8));
     TxnStep lock = new TxnStep.Store(key, KvValue.text(""), false, LeaseChange.ATTACH, 7, false);
@@ -147,7 +151,7 @@ class LeaseClockTest {
     cluster.await(old.transfer(null));
     ClusterNode leader = cluster.awaitLeaderOtherThan(old);
     cluster.pass(15_000);
-    assertThat(machines.get(leader.id).leases().get(8).leftMillis()).isLessThan(10_000);
+    assertThat(machines.get(leader.id).leaseBook().find(8).leftMillis()).isLessThan(10_000);
     Answer<Outcome<LeaseTime>> answer = new Answer<>();
     long deadline = cluster.time.nowNanos() + 4_000 * VirtualTime.MILLI;
     leader.runtime().requests().lease(new LeaseRequest(8, true, deadline), answer);
@@ -179,7 +183,7 @@ class LeaseClockTest {
     assertThat(cluster.await(answer).get().leftMillis()).isEqualTo(20_000);
 
     cluster.pass(1_000);
-    assertThat(machines.get(leader.id).leases().get(8).leftMillis()).isEqualTo(20_000);
+    assertThat(machines.get(leader.id).leaseBook().find(8).leftMillis()).isEqualTo(20_000);
   }
 
   /** The leader's answer takes longer than the time after which it is asked again. */

@@ -75,7 +75,7 @@ class UnidentifiedWriteTest {
   @Test
   void aFencedReplicaDoesNotAnswerFromItsOwnState() {
     cluster.network.losesOffers = true;
-    machine(follower).leases().add(new Lease(7, 60_000, 1, 60_000, false));
+    machine(follower).leases().add(Lease.granted(7, 60_000, 1, false));
     cluster.await("the fence", () -> follower.status().fence() != null);
 
     Answer<Outcome<Written>> revoke = write(follower, new RevokeLease(null, 7));

@@ -28,6 +28,7 @@ import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
+import raftkv.state.model.LeaseTick;
 import raftkv.state.model.LeaseTimes;
 import raftkv.state.model.MalformedInput;
 import raftkv.state.model.ModelLimits;
@@ -81,6 +82,7 @@ final class CodecTest {
           new RevokeLease(null, -8),
           new EndLeases(List.of(new EndLeases.Ended(8, 9), new EndLeases.Ended(10, 11))),
           new LeaseTimes(List.of(new LeaseTimes.Left(8, 9, 10))),
+          new LeaseTick(2_000, new LeaseTimes(List.of(new LeaseTimes.Left(8, 9, 10)))),
           new Compact(simple("c", 8), 99),
           new RaiseLevel(2, ModelLimits.withHistory(1_000)));
 
@@ -104,6 +106,7 @@ final class CodecTest {
           new RevokeLease.Done(5, 3, true),
           new EndLeases.Done(5, 3, false),
           new LeaseTimes.Done(5, false),
+          new LeaseTick.Done(5, 3, false),
           new Compact.Done(5, true),
           new RaiseLevel.Done(5, false),
           new KvAnswer.Rejected(5, Rejection.Reason.LEASE_NOT_FOUND, 7, true),

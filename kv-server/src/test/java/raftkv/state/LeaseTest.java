@@ -11,6 +11,7 @@ import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
+import raftkv.state.model.LeaseTick;
 import raftkv.state.model.LeaseTimes;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Rejection;
@@ -121,6 +122,29 @@ final class LeaseTest {
     assertThat(tight.apply(txn(List.of(a, b)))).isInstanceOf(Txn.Done.class);
     KvAnswer second = tight.apply(new GrantLease(null, 8, 1_000));
     assertThat(((KvAnswer.Rejected) second).reason()).isEqualTo(Rejection.Reason.TOO_MANY_LEASES);
+  }
+
+  @Test
+  void ticksCountASilentLeaseDownFromItsRecordAndNeverEndIt() {
+    long granted = grant(7);
+    grant(8);
+    tick(5_000, new LeaseTimes.Left(7, granted, 800));
+    tick(300);
+    assertThat(log.reloaded().leaseBook().find(7).leftMillis()).isEqualTo(500);
+    assertThat(log.reloaded().leaseBook().find(8).leftMillis()).isEqualTo(1_000);
+
+    tick(9_000);
+    assertThat(log.machine.leaseBook().find(7).leftMillis()).isZero();
+    assertThat(log.reloaded().leases().silentCount()).isEqualTo(1);
+
+    tick(1, new LeaseTimes.Left(7, granted, 1_000));
+    tick(300);
+    assertThat(log.machine.leaseBook().find(7).leftMillis()).isEqualTo(1_000);
+    assertThat(log.machine.leases().silentCount()).isZero();
+  }
+
+  private void tick(long millis, LeaseTimes.Left... times) {
+    log.apply(new LeaseTick(millis, new LeaseTimes(List.of(times))));
   }
 
   private long grant(long lease) {

@@ -14,6 +14,7 @@ import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
+import raftkv.state.model.LeaseTick;
 import raftkv.state.model.LeaseTimes;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RequestIdentity;
@@ -37,10 +38,16 @@ final class RandomTransactions {
       case 0, 1 -> new GrantLease(request, lease, 1_000);
       case 2 -> new RevokeLease(request, lease);
       case 3 -> new EndLeases(List.of(new EndLeases.Ended(lease, grantIndex(lease, log))));
-      case 4 -> new LeaseTimes(List.of(new LeaseTimes.Left(lease, grantIndex(lease, log), 500)));
+      case 4 -> times(lease, log);
       case 5 -> new Compact(request, index);
       default -> new Txn(request, branches(3));
     };
+  }
+
+  private KvCommand times(long lease, TestLog log) {
+    LeaseTimes times =
+        new LeaseTimes(List.of(new LeaseTimes.Left(lease, grantIndex(lease, log), 500)));
+    return log.machine.level() >= 3 ? new LeaseTick(70, times) : times;
   }
 
   /** Sometimes the index of an earlier grant. */

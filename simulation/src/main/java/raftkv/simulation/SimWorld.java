@@ -106,6 +106,7 @@ public final class SimWorld {
     this.recoveryPlan = RecoveryPlan.draw(endingRandom);
     this.trace = new Trace(timeline, lines);
     this.checker = new ClusterChecker(timeline, trace, eventCounts, violations, plan.nodes());
+    checker.leases().limitEntries(plan.tuning().appendBytes());
     this.network =
         new SimNetwork(timeline, new NetworkFaults(networkRandom), checker, plan.nodes());
     network.faults().distance(recoveryPlan.distanceNanos());

@@ -1,177 +1,131 @@
 package raftkv.node.leases;
 
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.NodeContext;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LeaseBook.Lease;
-import raftkv.raft.Bytes;
-import raftkv.raft.DiskSpace;
-import raftkv.raft.LogPosition;
-import raftkv.raft.ProposeResult;
+import raftkv.raft.RaftConfig;
 
 /**
- * Counts the time of all leases while this node leads, and proposes their end. It gives each lease
+ * Times all leases during one term of this leader, and proposes their expiry. It gives each lease
  * one election timeout more than its holder is told: too long is allowed, too short is not (safety
- * rule 10.3). Pauses of this process do not count. Owned by the loop.
+ * rule 10.3). Pauses of this process do not count.
+ *
+ * <p>Each turn and each log entry handles at most one batch of leases. Owned by the loop.
  */
-public final class LeaseClock implements LeaseBook.Listener {
+final class LeaseClock {
   private static final long MILLISECOND = 1_000_000;
 
-  /** The maximum number of keys that one command deletes. It takes about 10 ms to apply. */
-  private static final int KEYS_A_COMMAND = 10_000;
+  /** One entry expires leases with at most this many keys, or a single larger lease. */
+  private static final int MAX_EXPIRED_KEYS = 2_000;
 
-  /** How often the times of silent leases are stored. */
-  private static final long STORE_NANOS = 2_000_000_000L;
+  /** A batch has one lease per this many bytes of an AppendEntries: 1,024 by default. */
+  private static final int APPEND_BYTES_PER_LEASE = 256;
+
+  private static final int MIN_BATCH_SIZE = 2;
+
+  /** The delay after Raft has refused a proposal. */
+  private static final long RETRY_MILLIS = 20;
+
+  /** A distant deadline would push all others off the fast path of the deadline queue. */
+  private static final long MAX_SLEEP_MILLIS = 1_000;
 
   private final NodeContext context;
   private final LeaseBook book;
+  private final Runnable onUnblocked;
+  private final long term;
+  private final int batchSize;
+  private final ProposalSlot expiry;
+  private final SilentLeases silent;
 
-  /** The leases of this leader's time; empty on other nodes. */
-  private final Map<Long, Running> running = new LinkedHashMap<>();
+  private final Map<Long, Countdown> byId = new TreeMap<>();
+  private final NavigableSet<Countdown> byExpiry =
+      new TreeSet<>(
+          Comparator.<Countdown>comparingLong(each -> each.untilMillis)
+              .thenComparingLong(each -> each.id));
 
-  /** Leases whose time has passed and whose end is not applied yet. */
-  private final Set<Long> ending = new LinkedHashSet<>();
+  /** Whether leases of earlier terms, from {@link #adoptFromId} on, may still lack a countdown. */
+  private boolean adopting = true;
 
-  /** The term in which this node leads and has applied an entry; 0 if there is none. */
-  private long term;
+  private long adoptFromId = Long.MIN_VALUE;
+  private long retryMillis = Long.MIN_VALUE;
+  private @Nullable Deadline timer;
+  private long timerMillis;
 
-  /** The command under way, or null. There is one at a time, so the log sets the pace. */
-  private @Nullable LogPosition proposed;
-
-  /** The leases whose time that command stores. */
-  private final Set<Long> beingStored = new LinkedHashSet<>();
-
-  private long beganNanos;
-  private @Nullable Deadline storing;
-
-  /** A lease that is counted down. */
-  private static final class Running {
-    final Lease lease;
-
-    /** The end by the clock that does not count pauses. */
-    long endNanos;
-
-    /** Whether its holder was heard in this leader's time. */
-    boolean renewed;
-
-    Deadline timer;
-
-    Running(Lease lease, long endNanos, Deadline timer) {
-      this.lease = lease;
-      this.endNanos = endNanos;
-      this.timer = timer;
-    }
-  }
-
-  public LeaseClock(NodeContext context, LeaseBook book) {
+  /**
+   * Starts the clock. The leader must have applied an entry of its own term.
+   *
+   * @param onUnblocked called when {@link #renew} may succeed for a lease for which it has failed
+   */
+  LeaseClock(NodeContext context, LeaseBook book, Runnable onUnblocked) {
     this.context = context;
     this.book = book;
-    book.follow(this);
+    this.onUnblocked = onUnblocked;
+    this.term = context.raft.term();
+    RaftConfig.Flow flow = context.config.raft().flow();
+    int appendBytes = Math.min(flow.maxAppendBytes(), flow.maxCommandBytes());
+    this.batchSize = Math.max(MIN_BATCH_SIZE, appendBytes / APPEND_BYTES_PER_LEASE);
+    this.expiry = new ProposalSlot(context);
+    this.silent = new SilentLeases(book, new ProposalSlot(context), batchSize, nowMillis());
   }
 
-  /** Whether this node counts the time now. */
+  /** Whether this node still leads in the clock's term. */
   boolean isRunning() {
-    return term != 0 && context.raft.isLeader() && context.raft.term() == term;
+    return context.raft.isLeader() && context.raft.term() == term;
   }
 
-  /** Called after each applied entry. An entry of the leader's own term begins its time. */
-  public void onApplied(LogPosition position) {
-    LogPosition awaited = proposed;
-    if (awaited != null && position.index() >= awaited.index()) {
-      proposed = null;
-      beingStored.clear();
+  /** Returns the countdown of a lease, starting it if necessary. A late start only adds time. */
+  Countdown track(Lease lease) {
+    Countdown countdown = byId.get(lease.id());
+    if (countdown == null) {
+      countdown = new Countdown(lease, nowMillis());
+      byId.put(lease.id(), countdown);
+      byExpiry.add(countdown);
+      silent.add(countdown, nowMillis());
     }
-    boolean own = context.raft.isLeader() && context.raft.term() == position.term();
-    if (own && term != position.term()) {
-      stop();
-      begin(position.term());
-    }
+    return countdown;
   }
 
-  /** Called at the end of each turn. */
-  public void watch() {
-    if (term == 0) {
-      return;
-    }
-    if (!isRunning()) {
-      stop();
-    } else if (context.mayGiveResults() && proposed == null && !ending.isEmpty()) {
-      propose(book.endCommand(nextToEnd()));
+  void forget(long id) {
+    Countdown countdown = byId.remove(id);
+    if (countdown != null) {
+      byExpiry.remove(countdown);
+      silent.remove(countdown);
+      if (countdown.blocksRenewal()) {
+        onUnblocked.run();
+      }
     }
   }
 
-  private void begin(long ownTerm) {
-    term = ownTerm;
-    beganNanos = context.awakeNanos();
-    book.visit(this::start);
-  }
-
-  private void stop() {
-    term = 0;
-    proposed = null;
-    beingStored.clear();
-    ending.clear();
-    running.values().forEach(each -> context.deadlines.cancel(each.timer));
-    running.clear();
-    if (storing != null) {
-      context.deadlines.cancel(storing);
-      storing = null;
+  /** Restarts the TTL of a lease. Returns false if that must not be acknowledged yet. */
+  boolean renew(Lease lease) {
+    Countdown countdown = track(lease);
+    if (!countdown.expiring) {
+      byExpiry.remove(countdown);
+      countdown.untilMillis = nowMillis() + countdown.ttlMillis;
+      byExpiry.add(countdown);
+      silent.renewed(countdown);
     }
+    return !countdown.blocksRenewal();
   }
 
-  @Override
-  public void granted(Lease lease) {
-    if (term != 0) {
-      start(lease);
-    }
+  /** Whether a renewal of the lease has to wait for an entry. */
+  boolean blocksRenewal(long id) {
+    Countdown countdown = byId.get(id);
+    return countdown != null && countdown.blocksRenewal();
   }
 
-  @Override
-  public void gone(long id) {
-    ending.remove(id);
-    Running gone = running.remove(id);
-    if (gone != null) {
-      context.deadlines.cancel(gone.timer);
-    }
-  }
-
-  private void start(Lease lease) {
-    long nanos = lease.leftMillis() * MILLISECOND + marginNanos();
-    running.put(
-        lease.id(), new Running(lease, context.awakeNanos() + nanos, arm(lease.id(), nanos)));
-    storeLater();
-  }
-
-  /** Without leases there is no timer. */
-  private void storeLater() {
-    if (storing == null) {
-      storing = context.deadlines.at(context.now() + STORE_NANOS, this::storeSilent);
-    }
-  }
-
-  private Deadline arm(long id, long nanos) {
-    return context.deadlines.at(context.now() + nanos, () -> onTimer(id));
-  }
-
-  /** The timer is not moved by keep-alives, so it may be early. */
-  private void onTimer(long id) {
-    Running due = running.get(id);
-    if (due == null) {
-      return;
-    }
-    long left = due.endNanos - context.awakeNanos();
-    if (left > 0) {
-      due.timer = arm(id, left);
-    } else {
-      ending.add(id);
-    }
+  /** The time that a lease has left, as its holder may count it. */
+  long leftMillis(Lease lease) {
+    return track(lease).leftMillis(nowMillis());
   }
 
   /** One election timeout: the longest time for which an old leader may believe that it leads. */
@@ -179,91 +133,79 @@ public final class LeaseClock implements LeaseBook.Listener {
     return context.raft.longestTimeoutNanos();
   }
 
-  private List<Lease> nextToEnd() {
-    List<Lease> next = new ArrayList<>();
+  void onApplied(long index) {
+    expiry.release(index);
+    if (silent.onApplied(index)) {
+      onUnblocked.run();
+    }
+  }
+
+  /** Does one turn's share of the work, and schedules the next turn that is needed. */
+  void advance() {
+    if (adopting) {
+      adoptBatch();
+    }
+    if (byId.isEmpty()) {
+      return;
+    }
+    long now = nowMillis();
+    if (now >= retryMillis && context.mayGiveResults()) {
+      boolean accepted = proposeExpiry(now) && silent.propose(now);
+      retryMillis = accepted ? now : now + RETRY_MILLIS;
+    }
+    long due = Math.min(expiryMillis(byExpiry.first()), silent.dueMillis());
+    boolean waiting = due <= now || retryMillis > now;
+    wakeAfter(adopting ? 1 : waiting ? RETRY_MILLIS : Math.min(due - now, MAX_SLEEP_MILLIS));
+  }
+
+  private void adoptBatch() {
+    List<Lease> page = book.page(adoptFromId, batchSize + 1);
+    page.forEach(this::track);
+    adopting = page.size() > batchSize;
+    if (adopting) {
+      adoptFromId = page.get(batchSize).id();
+    }
+  }
+
+  /** Proposes to expire the leases that are due, if any. Returns false if Raft refused that. */
+  private boolean proposeExpiry(long now) {
+    if (!expiry.isFree() || expiryMillis(byExpiry.first()) > now) {
+      return true;
+    }
+    List<Countdown> batch = new ArrayList<>();
     long keys = 0;
-    for (long id : ending) {
-      Running ended = running.get(id);
-      keys += book.keyCount(id);
-      if (ended == null || (keys > KEYS_A_COMMAND && !next.isEmpty())) {
+    for (Countdown next : byExpiry) {
+      keys += book.keyCount(next.id);
+      boolean full = batch.size() == batchSize || (keys > MAX_EXPIRED_KEYS && !batch.isEmpty());
+      if (full || expiryMillis(next) > now) {
         break;
       }
-      next.add(ended.lease);
+      batch.add(next);
     }
-    return next;
-  }
-
-  /** Proposes a command in this leader's term. It is never forwarded. */
-  private void propose(Bytes command) {
-    ProposeResult result = context.raft.propose(command, DiskSpace.RESERVE);
-    if (result instanceof ProposeResult.Accepted accepted) {
-      proposed = accepted.position();
-      context.wake();
-    }
-  }
-
-  /** Proposes to store what leases have left. */
-  private void store(List<Lease> leases) {
-    propose(book.timesCommand(leases));
-    if (proposed != null) {
-      leases.forEach(lease -> beingStored.add(lease.id()));
-    }
-  }
-
-  /**
-   * Starts the time of a lease again.
-   *
-   * @return false if its end is under way, so that nobody can say yet whether it still lives, or if
-   *     a shorter time may be: the next leader would count from that
-   */
-  boolean renew(long id) {
-    Running found = running.get(id);
-    if (found == null || ending.contains(id)) {
+    if (!expiry.propose(book.endCommand(batch.stream().map(each -> each.withLeft(0)).toList()))) {
       return false;
     }
-    long full = found.lease.ttlMillis() * MILLISECOND + marginNanos();
-    found.endNanos = Math.max(found.endNanos, context.awakeNanos() + full);
-    found.renewed = true;
-    return !beingStored.contains(id);
+    batch.forEach(each -> each.expiring = true);
+    return true;
   }
 
-  /** The time that a lease has left, as its holder may count it. */
-  long leftMillis(long id) {
-    Running found = running.get(id);
-    long left = found == null ? 0 : found.endNanos - context.awakeNanos() - marginNanos();
-    return Math.max(0, left / MILLISECOND);
+  private long expiryMillis(Countdown countdown) {
+    return countdown.untilMillis + marginNanos() / MILLISECOND;
   }
 
-  /**
-   * Stores what silent leases have left, until this node has led for their whole time. Without it a
-   * dead holder would keep its lease for ever where leaders change often (safety rule 10.4).
-   */
-  private void storeSilent() {
-    storing = null;
-    long ageMillis = (context.awakeNanos() - beganNanos) / MILLISECOND;
-    List<Lease> silent = new ArrayList<>();
-    boolean anyLonger = false;
-    for (Running each : running.values()) {
-      Lease lease = each.lease;
-      anyLonger |= lease.ttlMillis() > ageMillis;
-      if (!each.renewed && lease.ttlMillis() > ageMillis && !ending.contains(lease.id())) {
-        silent.add(
-            new Lease(lease.id(), lease.grantIndex(), lease.ttlMillis(), leftMillis(lease.id())));
+  /** The timer only causes a turn. It is never postponed, because an early turn does no harm. */
+  private void wakeAfter(long millis) {
+    if (timer != null) {
+      if (timerMillis <= nowMillis() + millis) {
+        return;
       }
+      context.deadlines.cancel(timer);
     }
-    if (!silent.isEmpty() && proposed == null && context.mayGiveResults()) {
-      store(silent);
-    }
-    if (anyLonger) {
-      storeLater();
-    }
+    timerMillis = nowMillis() + millis;
+    timer = context.deadlines.at(context.now() + millis * MILLISECOND, () -> timer = null);
   }
 
-  /** Stores that a lease has its full time again, because an earlier leader has stored less. */
-  void storeFull(Lease lease) {
-    if (proposed == null) {
-      long full = lease.ttlMillis();
-      store(List.of(new Lease(lease.id(), lease.grantIndex(), full, full)));
-    }
+  private long nowMillis() {
+    return Math.floorDiv(context.awakeNanos(), MILLISECOND);
   }
 }

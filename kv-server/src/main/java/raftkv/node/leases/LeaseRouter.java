@@ -1,7 +1,8 @@
 package raftkv.node.leases;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -9,8 +10,8 @@ import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.requests.ReadRouter;
-import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LeaseBook.Lease;
 import raftkv.ports.Outcome;
@@ -20,197 +21,195 @@ import raftkv.ports.Transport;
 import raftkv.raft.NodeId;
 
 /**
- * Answers requests for the time of a lease. The leader answers them; other nodes ask it. A
- * keep-alive is a linearizable read: an answer proves that no end of the lease was committed before
- * (safety rule 10.2). Owned by the loop.
+ * Serves keep-alives and requests for the remaining time of a lease. A keep-alive is a linearizable
+ * read: its response proves that no expiry of the lease was committed before (safety rule 10.2).
+ * Owned by the loop.
+ *
+ * <pre>
+ *   route --not the leader--> forwarded ---------------------------> answered
+ *     |---needs a log entry--> blocked --applied--> route again         ^
+ *     +----------------------> read ----confirmed-----------------------+
+ * </pre>
  */
 public final class LeaseRouter {
-  /** The time after which the leader is asked again. */
-  private static final long AGAIN_NANOS = 100_000_000L;
+  /** How long the leader works on a peer's request. The peer repeats it until its own deadline. */
+  private static final long PEER_TIMEOUT_NANOS = 1_000_000_000L;
 
-  private static final long RUN_BITS = 0x7fff_ffff_fff0_0000L;
+  private record PeerRequest(NodeId from, long number) {}
 
   private final NodeContext context;
   private final LeaseBook book;
-  private final LeaseClock clock;
   private final ReadRouter reads;
   private final Transport transport;
+  private final LeaseForwarder forwarder;
 
-  /** Requests that another node answers. */
-  private final Map<Long, Waiting> waiting = new LinkedHashMap<>();
+  /** Renewals that wait for a log entry. */
+  private final Set<LeaseCall> blocked = new LinkedHashSet<>();
 
-  private final LongSupplier random;
+  /** The requests of peers in progress, so that their repeats cause no more work. */
+  private final Set<PeerRequest> fromPeers = new LinkedHashSet<>();
 
-  /**
-   * The upper bits differ between runs of this node: an answer to its earlier run may arrive in
-   * this one, and must not settle a question about another lease.
-   */
-  private long lastQuestion;
+  private @Nullable LeaseClock clock;
+  private boolean mayUnblock;
+  private int openCalls;
 
-  /** A request and the timer after which it is routed again. */
-  private static final class Waiting {
-    final LeaseRequest request;
-    final Consumer<Outcome<LeaseTime>> answer;
-    @Nullable Deadline again;
-
-    Waiting(LeaseRequest request, Consumer<Outcome<LeaseTime>> answer) {
-      this.request = request;
-      this.answer = answer;
-    }
-  }
-
-  public LeaseRouter(
-      NodeContext context,
-      LeaseBook book,
-      LeaseClock clock,
-      ReadRouter reads,
-      Transport transport,
-      LongSupplier random) {
-    this.random = random;
+  LeaseRouter(NodeContext context, NodePorts ports, ReadRouter reads, LongSupplier random) {
     this.context = context;
-    this.book = book;
-    this.clock = clock;
+    this.book = ports.machine().leaseBook();
     this.reads = reads;
-    this.transport = transport;
+    this.transport = ports.transport();
+    this.forwarder = new LeaseForwarder(context, ports, random);
   }
 
   public void begin(LeaseRequest request, Consumer<Outcome<LeaseTime>> answer) {
+    if (openCalls >= context.config.maxOpenRequests()) {
+      answer.accept(Outcome.refused(Refusal.overloaded("lease requests in flight")));
+      return;
+    }
+    openCalls++;
+    route(new LeaseCall(request, answer));
+  }
+
+  private void route(LeaseCall call) {
+    stopWaiting(call);
     if (context.isEnded()) {
-      answer.accept(Outcome.refused(Refusal.notReady("stopping")));
-    } else if (context.now() >= request.deadlineNanos()) {
-      answer.accept(Outcome.refused(Refusal.noLeader()));
-    } else if (clock.isRunning()) {
-      answerHere(request, answer);
+      refuse(call, Refusal.notReady("stopping"));
+    } else if (context.now() >= call.request.deadlineNanos()) {
+      refuse(call, Refusal.noLeader());
+    } else if (clock != null && clock.isRunning()) {
+      serve(call, clock);
     } else {
-      askLeader(request, answer);
+      forwarder.add(call);
+      startWaiting(call);
     }
   }
 
   /**
-   * The time starts again when the request arrives, so that the lease does not end meanwhile, and
-   * when its answer leaves.
+   * The TTL restarts when the request arrives, so that the lease does not expire meanwhile, and
+   * again when the response leaves.
    */
-  private void answerHere(LeaseRequest request, Consumer<Outcome<LeaseTime>> answer) {
-    if (request.renew()) {
-      clock.renew(request.lease());
+  private void serve(LeaseCall call, LeaseClock running) {
+    Lease lease = book.find(call.request.lease());
+    if (lease != null && call.request.renew() && !running.renew(lease)) {
+      blocked.add(call);
+      startWaiting(call);
+      return;
     }
     long askedNanos = context.clock();
     reads.begin(
-        new ReadRequest(new ReadRequest.Linearizable(), request.deadlineNanos()),
+        new ReadRequest(new ReadRequest.Linearizable(), call.request.deadlineNanos()),
         outcome -> {
           Refusal refusal = outcome.refusal();
           if (refusal != null) {
-            answer.accept(Outcome.refused(refusal));
+            refuse(call, refusal);
           } else {
-            onConfirmed(request, askedNanos, answer);
+            onConfirmed(call, running, askedNanos);
           }
         });
   }
 
-  private void onConfirmed(
-      LeaseRequest request, long askedNanos, Consumer<Outcome<LeaseTime>> answer) {
-    Lease lease = book.find(request.lease());
-    boolean old = context.clock() - askedNanos > clock.marginNanos() / 2;
+  private void onConfirmed(LeaseCall call, LeaseClock running, long askedNanos) {
+    Lease lease = book.find(call.request.lease());
+    boolean stale = context.clock() - askedNanos > running.marginNanos() / 2;
     if (lease == null) {
-      answer.accept(Outcome.refused(Refusal.leaseNotFound(request.lease())));
-    } else if (old || !clock.isRunning()) {
-      later(request, answer, 0);
-    } else if (!request.renew()) {
-      long left = Math.min(lease.ttlMillis(), clock.leftMillis(lease.id()));
-      answer.accept(Outcome.of(new LeaseTime(lease.ttlMillis(), left)));
-    } else if (lease.leftMillis() < lease.ttlMillis()) {
-      clock.storeFull(lease);
-      later(request, answer, AGAIN_NANOS / 10);
-    } else if (clock.renew(lease.id())) {
-      answer.accept(Outcome.of(new LeaseTime(lease.ttlMillis(), lease.ttlMillis())));
+      refuse(call, Refusal.leaseNotFound(call.request.lease()));
+    } else if (stale || !running.isRunning()) {
+      route(call);
+    } else if (!call.request.renew()) {
+      finish(call, Outcome.of(new LeaseTime(lease.ttlMillis(), running.leftMillis(lease))));
+    } else if (running.renew(lease)) {
+      finish(call, Outcome.of(new LeaseTime(lease.ttlMillis(), lease.ttlMillis())));
     } else {
-      later(request, answer, AGAIN_NANOS / 10);
+      route(call);
     }
   }
 
-  private void later(LeaseRequest request, Consumer<Outcome<LeaseTime>> answer, long delayNanos) {
-    context.deadlines.at(context.now() + delayNanos, () -> begin(request, answer));
-    context.wake();
-  }
-
-  private void askLeader(LeaseRequest request, Consumer<Outcome<LeaseTime>> answer) {
-    if (lastQuestion == 0) {
-      lastQuestion = random.getAsLong() & RUN_BITS;
-    }
-    long question = ++lastQuestion;
-    Waiting call = new Waiting(request, answer);
-    waiting.put(question, call);
-    ask(question, call);
-  }
-
-  private void ask(long question, Waiting call) {
-    LeaseRequest request = call.request;
-    call.again = context.deadlines.at(context.now() + AGAIN_NANOS, () -> askAgain(question));
-    NodeId leader = context.raft.leader();
-    if (leader != null && !leader.equals(context.self())) {
-      transport.send(
-          leader, new PeerMessage.LeaseAsked(question, request.lease(), request.renew()));
-    }
-  }
-
-  /** The question keeps its number, because an answer may take longer than that. */
-  private void askAgain(long question) {
-    Waiting call = waiting.get(question);
-    if (call == null) {
-      return;
-    }
-    if (clock.isRunning() || context.now() >= call.request.deadlineNanos()) {
-      waiting.remove(question);
-      begin(call.request, call.answer);
-    } else {
-      ask(question, call);
-    }
-  }
-
-  /** Another node asks. It asks again by itself, so a refusal needs no answer. */
+  /** Serves a peer's request. The peer repeats it by itself, so a refusal needs no response. */
   public void onAsked(NodeId from, PeerMessage.LeaseAsked asked) {
-    if (!clock.isRunning()) {
+    PeerRequest id = new PeerRequest(from, asked.question());
+    if (clock == null || !clock.isRunning() || !fromPeers.add(id)) {
       return;
     }
-    LeaseRequest request =
-        new LeaseRequest(asked.lease(), asked.renew(), context.now() + 10 * AGAIN_NANOS);
-    answerHere(
-        request,
+    begin(
+        new LeaseRequest(asked.lease(), asked.renew(), context.now() + PEER_TIMEOUT_NANOS),
         outcome -> {
+          fromPeers.remove(id);
           if (outcome.refusal() == null) {
             LeaseTime time = outcome.get();
             transport.send(
                 from,
                 new PeerMessage.LeaseAnswer(
-                    asked.question(), true, time.ttlMillis(), time.leftMillis()));
+                    id.number(), true, time.ttlMillis(), time.leftMillis()));
           } else if (outcome.isRefusedFor(Refusal.Reason.LEASE_NOT_FOUND)) {
-            transport.send(from, new PeerMessage.LeaseAnswer(asked.question(), false, 0, 0));
+            transport.send(from, new PeerMessage.LeaseAnswer(id.number(), false, 0, 0));
           }
         });
   }
 
-  /** The leader has answered. */
+  /** Completes a forwarded request with the leader's response. */
   public void onAnswer(PeerMessage.LeaseAnswer reply) {
-    Waiting call = waiting.remove(reply.question());
+    LeaseCall call = forwarder.find(reply.question());
     if (call == null) {
       return;
     }
-    if (call.again != null) {
-      context.deadlines.cancel(call.again);
+    stopWaiting(call);
+    if (reply.exists()) {
+      finish(call, Outcome.of(new LeaseTime(reply.ttlMillis(), reply.leftMillis())));
+    } else {
+      refuse(call, Refusal.leaseNotFound(call.request.lease()));
     }
-    call.answer.accept(
-        reply.exists()
-            ? Outcome.of(new LeaseTime(reply.ttlMillis(), reply.leftMillis()))
-            : Outcome.refused(Refusal.leaseNotFound(call.request.lease())));
   }
 
-  /** Refuses all requests because the process ends. */
-  public void endAll() {
-    for (long question : waiting.keySet().toArray(new Long[0])) {
-      Waiting call = waiting.remove(question);
-      if (call != null) {
-        call.answer.accept(Outcome.refused(Refusal.notReady("stopping")));
+  /** Routes all waiting requests again, with the clock of a new term or with none. */
+  void use(@Nullable LeaseClock current) {
+    clock = current;
+    List<LeaseCall> waiting = forwarder.all();
+    waiting.addAll(blocked);
+    waiting.forEach(this::route);
+  }
+
+  void onUnblocked() {
+    mayUnblock = true;
+  }
+
+  /** Called once a turn. */
+  void advance() {
+    LeaseClock running = clock;
+    if (mayUnblock && running != null) {
+      mayUnblock = false;
+      for (LeaseCall call : List.copyOf(blocked)) {
+        if (!running.blocksRenewal(call.request.lease())) {
+          route(call);
+        }
       }
     }
+    forwarder.flush();
+  }
+
+  /** Refuses all waiting requests because the process ends. */
+  public void endAll() {
+    use(null);
+  }
+
+  private void startWaiting(LeaseCall call) {
+    call.deadline = context.deadlines.at(call.request.deadlineNanos(), () -> route(call));
+  }
+
+  private void stopWaiting(LeaseCall call) {
+    if (call.deadline != null) {
+      context.deadlines.cancel(call.deadline);
+      call.deadline = null;
+      blocked.remove(call);
+      forwarder.remove(call);
+    }
+  }
+
+  private void refuse(LeaseCall call, Refusal refusal) {
+    finish(call, Outcome.refused(refusal));
+  }
+
+  private void finish(LeaseCall call, Outcome<LeaseTime> outcome) {
+    openCalls--;
+    call.answer.accept(outcome);
   }
 }

@@ -1,19 +1,65 @@
 package raftkv.node.leases;
 
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.LeaseBook;
+import raftkv.ports.LeaseBook.Lease;
+import raftkv.raft.LogPosition;
 
-/** The time of the leases of one node, and the requests for it. Owned by the loop. */
-public final class Leases {
-  public final LeaseClock clock;
+/**
+ * The leases of one node: a router for requests, and a clock for each term in which it leads.
+ * Stepping down drops the clock as a whole, whatever the number of leases. Owned by the loop.
+ */
+public final class Leases implements LeaseBook.Listener {
   public final LeaseRouter router;
 
+  private final NodeContext context;
+  private final LeaseBook book;
+  private @Nullable LeaseClock clock;
+
   public Leases(NodeContext context, NodePorts ports, RequestRouters routers, LongSupplier random) {
-    LeaseBook book = ports.machine().leaseBook();
-    this.clock = new LeaseClock(context, book);
-    this.router = new LeaseRouter(context, book, clock, routers.reads, ports.transport(), random);
+    this.context = context;
+    this.book = ports.machine().leaseBook();
+    this.router = new LeaseRouter(context, ports, routers.reads, random);
+    book.follow(this);
+  }
+
+  /** Called after each applied entry. The first entry of a leader's own term starts its clock. */
+  public void onApplied(LogPosition position) {
+    if (clock != null && clock.isRunning()) {
+      clock.onApplied(position.index());
+    } else if (context.raft.isLeader() && context.raft.term() == position.term()) {
+      clock = new LeaseClock(context, book, router::onUnblocked);
+      router.use(clock);
+    }
+  }
+
+  /** Called at the end of each turn. */
+  public void advance() {
+    if (clock != null && !clock.isRunning()) {
+      clock = null;
+      router.use(null);
+    }
+    router.advance();
+    if (clock != null) {
+      clock.advance();
+    }
+  }
+
+  @Override
+  public void granted(Lease lease) {
+    if (clock != null) {
+      clock.track(lease);
+    }
+  }
+
+  @Override
+  public void gone(long id) {
+    if (clock != null) {
+      clock.forget(id);
+    }
   }
 }

@@ -7,6 +7,7 @@ import raftkv.ports.StateReader;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
 import raftkv.state.lease.Lease;
+import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.ByteReader;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
@@ -85,6 +86,7 @@ public final class KvStateReader implements StateReader {
       MalformedInput.unless(leases == more.leases(), "leases are missing");
       MalformedInput.unless(changes == more.changes(), "changes are missing");
       sum.add(more.limits().hash(more.level()));
+      LeaseTable.hashOfTicks(more.tickedMillis()).ifPresent(sum::add);
       sum.add(History.hashOfBounds(more.start(), more.compacted()));
     }
     Membership membership = read.membership();
@@ -121,10 +123,12 @@ public final class KvStateReader implements StateReader {
 
   private void takeLease(ByteReader reader) {
     MalformedInput.unless(leases < model().leases() && entries == 0, "a lease is not expected");
-    Lease lease = Lease.read(reader);
+    Lease lease = Lease.read(reader, model().level());
     boolean ascends = leases == 0 || lease.id() > lastLease;
     MalformedInput.unless(ascends, "leases are not in the order of their ids");
-    MalformedInput.unless(lease.grantIndex() <= head().index(), "a lease is newer than the state");
+    boolean past =
+        lease.grantIndex() <= head().index() && lease.storedAtMillis() <= model().tickedMillis();
+    MalformedInput.unless(past, "a lease is newer than the state");
     lastLease = lease.id();
     leases++;
     sum.add(lease.hash());

@@ -9,7 +9,11 @@ import raftkv.state.store.History;
 
 /** What the levels above 1 add to a captured state. Immutable; for any thread. */
 public record ModelCapture(
-    int level, ModelLimits limits, CapturedTable.View<Lease> leases, History.View history) {
+    int level,
+    ModelLimits limits,
+    CapturedTable.View<Lease> leases,
+    long tickedMillis,
+    History.View history) {
 
   /** Returns the leases by ascending id. */
   List<Lease> leasesInOrder() {

@@ -9,9 +9,16 @@ import raftkv.state.model.ModelLimits;
  *
  * @param start the index from which the history has every change
  * @param compacted the highest index at which a client asked for a compaction, 0 if none did
+ * @param tickedMillis the sum of all lease ticks; 0 below level 3
  */
 record ModelHead(
-    int level, ModelLimits limits, long leases, long changes, long start, long compacted) {
+    int level,
+    ModelLimits limits,
+    long leases,
+    long changes,
+    long start,
+    long compacted,
+    long tickedMillis) {
 
   static ModelHead read(ByteReader reader, int level, long index) {
     ModelHead head =
@@ -21,13 +28,15 @@ record ModelHead(
             reader.eightBytes(),
             reader.eightBytes(),
             reader.eightBytes(),
-            reader.eightBytes());
+            reader.eightBytes(),
+            level >= 3 ? reader.eightBytes() : 0);
     long accounts = reader.eightBytes();
     if (accounts != 0) {
       throw MalformedInput.newer("users and roles", 1, 0);
     }
     MalformedInput.unless(head.leases >= 0 && head.changes >= 0, "counts are negative");
     long maxCompacted = level >= 3 ? index : head.start;
+    MalformedInput.unless(head.tickedMillis >= 0, "the sum of the lease ticks is negative");
     boolean before = head.start >= 1 && head.start <= index && head.compacted <= maxCompacted;
     MalformedInput.unless(before && head.compacted >= 0, "the bounds of the history do not fit");
     return head;

@@ -54,7 +54,8 @@ final class StateBuilder {
   void begin(StateHead first, HashSum allItems) {
     head = first;
     sum = allItems;
-    leases = new LeaseTable(allItems);
+    ModelHead model = first.model();
+    leases = new LeaseTable(allItems, model == null ? 0 : model.tickedMillis());
   }
 
   /** Adds a lease. */

@@ -14,9 +14,11 @@ package raftkv.state.image;
  *     for each, ascending:     1 node id, 16 incarnation, 1 if named by ADMIT else 0
  *     from level 2 on:
  *     28 limits (ModelLimits)  8 number of leases       8 number of changes
- *     8 start of the history   8 compacted              8 number of users and roles, 0
+ *     8 start of the history   8 compacted
+ *     8 sum of all lease ticks in ms, from level 3 on   8 number of users and roles, 0
  *   lease (5), by ascending id:
- *     8 id   8 ttl in ms   8 index of its grant   8 ms left   1 if of one key else 0
+ *     8 id   8 ttl in ms   8 index of its grant   8 ms left
+ *     8 sum of the ticks when that was stored, from level 3 on   1 if of one key else 0
  *   entry (2), by ascending key:
  *     4 + n key   1 kind of value   4 + n value   8 create index   8 mod index   8 version
  *     8 lease, if it has one

@@ -113,7 +113,7 @@ final class StateWriter implements Iterator<Bytes> {
             + sized(limits)
             + 1
             + 18 * membership.members().size()
-            + (model == null ? 0 : MODEL_HEAD_BYTES));
+            + (model == null ? 0 : MODEL_HEAD_BYTES + tickBytes()));
     piece.put((byte) (model == null ? 1 : model.level()));
     piece.putLong(state.index()).putLong(state.evictedThrough());
     piece.putLong(state.entries().count()).putLong(sessions.size());
@@ -131,18 +131,32 @@ final class StateWriter implements Iterator<Bytes> {
       piece.put(more.array(), more.offset(), more.length());
       piece.putLong(leases.size()).putLong(history.end - history.first);
       piece.putLong(history.start).putLong(history.compacted);
+      putTicks(model.tickedMillis());
       piece.putLong(0);
+    }
+  }
+
+  /** The size of a sum of lease ticks, which the format has from level 3 on. */
+  private int tickBytes() {
+    return model != null && model.level() >= 3 ? Long.BYTES : 0;
+  }
+
+  private void putTicks(long millis) {
+    if (tickBytes() > 0) {
+      piece.putLong(millis);
     }
   }
 
   private boolean writeLeases() {
     for (; nextLease < leases.size(); nextLease++) {
-      if (!begin(StateFormat.LEASE, 4 * Long.BYTES + 1)) {
+      if (!begin(StateFormat.LEASE, 4 * Long.BYTES + tickBytes() + 1)) {
         return false;
       }
       Lease lease = leases.get(nextLease);
       piece.putLong(lease.id()).putLong(lease.ttlMillis()).putLong(lease.grantIndex());
-      piece.putLong(lease.leftMillis()).put((byte) (lease.ofOneKey() ? 1 : 0));
+      piece.putLong(lease.leftMillis());
+      putTicks(lease.storedAtMillis());
+      piece.put((byte) (lease.ofOneKey() ? 1 : 0));
     }
     return true;
   }

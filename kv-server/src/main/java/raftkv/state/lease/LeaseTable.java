@@ -1,16 +1,16 @@
 package raftkv.state.lease;
 
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableSet;
-import java.util.TreeSet;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.LeaseBook;
 import raftkv.raft.Check;
+import raftkv.state.model.ItemHash;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.Leases;
 import raftkv.state.model.ModelLimits;
@@ -30,8 +30,8 @@ public final class LeaseTable implements Leases {
   private final HashSum hash;
   private final CapturedTable<Lease> table = new CapturedTable<>();
 
-  /** Its order differs between nodes, because a snapshot has another one than the log. */
-  private final Map<Long, Slot> byId = new LinkedHashMap<>();
+  /** A tree: it can be scanned across turns, and never stops to rehash. */
+  private final NavigableMap<Long, Slot> byId = new TreeMap<>();
 
   /** Deletes the entry of a key when its lease ends. */
   private Consumer<byte[]> deletion = key -> {};
@@ -39,20 +39,18 @@ public final class LeaseTable implements Leases {
   private @Nullable ModelLimits limits;
   private LeaseBook.@Nullable Listener listener;
   private long keys;
+  private int silentCount;
 
-  /** A lease, its place in the table and its keys. */
-  private static final class Slot {
-    Lease lease;
-    final int place;
-    final NavigableSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
-
-    Slot(Lease lease, int place) {
-      this.lease = lease;
-      this.place = place;
-    }
-  }
+  /** The sum of all ticks. It advances only while there is a leader, at most as fast as time. */
+  private long tickedMillis;
 
   public LeaseTable(HashSum hash) {
+    this(hash, 0);
+  }
+
+  /** Continues with the ticks of a snapshot, whose hash is already in the sum. */
+  public LeaseTable(HashSum hash, long tickedMillis) {
+    this.tickedMillis = tickedMillis;
     this.hash = hash;
   }
 
@@ -75,6 +73,7 @@ public final class LeaseTable implements Leases {
    * Adds a lease from a snapshot, whose hash is already in the sum. Its keys are attached later.
    */
   public boolean admit(Lease lease) {
+    silentCount += lease.isSilent() ? 1 : 0;
     return byId.put(lease.id(), new Slot(lease, table.add(lease))) == null;
   }
 
@@ -84,7 +83,7 @@ public final class LeaseTable implements Leases {
     if (byId.containsKey(lease)) {
       throw new Rejection(Rejection.Reason.LEASE_EXISTS, lease);
     }
-    add(new Lease(lease, ttlMillis, index, ttlMillis, false));
+    add(Lease.granted(lease, ttlMillis, index, false));
   }
 
   /** Throws if there is no room for more leases. */
@@ -101,7 +100,7 @@ public final class LeaseTable implements Leases {
     Check.that(isNew, "the id of a lease is new");
     hash.add(lease.hash());
     if (listener != null) {
-      listener.granted(lease.facts());
+      listener.granted(facts(lease));
     }
   }
 
@@ -134,10 +133,40 @@ public final class LeaseTable implements Leases {
     Slot slot = ofGrant(lease, grantIndex);
     if (slot != null) {
       hash.subtract(slot.lease.hash());
-      slot.lease = slot.lease.withLeft(millis);
+      silentCount -= slot.lease.isSilent() ? 1 : 0;
+      slot.lease = slot.lease.withLeft(millis, tickedMillis);
+      silentCount += slot.lease.isSilent() ? 1 : 0;
       hash.add(slot.lease.hash());
       table.replace(slot.place, slot.lease);
     }
+  }
+
+  @Override
+  public void tick(long elapsedMillis) {
+    hashOfTicks(tickedMillis).ifPresent(hash::subtract);
+    tickedMillis += elapsedMillis;
+    hashOfTicks(tickedMillis).ifPresent(hash::add);
+  }
+
+  /** The part of the state hash that covers the ticks. There is none before the first tick. */
+  public static Optional<ItemHash> hashOfTicks(long tickedMillis) {
+    return tickedMillis == 0
+        ? Optional.empty()
+        : Optional.of(new ItemHash(ItemHash.LEASE_TICKS).number(tickedMillis));
+  }
+
+  public long tickedMillis() {
+    return tickedMillis;
+  }
+
+  @Override
+  public int silentCount() {
+    return silentCount;
+  }
+
+  /** The lease with the time that a new leader would give it. */
+  public LeaseBook.Lease facts(Lease lease) {
+    return lease.facts(tickedMillis);
   }
 
   private @Nullable Slot ofGrant(long lease, long grantIndex) {
@@ -148,14 +177,15 @@ public final class LeaseTable implements Leases {
   /** Removes the lease first, so that its keys do not leave it one by one. */
   private long remove(Slot slot) {
     forget(slot);
-    keys -= slot.keys.size();
-    slot.keys.forEach(deletion);
-    return slot.keys.size();
+    slot.keys().forEach(deletion);
+    return slot.keys().size();
   }
 
   private void forget(Slot slot) {
     byId.remove(slot.lease.id());
     table.remove(slot.place);
+    keys -= slot.keys().size();
+    silentCount -= slot.lease.isSilent() ? 1 : 0;
     hash.subtract(slot.lease.hash());
     if (listener != null) {
       listener.gone(slot.lease.id());
@@ -165,7 +195,7 @@ public final class LeaseTable implements Leases {
   /** Attaches the key of a new entry to its lease. */
   public void attach(KvEntry entry) {
     Slot slot = Check.present(byId.get(entry.lease()), "the lease of an entry exists");
-    if (slot.keys.add(entry.keyArray())) {
+    if (slot.add(entry.keyArray())) {
       keys++;
     }
   }
@@ -173,7 +203,7 @@ public final class LeaseTable implements Leases {
   /** Takes the key of an entry off its lease. A lease of one key then goes. */
   public void detach(KvEntry entry) {
     Slot slot = byId.get(entry.lease());
-    if (slot != null && slot.keys.remove(entry.keyArray())) {
+    if (slot != null && slot.remove(entry.keyArray())) {
       keys--;
       if (slot.lease.ofOneKey()) {
         forget(slot);
@@ -190,16 +220,26 @@ public final class LeaseTable implements Leases {
   /** The keys of a lease in their order; empty if there is no such lease. */
   public List<byte[]> keysOf(long id) {
     Slot slot = byId.get(id);
-    return slot == null ? List.of() : new ArrayList<>(slot.keys);
+    return slot == null ? List.of() : new ArrayList<>(slot.keys());
   }
 
   /** The number of keys of a lease. */
   public int keyCount(long id) {
     Slot slot = byId.get(id);
-    return slot == null ? 0 : slot.keys.size();
+    return slot == null ? 0 : slot.keys().size();
   }
 
-  /** Visits all leases, in no order. */
+  /** Up to {@code limit} leases by ascending id, starting at {@code fromId}. */
+  public List<Lease> page(long fromId, int limit) {
+    List<Lease> page = new ArrayList<>();
+    Iterator<Slot> slots = byId.tailMap(fromId).values().iterator();
+    while (page.size() < limit && slots.hasNext()) {
+      page.add(slots.next().lease);
+    }
+    return page;
+  }
+
+  /** Visits all leases by ascending id. */
   public void forEach(Consumer<Lease> visitor) {
     byId.values().forEach(slot -> visitor.accept(slot.lease));
   }
@@ -221,6 +261,7 @@ public final class LeaseTable implements Leases {
   /** Adds the recomputed hashes of all leases to the sum. */
   public void addTo(HashSum sum) {
     forEach(lease -> sum.add(lease.hash()));
+    hashOfTicks(tickedMillis).ifPresent(sum::add);
   }
 
   private ModelLimits limits() {

@@ -19,7 +19,8 @@ public enum CommandKind {
   END_LEASES(8, 2, "end leases", EndLeases::read, EndLeases.Done::read),
   LEASE_TIMES(9, 2, "times of leases", LeaseTimes::read, LeaseTimes.Done::read),
   COMPACT(10, 2, "compact", Compact::read, Compact.Done::read),
-  RAISE_LEVEL(11, 1, "raise level", RaiseLevel::read, RaiseLevel.Done::read);
+  RAISE_LEVEL(11, 1, "raise level", RaiseLevel::read, RaiseLevel.Done::read),
+  LEASE_TICK(12, 3, "lease tick", LeaseTick::read, LeaseTick.Done::read);
 
   private static final CommandKind[] BY_CODE = values();
 

@@ -21,6 +21,7 @@ public final class ItemHash {
   public static final long HISTORY = 8;
   public static final long LEASE = 9;
   public static final long LEVEL = 10;
+  public static final long LEASE_TICKS = 11;
 
   /** The version of the hash, which SETTINGS contains. */
   static final int VERSION = 1;

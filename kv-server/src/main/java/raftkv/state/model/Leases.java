@@ -17,4 +17,10 @@ public interface Leases {
 
   /** Stores what is left of a lease of that grant. */
   void left(long lease, long grantIndex, long millis);
+
+  /** Counts down all silent leases, in constant time. */
+  void tick(long elapsedMillis);
+
+  /** The number of silent leases: those stored with less than their full TTL. */
+  int silentCount();
 }

@@ -57,7 +57,7 @@ public final class CommittedLog {
     this.corrupted = corrupted;
     this.logs = logs;
     this.exactlyOnce = exactlyOnce;
-    this.reference = new ReferenceModel(violations, new ReferenceState(leases::ended));
+    this.reference = new ReferenceModel(violations, leases);
     this.applied = new long[logs.nodeCount() + 1];
     this.known = new long[logs.nodeCount() + 1];
   }

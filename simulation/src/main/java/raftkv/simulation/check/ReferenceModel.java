@@ -30,15 +30,17 @@ public final class ReferenceModel {
 
   private final Violations violations;
   private final ReferenceState state;
+  private final LeaseChecker leaseChecker;
 
   /** By log index: the oldest index that can be read, and the number of leases. */
   private final LongList oldest = new LongList();
 
   private final LongList leases = new LongList();
 
-  ReferenceModel(Violations violations, ReferenceState state) {
+  ReferenceModel(Violations violations, LeaseChecker leaseChecker) {
     this.violations = violations;
-    this.state = state;
+    this.leaseChecker = leaseChecker;
+    this.state = new ReferenceState(leaseChecker::ended);
   }
 
   void applied(LogEntry entry, @Nullable KvAnswer answer) {
@@ -46,6 +48,7 @@ public final class ReferenceModel {
       KvCommand command = CommandCodec.decode(entry.body());
       if (command instanceof KvCommand.Operation) {
         KvAnswer expected = state.apply(command, entry.index(), answer);
+        leaseChecker.applied(command, state);
         if (!expected.equals(answer)) {
           throw violations.violated(
               CHECKER, entry + " " + command + " told " + answer + ", has to be " + expected);

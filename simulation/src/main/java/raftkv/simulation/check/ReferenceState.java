@@ -25,6 +25,7 @@ import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
+import raftkv.state.model.LeaseTick;
 import raftkv.state.model.LeaseTimes;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Put;
@@ -49,13 +50,16 @@ final class ReferenceState {
   private static final long RECORD_BYTES = 64;
   private static final long ENTRY_BYTES = 128;
 
-  private record Lease(long grantIndex, boolean ofOneKey) {}
+  private record Lease(long grantIndex, long ttlMillis, boolean ofOneKey) {}
 
   /** Told the index of the grant of each lease that has ended because of its time. */
   private final LongConsumer ended;
 
   private TreeMap<String, KvEntry> entries = new TreeMap<>();
   private final TreeMap<Long, Lease> leases = new TreeMap<>();
+
+  /** By id: what the log says that silent leases have left. */
+  private final TreeMap<Long, Long> silentMillis = new TreeMap<>();
 
   /** All changes since the log began, also those that the product has forgotten. */
   private final List<History.Change> changes = new ArrayList<>();
@@ -91,6 +95,7 @@ final class ReferenceState {
       answer = new KvAnswer.Rejected(index, rejection.reason(), rejection.number(), false);
     }
     settle();
+    silentMillis.keySet().retainAll(leases.keySet());
     return answer;
   }
 
@@ -113,8 +118,13 @@ final class ReferenceState {
       return new RevokeLease.Done(index, removeLease(revoke.lease()), false);
     } else if (command instanceof EndLeases end) {
       return end(end);
-    } else if (command instanceof LeaseTimes) {
+    } else if (command instanceof LeaseTimes times) {
+      times.leases().forEach(this::storeTime);
       return new LeaseTimes.Done(index, false);
+    } else if (command instanceof LeaseTick tick) {
+      silentMillis.replaceAll((id, left) -> Math.max(0, left - tick.elapsedMillis()));
+      tick.times().leases().forEach(this::storeTime);
+      return new LeaseTick.Done(index, silentMillis.size(), false);
     } else if (command instanceof Compact compact) {
       return compact(compact.oldest());
     } else if (command instanceof RaiseLevel raise) {
@@ -176,7 +186,7 @@ final class ReferenceState {
     if (leases.containsKey(grant.lease())) {
       throw new Rejection(Rejection.Reason.LEASE_EXISTS, grant.lease());
     }
-    leases.put(grant.lease(), new Lease(index, false));
+    leases.put(grant.lease(), new Lease(index, grant.ttlMillis(), false));
     return new GrantLease.Done(index, grant.lease(), grant.ttlMillis(), false);
   }
 
@@ -197,6 +207,29 @@ final class ReferenceState {
       }
     }
     return new EndLeases.Done(index, keys, false);
+  }
+
+  private void storeTime(LeaseTimes.Left time) {
+    Lease lease = leases.get(time.lease());
+    if (lease != null && lease.grantIndex == time.grantIndex()) {
+      silentMillis.remove(time.lease());
+      if (time.millis() < lease.ttlMillis) {
+        silentMillis.put(time.lease(), time.millis());
+      }
+    }
+  }
+
+  /** By the index of their grant: the time that a new leader would give the silent leases. */
+  Map<Long, Long> silentLeases() {
+    Map<Long, Long> byGrant = new TreeMap<>();
+    leases.forEach(
+        (id, lease) -> {
+          // The leases of single keys may share a grant, and have no holder.
+          if (silentMillis.containsKey(id) && !lease.ofOneKey) {
+            byGrant.put(lease.grantIndex, silentMillis.get(id));
+          }
+        });
+    return byGrant;
   }
 
   private long removeLease(long id) {
@@ -335,7 +368,7 @@ final class ReferenceState {
       KvValue value = current != null && store.keepsValue() ? current.value() : store.value();
       long lease = KvEntry.NO_LEASE;
       if (store.lease() == TxnStep.LeaseChange.OWN) {
-        lease = ownLease(told);
+        lease = ownLease(store.leaseNumber(), told);
       } else if (store.lease() == TxnStep.LeaseChange.ATTACH) {
         lease = store.leaseNumber();
         attach(key, lease);
@@ -348,12 +381,12 @@ final class ReferenceState {
     }
 
     /** The product may draw any id that is free. */
-    private long ownLease(@Nullable TxnResult told) throws Rejection {
+    private long ownLease(long ttlMillis, @Nullable TxnResult told) throws Rejection {
       checkRoom(1);
       ownLeases++;
       long drawn = told instanceof TxnResult.Stored stored ? stored.lease() : -ownLeases;
       long id = leases.containsKey(drawn) ? KvEntry.NO_LEASE : drawn;
-      leases.put(id, new Lease(index, true));
+      leases.put(id, new Lease(index, ttlMillis, true));
       return id;
     }
 

@@ -1,0 +1,57 @@
+package raftkv.state.lease;
+
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A lease, its place in the captured table, and its keys. Most leases have one key, and a set for
+ * it would nearly double their heap use.
+ */
+final class Slot {
+  final int place;
+  Lease lease;
+
+  private byte @Nullable [] onlyKey;
+
+  /** Replaces {@link #onlyKey} once a second key is added. */
+  private @Nullable TreeSet<byte[]> keys;
+
+  Slot(Lease lease, int place) {
+    this.lease = lease;
+    this.place = place;
+  }
+
+  /** Returns whether the key is new. */
+  boolean add(byte[] key) {
+    if (keys == null) {
+      if (onlyKey == null) {
+        onlyKey = key;
+        return true;
+      }
+      keys = new TreeSet<>(Arrays::compareUnsigned);
+      keys.add(onlyKey);
+      onlyKey = null;
+    }
+    return keys.add(key);
+  }
+
+  /** Returns whether the key was there. */
+  boolean remove(byte[] key) {
+    if (Arrays.equals(onlyKey, key)) {
+      onlyKey = null;
+      return true;
+    }
+    return keys != null && keys.remove(key);
+  }
+
+  /** The keys in ascending order. */
+  Collection<byte[]> keys() {
+    if (keys != null) {
+      return keys;
+    }
+    return onlyKey == null ? List.of() : List.of(onlyKey);
+  }
+}

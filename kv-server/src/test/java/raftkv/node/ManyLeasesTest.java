@@ -1,0 +1,188 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.node.contract.LeaseRequest;
+import raftkv.node.contract.LeaseRequest.LeaseTime;
+import raftkv.node.contract.Requests;
+import raftkv.ports.Outcome;
+import raftkv.ports.PeerMessage;
+import raftkv.ports.Refusal.Reason;
+import raftkv.raft.NodeId;
+import raftkv.raft.RaftMessage;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.CommandCodec;
+import raftkv.state.model.GrantLease;
+import raftkv.state.model.KvLimits;
+import raftkv.state.model.ModelLimits;
+import raftkv.state.model.RaiseLevel;
+
+/** Log entries, idle writes and peer messages stay bounded however many leases there are. */
+@ParameterizedClass
+@ValueSource(ints = {2, 3})
+class ManyLeasesTest {
+  private static final int LEASES = 3_000;
+  private static final long TTL = 30_000;
+  private static final int MAX_ENTRY_BYTES = 25_000;
+  private static final ModelLimits LIMITS = ModelLimits.withHistory(1 << 20);
+
+  private final MemoryCluster cluster = new MemoryCluster(3, 7);
+  private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
+  private final int level;
+
+  /** The sizes of the entries that were replicated, by index. */
+  private final Map<Long, Integer> entryBytes = new TreeMap<>();
+
+  ManyLeasesTest(int level) {
+    this.level = level;
+    cluster.limits = KvLimits.DEFAULTS.encode();
+    cluster.machines = node -> machines.compute(node.id, (id, old) -> new KvStateMachine());
+    for (int id = 1; id <= 3; id++) {
+      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+    }
+    cluster.startAll();
+    ClusterNode leader = cluster.awaitLeader();
+    cluster.await(leader.command(CommandCodec.encode(new RaiseLevel(level, LIMITS))));
+    ids().forEach(id -> leader.command(CommandCodec.encode(new GrantLease(null, id, TTL))));
+    cluster.await("all grants", () -> leases() == LEASES);
+    changeLeader();
+    cluster.network.tap = this::observe;
+  }
+
+  @Test
+  void idleLeasesCostOneBoundedEntryPerInterval() {
+    cluster.pass(5_000);
+    entryBytes.clear();
+    cluster.pass(10_000);
+
+    assertThat(entryBytes.values())
+        .hasSizeBetween(4, 5)
+        .allMatch(bytes -> bytes <= (level == 2 ? MAX_ENTRY_BYTES : 16));
+  }
+
+  @Test
+  void massExpiryIsSplitIntoBoundedEntries() {
+    cluster.pass(TTL - 100);
+    assertThat(leases()).isEqualTo(LEASES);
+    entryBytes.clear();
+    cluster.pass(1_000);
+
+    assertThat(leases()).isZero();
+    assertThat(entryBytes.values()).allMatch(bytes -> bytes <= MAX_ENTRY_BYTES);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void renewalsOfSilentLeasesShareEntries(boolean atLeader) {
+    cluster.pass(7_000);
+    entryBytes.clear();
+    ClusterNode leader = cluster.leaderNow();
+
+    List<Outcome<LeaseTime>> responses = renewAll(atLeader ? leader : cluster.otherThan(leader));
+    cluster.pass(500);
+
+    assertThat(responses.stream().filter(Outcome::isDone).count()).isEqualTo(LEASES);
+    assertThat(entryBytes.size()).isBetween(3, 50);
+    changeLeader();
+    cluster.pass(TTL - 600);
+    assertThat(leases()).isEqualTo(LEASES);
+  }
+
+  @Test
+  void renewedLeasesWriteNothing() {
+    renewAll(cluster.leaderNow());
+    cluster.pass(500);
+    entryBytes.clear();
+    renewAll(cluster.otherThan(cluster.leaderNow()));
+    cluster.pass(10_000);
+
+    assertThat(entryBytes).isEmpty();
+  }
+
+  @Test
+  void blockedRenewalsFollowTheNextLeader() {
+    cluster.pass(7_000);
+    ClusterNode old = cluster.leaderNow();
+    cluster.cutOff(old);
+    List<Outcome<LeaseTime>> responses = renewAll(old);
+    cluster.awaitLeaderOtherThan(old);
+    assertThat(responses).isEmpty();
+
+    cluster.network.heal();
+    cluster.pass(1_500);
+
+    assertThat(responses.stream().filter(Outcome::isDone).count()).isEqualTo(LEASES);
+  }
+
+  @Test
+  void waitingRequestsAreLimitedAndFailAtTheirDeadline() {
+    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    cluster.cutOff(follower);
+    List<Outcome<LeaseTime>> last = List.of();
+    for (int round = 0; round < 6; round++) {
+      last = renewAll(follower);
+      cluster.pass(10);
+    }
+    assertThat(last).isNotEmpty().allMatch(each -> each.isRefusedFor(Reason.OVERLOADED));
+    cluster.pass(4_000);
+    assertThat(last.size()).isEqualTo(LEASES);
+
+    cluster.network.heal();
+    List<Outcome<LeaseTime>> responses = renewAll(follower);
+    cluster.pass(1_500);
+    assertThat(responses.stream().filter(Outcome::isDone).count()).isEqualTo(LEASES);
+  }
+
+  @Test
+  void theCountdownContinuesAcrossARaiseAndLeaderChanges() {
+    cluster.pass(7_000);
+    cluster.await(cluster.leaderNow().command(CommandCodec.encode(new RaiseLevel(3, LIMITS))));
+    for (int change = 0; change < 5; change++) {
+      cluster.pass(4_500);
+      changeLeader();
+    }
+    assertThat(leases()).isEqualTo(LEASES);
+    cluster.pass(6_000);
+
+    assertThat(leases()).isZero();
+  }
+
+  private static LongStream ids() {
+    LongStream extremes = LongStream.of(Long.MIN_VALUE, Long.MAX_VALUE);
+    return LongStream.concat(extremes, LongStream.rangeClosed(1, LEASES - 2));
+  }
+
+  private List<Outcome<LeaseTime>> renewAll(ClusterNode node) {
+    List<Outcome<LeaseTime>> responses = new ArrayList<>();
+    long deadline = cluster.time.nowNanos() + 4_000 * VirtualTime.MILLI;
+    Requests requests = node.runtime().requests();
+    ids().forEach(id -> requests.lease(new LeaseRequest(id, true, deadline), responses::add));
+    return responses;
+  }
+
+  private void changeLeader() {
+    ClusterNode old = cluster.leaderNow();
+    cluster.await(old.transfer(null));
+    cluster.awaitLeaderOtherThan(old);
+  }
+
+  private int leases() {
+    return machines.get(cluster.leaderNow().id).leases().count();
+  }
+
+  private void observe(PeerMessage message) {
+    if (message instanceof PeerMessage.Core core
+        && core.envelope().message() instanceof RaftMessage.AppendEntries append) {
+      append.entries().forEach(entry -> entryBytes.put(entry.index(), entry.body().length()));
+    }
+  }
+}
