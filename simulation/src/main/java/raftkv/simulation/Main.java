@@ -123,7 +123,7 @@ public final class Main {
     RunResult shown = options.shrinks() ? shrink(failure) : failure;
     shown.lastLines().forEach(System.out::println);
     System.out.println("seed " + shown.seed() + " FAILED: " + shown.failure());
-    String level = options.level() == 1 ? "" : " --level " + options.level();
+    String level = " --level " + options.level();
     System.out.println("again: simulation/run --seed " + shown.seed() + level + left + " --trace");
     return false;
   }

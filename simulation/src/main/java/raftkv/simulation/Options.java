@@ -9,7 +9,7 @@ import raftkv.state.model.RaiseLevel;
 /**
  * What the seed runner is asked for.
  *
- * @param level 1, or 2 for seeds that raise the level of the state
+ * @param level the level to which the state is raised; the newest by default
  * @param jobs seeds at a time
  * @param traced whether each line of the trace is shown
  * @param shrinks whether a failing seed is made smaller
@@ -26,13 +26,13 @@ record Options(
     boolean keepsGoing,
     RunLimits limits) {
   static final String USAGE =
-      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level 2] [--jobs N]\n"
+      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N] [--jobs N]\n"
           + "       [--shrink] [--keep-going] [--faults N] [--clients N] [--without KIND,KIND...]";
 
   /** Reads the command line; null if it cannot be understood. */
   static @Nullable Options parse(String[] words) {
     String seeds = "";
-    int level = 1;
+    int level = RaiseLevel.NEWEST;
     int jobs = 1;
     boolean traced = false;
     boolean shrinks = false;

@@ -4,6 +4,7 @@ import java.util.random.RandomGenerator;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.client.ClientBehavior;
 import raftkv.simulation.node.NodeTuning;
+import raftkv.simulation.node.Pressure;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.KvLimits;
 
@@ -37,7 +38,7 @@ record SeedPlan(
   /** Whether nodes may be so far apart that catching up takes longer than an election timeout. */
   static final boolean DISTANCE = true;
 
-  static SeedPlan draw(RandomGenerator random) {
+  static SeedPlan draw(RandomGenerator random, Pressure pressure) {
     int severity = (int) Xoshiro256.between(random, 0, 3);
     long[] gaps = {4_000, 2_000, 1_200, 600};
     int nodes = Xoshiro256.between(random, 1, 4) == 1 ? 5 : 3;
@@ -50,14 +51,14 @@ record SeedPlan(
         severity,
         losses[(int) Xoshiro256.between(random, 0, severity)],
         forces[(int) Xoshiro256.between(random, 0, 3)] * Timeline.MICRO,
-        tuning(random, severity == 0));
+        tuning(random, severity == 0, pressure));
   }
 
   /**
    * Nodes that stand still again and again would learn to wait for each other, and hardly ever
    * elect a leader: only where little happens may they learn.
    */
-  private static NodeTuning tuning(RandomGenerator random, boolean learns) {
+  private static NodeTuning tuning(RandomGenerator random, boolean learns, Pressure pressure) {
     int[] segments = {32 << 10, 64 << 10, 128 << 10};
     int[] appends = {600, 4 << 10, 256 << 10};
     long[] snapshots = {30_000, 100_000, 64L << 20};
@@ -73,7 +74,8 @@ record SeedPlan(
         snapshots[(int) Xoshiro256.between(random, 0, 2)],
         Xoshiro256.between(random, 1, 4) * 32,
         fewSessions ? limits.withMaxSessions(6).withMaxStoredAnswerBytes(1_000) : limits,
-        learns);
+        learns,
+        pressure);
   }
 
   /**

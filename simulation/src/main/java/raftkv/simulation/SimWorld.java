@@ -28,10 +28,12 @@ import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.net.NetworkFaults;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.NodeEnvironment;
+import raftkv.simulation.node.Pressure;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.Trace;
 import raftkv.simulation.trace.TraceEvent;
+import raftkv.state.model.RaiseLevel;
 import raftkv.storage.wal.RecoveredLog;
 
 /** One run of one seed. */
@@ -78,12 +80,12 @@ public final class SimWorld {
   private final boolean[] doubtful;
 
   /**
-   * A run that has not started yet.
+   * A run at the newest level that has not started yet.
    *
    * @param lines receives each line of the trace; null if it is not printed
    */
   public SimWorld(long seed, @Nullable Consumer<String> lines) {
-    this(seed, 1, RunLimits.NONE, lines);
+    this(seed, RaiseLevel.NEWEST, RunLimits.NONE, lines);
   }
 
   /**
@@ -102,7 +104,7 @@ public final class SimWorld {
     RandomGenerator clientRandom = new Xoshiro256(seeds.nextLong());
     long nodeSeeds = seeds.nextLong();
     this.endingRandom = new Xoshiro256(seeds.nextLong());
-    this.plan = SeedPlan.draw(faultRandom);
+    this.plan = SeedPlan.draw(faultRandom, pressure(seed, level));
     this.recoveryPlan = RecoveryPlan.draw(endingRandom);
     this.trace = new Trace(timeline, lines);
     this.checker = new ClusterChecker(timeline, trace, eventCounts, violations, plan.nodes());
@@ -125,6 +127,11 @@ public final class SimWorld {
     buildClients(shared, level == 1 ? 0 : TRANSACTION_RATE);
     this.levelTwo =
         level == 1 ? null : new LevelTwo(this, shared, new Xoshiro256(seeds.nextLong()));
+  }
+
+  /** Levels 1 and 2 keep the production limits, so their recorded seeds stay valid. */
+  private static Pressure pressure(long seed, int level) {
+    return level <= 2 ? Pressure.NONE : Pressure.draw(new Xoshiro256(~seed));
   }
 
   private void buildNodes(long nodeSeeds, int maxDrift) {

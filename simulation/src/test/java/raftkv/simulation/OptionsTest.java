@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.simulation.check.EventCounts;
+import raftkv.state.model.RaiseLevel;
 
 class OptionsTest {
   private static Options parsed(String line) {
@@ -20,7 +21,8 @@ class OptionsTest {
 
     assertThat(options.fromSeed()).isEqualTo(7);
     assertThat(options.toSeed()).isEqualTo(19);
-    assertThat(options.level()).isEqualTo(1);
+    assertThat(options.level()).isEqualTo(RaiseLevel.NEWEST);
+    assertThat(parsed("--seed 7 --level 1").level()).isEqualTo(1);
     assertThat(options.jobs()).isEqualTo(2);
     assertThat(options.limits()).isEqualTo(RunLimits.NONE);
   }

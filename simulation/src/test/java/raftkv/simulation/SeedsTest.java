@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.simulation.check.EventCounts;
+import raftkv.state.model.RaiseLevel;
 
 /**
  * Runs a range of standard seeds, and all seeds that once found a bug. {@code -Dsim.seed=N} sets
@@ -32,21 +33,23 @@ class SeedsTest {
 
   @Test
   void standardSeedsPass() throws Exception {
-    run(1, Long.getLong("sim.seeds", 10));
+    run(RaiseLevel.NEWEST, Long.getLong("sim.seeds", 10));
   }
 
-  /** Clients raise the level of the state and use transactions, leases, watches and the past. */
-  @Test
-  void standardSeedsOfLevel2Pass() throws Exception {
-    run(2, Long.getLong("sim.seeds", 10));
+  /** A cluster stays at an older level until its upgrade is finished. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void standardSeedsOfOlderLevelsPass(int level) throws Exception {
+    run(level, Long.getLong("sim.seeds", 4));
   }
 
   /** Also checks coverage: each kind of event has to happen in at least one seed. */
   @Tag("long")
   @Test
   void thousandSeedsPassAndCoverAllEvents() throws Exception {
-    EventCounts total = run(1, 1_000);
-    total.add(run(2, 200));
+    EventCounts total = run(RaiseLevel.NEWEST, 600);
+    total.add(run(2, 100));
+    total.add(run(1, 300));
 
     for (EventCounts.Kind kind : EventCounts.Kind.values()) {
       assertThat(total.of(kind)).as("%s happens in some seed", kind).isPositive();
@@ -109,7 +112,7 @@ class SeedsTest {
         19_356
       })
   void seedsThatOnceFoundABugPass(long seed) {
-    RunResult result = new SimWorld(seed, null).run();
+    RunResult result = new SimWorld(seed, 1, RunLimits.NONE, null).run();
 
     assertThat(result.failure()).isNull();
   }

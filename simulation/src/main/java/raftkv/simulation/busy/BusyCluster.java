@@ -19,6 +19,7 @@ import raftkv.simulation.net.NetworkFaults;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.NodeEnvironment;
 import raftkv.simulation.node.NodeTuning;
+import raftkv.simulation.node.Pressure;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.Trace;
@@ -80,7 +81,16 @@ public final class BusyCluster {
 
   private static NodeTuning tuning(boolean learns) {
     return new NodeTuning(
-        64 << 10, 256 << 10, 1_024, false, 0, 64L << 20, 1_024, KvLimits.DEFAULTS, learns);
+        64 << 10,
+        256 << 10,
+        1_024,
+        false,
+        0,
+        64L << 20,
+        1_024,
+        KvLimits.DEFAULTS,
+        learns,
+        Pressure.NONE);
   }
 
   /** Kills the process of a node. */

@@ -21,6 +21,7 @@ import raftkv.storage.wal.WalConfig;
  * @param snapshotInterval snapshots are taken at multiples of this index
  * @param limits the limits that the cluster adopts when it forms
  * @param learns whether election timeouts grow while event loops run late (ADR 43)
+ * @param pressure the limits that are lower than in production
  */
 public record NodeTuning(
     int segmentBytes,
@@ -31,7 +32,8 @@ public record NodeTuning(
     long snapshotLogBytes,
     long snapshotInterval,
     KvLimits limits,
-    boolean learns) {
+    boolean learns,
+    Pressure pressure) {
   private static final long OVERLOAD_BYTES = 512L << 20;
   private static final long MIN_SEGMENTS = 16;
   private static final int BATCH_BYTES = 8 << 10;
@@ -61,11 +63,11 @@ public record NodeTuning(
                 raft.limits(),
                 raft.elections(),
                 new RaftConfig.Flow(
-                    flow.maxCommandBytes(),
+                    Math.min(pressure.commandBytes(), flow.maxCommandBytes()),
                     appendBytes,
                     flow.windowMessages(),
                     flow.windowBytes(),
-                    flow.maxUncommittedEntries(),
+                    Math.min(pressure.uncommittedEntries(), flow.maxUncommittedEntries()),
                     flow.maxUncommittedBytes(),
                     committedEntries,
                     flow.maxCommittedBytes()),

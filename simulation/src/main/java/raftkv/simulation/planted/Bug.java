@@ -90,6 +90,13 @@ record Bug(
     return bugs;
   }
 
+  /** Rewrites this bug's file so that the same number of seeds begins at another one. */
+  void moveSeeds(Path directory, long first) throws IOException {
+    Path file = directory.resolve(name + ENDING);
+    String line = "seeds: " + first + ".." + (first + seeds.count() - 1);
+    Files.writeString(file, Files.readString(file).replaceFirst("(?m)^seeds: .*$", line));
+  }
+
   private static Bug read(Path file) throws IOException {
     String name = file.getFileName().toString();
     BugParser text = new BugParser(name, Files.readAllLines(file));

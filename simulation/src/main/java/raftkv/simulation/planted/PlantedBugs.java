@@ -15,26 +15,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Plants the bugs of {@code simulation/bugs}, one at a time, and runs seeds until a checker detects
- * each: {@code [NAME...] [--jobs N] [--table]}. It has to run in the root of the source tree. Exit
- * code 1: a bug that breaks safety was not detected, and its file does not say why. Exit code 2: a
- * bug no longer fits the sources.
+ * each: {@code [NAME...] [--jobs N] [--table] [--reseed]}. With {@code --reseed} it searches beyond
+ * the seeds that a bug names, and moves them to begin at the one that detects it. It has to run in
+ * the root of the source tree. Exit code 1: a bug that breaks safety was not detected, and its file
+ * does not say why. Exit code 2: a bug no longer fits the sources.
  */
 public final class PlantedBugs {
   private static final Path BUGS = Path.of("simulation/bugs");
   private static final Path TABLE = Path.of("simulation/bugs/README.md");
   private static final String TABLE_BEGIN = "<!-- planted bugs, written by simulation/plant -->";
   private static final String TABLE_END = "<!-- end of planted bugs -->";
+  private static final int EXTRA_SEEDS = 500;
 
   private final List<Bug> bugs;
   private final AtomicInteger next = new AtomicInteger();
   private final @Nullable BugResult[] results;
   private final Path scratch;
+  private final boolean reseeds;
   private final long begunNanos = System.nanoTime();
 
   // Guarded by this.
   private @Nullable Throwable thrown;
 
-  private PlantedBugs(List<Bug> bugs, Path scratch) {
+  private PlantedBugs(List<Bug> bugs, Path scratch, boolean reseeds) {
+    this.reseeds = reseeds;
     this.bugs = bugs;
     this.scratch = scratch;
     this.results = new BugResult[bugs.size()];
@@ -45,11 +49,13 @@ public final class PlantedBugs {
     Configurator.setRootLevel(Level.OFF);
     int jobs = 1;
     boolean table = false;
+    boolean reseeds = false;
     List<String> names = new ArrayList<>();
     for (int i = 0; i < options.length; i++) {
       switch (options[i]) {
         case "--jobs" -> jobs = Integer.parseInt(options[++i]);
         case "--table" -> table = true;
+        case "--reseed" -> reseeds = true;
         default -> names.add(options[i]);
       }
     }
@@ -57,7 +63,7 @@ public final class PlantedBugs {
     selected.removeIf(bug -> !names.isEmpty() && names.stream().noneMatch(bug.name()::startsWith));
     Path scratch = Files.createTempDirectory("planted");
     try {
-      PlantedBugs run = new PlantedBugs(selected, scratch);
+      PlantedBugs run = new PlantedBugs(selected, scratch, reseeds);
       run.runAll(jobs);
       System.exit(run.report(table));
     } finally {
@@ -99,13 +105,30 @@ public final class PlantedBugs {
     try (BuggyProduct planted = BuggyProduct.of(bug, Path.of(""), scratch.resolve(bug.name()))) {
       @Nullable String failure = null;
       long seed = bug.seeds().from() - 1;
-      while (failure == null && seed < bug.seeds().to()) {
+      long last = bug.seeds().to() + (reseeds && bug.open().isEmpty() ? EXTRA_SEEDS : 0);
+      while (failure == null && seed < last) {
         seed++;
         failure = planted.run(bug.level(), seed);
+      }
+      if (reseeds && failure != null) {
+        reseed(bug, seed);
       }
       double seconds = (System.nanoTime() - begun) / 1e9;
       return new BugResult(bug, seed - bug.seeds().from() + 1, seconds, failure);
     }
+  }
+
+  /** A seed that fails without the bug proves nothing about it. */
+  private static void reseed(Bug bug, long seed) throws IOException {
+    if (seed == bug.seeds().from()) {
+      return;
+    }
+    String failure = SeedRun.run(bug.level(), seed);
+    if (failure != null) {
+      throw new IllegalStateException(
+          "seed " + seed + " fails without " + bug.name() + ": " + failure);
+    }
+    bug.moveSeeds(BUGS, seed);
   }
 
   private synchronized int report(boolean table) throws IOException {

@@ -70,4 +70,16 @@ class PlantedBugsTest {
     assertThatThrownBy(() -> change.applyTo("gone, gone", "some-bug"))
         .isInstanceOf(IllegalArgumentException.class);
   }
+
+  @Test
+  void movedSeedsKeepTheirNumberAndTheBug(@TempDir Path scratch) throws IOException {
+    Files.copy(BUGS.resolve("raft-ack-not-durable.bug"), scratch.resolve("copy.bug"));
+    Bug before = Bug.readAll(scratch).get(0);
+
+    before.moveSeeds(scratch, 700);
+
+    Bug after = Bug.readAll(scratch).get(0);
+    assertThat(after.seeds()).isEqualTo(new Bug.Seeds(700, 699 + before.seeds().count()));
+    assertThat(after.changes()).isEqualTo(before.changes());
+  }
 }
