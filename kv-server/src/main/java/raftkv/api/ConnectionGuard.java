@@ -1,28 +1,47 @@
 package raftkv.api;
 
 import io.grpc.Attributes;
+import io.grpc.ForwardingServerCall;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
 import java.net.SocketAddress;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit;
+import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.proto.etcd.LeaseGrpc;
+import raftkv.proto.etcd.election.ElectionGrpc;
+import raftkv.proto.etcd.lock.LockGrpc;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
+import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.raft.v1.RaftPeerGrpc;
 
 /**
  * Refuses calls on client connections above the limit: the client gets an error that names the
  * limit, then the connection closes. Connections of members and calls for the node's status or
  * health are always served.
+ *
+ * <p>Also counts each call against the limit of its kind, and refuses it above that (ADR 57).
  */
 final class ConnectionGuard implements ServerInterceptor {
   private static final Set<String> ALWAYS_SERVED =
       Set.of(RaftPeerGrpc.SERVICE_NAME, ClusterServiceGrpc.SERVICE_NAME, HealthGrpc.SERVICE_NAME);
+
+  /** The exceptions to the rule that unary calls are short and streams are long-lived. */
+  private static final Map<String, CallKind> KINDS =
+      Map.of(
+          LockGrpc.getLockMethod().getFullMethodName(), CallKind.LONG_LIVED,
+          ElectionGrpc.getCampaignMethod().getFullMethodName(), CallKind.LONG_LIVED,
+          LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(), CallKind.SESSION,
+          KvServiceGrpc.getPipelineMethod().getFullMethodName(), CallKind.SESSION);
 
   private final ConnectionLimit limit;
   private final Errors errors;
@@ -35,9 +54,34 @@ final class ConnectionGuard implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    return limit.clients() >= limit.maxClients() && isRefused(call)
-        ? refuse(call)
-        : next.startCall(call, headers);
+    if (limit.clients() >= limit.maxClients() && isRefused(call)) {
+      return refuse(call);
+    }
+    MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+    CallKind kind = kindOf(method);
+    ServerCall<Q, A> guarded = new ClosedOnce<>(call);
+    Runnable reject =
+        () -> Errors.refuse(guarded, errors.overloaded("memory for incoming requests"));
+    String exceeded = limit.admit(kind, method.getType().clientSendsOneMessage() ? reject : null);
+    if (exceeded == null) {
+      return next.startCall(guarded, headers);
+    }
+    return Errors.refuse(
+        call,
+        kind == CallKind.SHORT ? errors.overloaded(exceeded) : errors.tooManyStreams(exceeded));
+  }
+
+  private static CallKind kindOf(MethodDescriptor<?, ?> method) {
+    CallKind exception = KINDS.get(method.getFullMethodName());
+    if (exception != null) {
+      return exception;
+    }
+    if (RaftPeerGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+      return CallKind.MEMBER;
+    }
+    return method.getType() == MethodDescriptor.MethodType.UNARY
+        ? CallKind.SHORT
+        : CallKind.LONG_LIVED;
   }
 
   private boolean isRefused(ServerCall<?, ?> call) {
@@ -51,7 +95,10 @@ final class ConnectionGuard implements ServerInterceptor {
 
   private <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call) {
     ServerCall.Listener<Q> ended =
-        Errors.refuse(call, errors.tooManyConnections(limit.maxClients()));
+        Errors.refuse(
+            call,
+            errors.overloaded(
+                "connections: this node serves " + limit.maxClients() + " clients at a time"));
     limit.close(
         Objects.requireNonNull(local(call.getAttributes())),
         Objects.requireNonNull(remote(call.getAttributes())));
@@ -64,5 +111,23 @@ final class ConnectionGuard implements ServerInterceptor {
 
   private static @Nullable SocketAddress remote(Attributes transport) {
     return transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+  }
+
+  /** A call that both this guard and a later one may close. */
+  private static final class ClosedOnce<Q, A>
+      extends ForwardingServerCall.SimpleForwardingServerCall<Q, A> {
+    private boolean closed;
+
+    ClosedOnce(ServerCall<Q, A> call) {
+      super(call);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (!closed) {
+        closed = true;
+        super.close(status, trailers);
+      }
+    }
   }
 }

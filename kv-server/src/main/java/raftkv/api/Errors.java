@@ -105,9 +105,17 @@ final class Errors {
         .build();
   }
 
-  /** The error of a connection above the limit. */
-  StatusRuntimeException tooManyConnections(int max) {
-    return status(Refusal.overloaded("connections: this node serves " + max + " clients at a time"))
+  /** The error of a call above a limit of the transport. No handler has seen it. */
+  StatusRuntimeException overloaded(String limit) {
+    return status(Refusal.overloaded(limit)).with("outcome", "NOT_APPLIED").build();
+  }
+
+  /** The error of a long-lived call above the limit. An immediate retry would fail too. */
+  StatusRuntimeException tooManyStreams(String limit) {
+    return new ErrorStatus(
+            Code.RESOURCE_EXHAUSTED,
+            "TOO_MANY_STREAMS",
+            "too many streams and lock waiters: " + limit)
         .with("outcome", "NOT_APPLIED")
         .build();
   }

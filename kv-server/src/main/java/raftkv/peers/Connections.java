@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import raftkv.peers.inbound.InboundControl;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
 
@@ -41,6 +42,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   private final ArrayDeque<Connection> trials = new ArrayDeque<>();
   private final RateLimitedLog warnings;
   private final @Nullable NodeTls tls;
+  private final InboundControl inbound;
   private int clients;
 
   /** Written before the server starts. */
@@ -51,9 +53,10 @@ final class Connections extends ChannelInboundHandlerAdapter
    *
    * @param tls null if connections are not secured
    */
-  Connections(RateLimitedLog warnings, @Nullable NodeTls tls) {
+  Connections(RateLimitedLog warnings, @Nullable NodeTls tls, InboundControl inbound) {
     this.warnings = warnings;
     this.tls = tls;
+    this.inbound = inbound;
   }
 
   private enum Role {
@@ -110,6 +113,7 @@ final class Connections extends ChannelInboundHandlerAdapter
     if (tls != null) {
       tls.secure(channel);
     }
+    channel.pipeline().addLast(inbound.newHandler());
     Ends ends = new Ends(channel.localAddress(), channel.remoteAddress());
     open.put(ends, connection);
     var unused = channel.closeFuture().addListener(closed -> forget(ends, connection));
@@ -239,5 +243,10 @@ final class Connections extends ChannelInboundHandlerAdapter
       // ends.
       var unused = connection.channel.close();
     }
+  }
+
+  @Override
+  public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
+    return inbound.admit(kind, reject);
   }
 }

@@ -27,6 +27,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
+import raftkv.peers.inbound.InboundControl;
+import raftkv.peers.inbound.InboundLimits;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
 import raftkv.raft.NodeId;
@@ -38,7 +40,6 @@ import raftkv.tls.NodeCertificate;
  * block; handing them to a pool would cost more than it gains.
  */
 public final class NettyLoop implements AutoCloseable {
-  private static final int CONCURRENT_CALLS = 1_024;
   private static final int METADATA_BYTES = 8 << 10;
 
   /** The kind of sockets: epoll on Linux if available, else Java's NIO. */
@@ -82,6 +83,8 @@ public final class NettyLoop implements AutoCloseable {
   private final EventExecutor thread;
   private final Connections connections;
   private final @Nullable NodeTls tls;
+  private final InboundLimits inboundLimits =
+      InboundLimits.ofThisProcess(PeerSettings.Limits.DEFAULT.inboundMessageBytes());
 
   /**
    * What connections are secured with.
@@ -110,7 +113,12 @@ public final class NettyLoop implements AutoCloseable {
     this.thread = group.next();
     RateLimitedLog warnings = new RateLimitedLog(thread.ticker()::nanoTime);
     this.tls = security == null ? null : new NodeTls(security, threadName + "-tls", warnings);
-    this.connections = new Connections(warnings, tls);
+    InboundControl inbound =
+        new InboundControl(inboundLimits, reason -> warnings.warn("dropped a call", reason));
+    this.connections = new Connections(warnings, tls, inbound);
+    int interval = InboundControl.CHECK_SECONDS;
+    var unused =
+        thread.scheduleWithFixedDelay(inbound::check, interval, interval, TimeUnit.SECONDS);
     // The thread factory adds a number to the name, which is removed here.
     thread.execute(() -> Thread.currentThread().setName(threadName));
   }
@@ -125,13 +133,12 @@ public final class NettyLoop implements AutoCloseable {
    * on without using gRPC.
    *
    * @param address the address to listen on
-   * @param inboundMessageBytes the largest message that is accepted
    */
-  public Supplier<ServerBuilder<?>> server(InetSocketAddress address, int inboundMessageBytes) {
-    return () -> builder(address, inboundMessageBytes);
+  public Supplier<ServerBuilder<?>> server(InetSocketAddress address) {
+    return () -> builder(address);
   }
 
-  private ServerBuilder<?> builder(InetSocketAddress address, int inboundMessageBytes) {
+  private ServerBuilder<?> builder(InetSocketAddress address) {
     return NettyServerBuilder.forAddress(address)
         .bossEventLoopGroup(group)
         .workerEventLoopGroup(group)
@@ -140,9 +147,10 @@ public final class NettyLoop implements AutoCloseable {
         .withOption(ChannelOption.SO_REUSEADDR, true)
         .withChildOption(ChannelOption.TCP_NODELAY, true)
         .directExecutor()
-        .maxInboundMessageSize(inboundMessageBytes)
+        .maxInboundMessageSize(inboundLimits.messageBytes())
         .maxInboundMetadataSize(METADATA_BYTES)
-        .maxConcurrentCallsPerConnection(CONCURRENT_CALLS)
+        .maxConcurrentCallsPerConnection(inboundLimits.shortCalls())
+        .flowControlWindow(InboundLimits.WINDOW_BYTES)
         .permitKeepAliveTime(5, TimeUnit.SECONDS)
         .permitKeepAliveWithoutCalls(true)
         .keepAliveTime(30, TimeUnit.SECONDS)

@@ -1,12 +1,25 @@
 package raftkv.ports;
 
 import java.net.SocketAddress;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the number of connected clients, so that enough file descriptors are left for the node's
- * files and for the other members. Called on the loop.
+ * files and for the other members, and the number of their calls. Called on the loop.
  */
 public interface ConnectionLimit {
+  /** Determines which limit a call counts against. */
+  enum CallKind {
+    /** Ends as soon as the node can respond. */
+    SHORT,
+    /** May stay open indefinitely, such as a watch or a lock waiter. */
+    LONG_LIVED,
+    /** A stream of short requests: keep-alives or a pipeline. Watches cannot crowd it out. */
+    SESSION,
+    /** From another member; bounded by the peer protocol instead. */
+    MEMBER
+  }
+
   /** The number of connected clients. */
   int clients();
 
@@ -21,4 +34,14 @@ public interface ConnectionLimit {
 
   /** Closes the connection after the calls on it are answered. */
   void close(SocketAddress local, SocketAddress remote);
+
+  /**
+   * Counts the call that is being started, until it ends. Must be called while its headers are
+   * handled.
+   *
+   * @param reject fails the call if its request has to be dropped before the handler has seen it;
+   *     null if the client may send several requests
+   * @return null if the call is admitted, otherwise a description of the limit that it exceeds
+   */
+  @Nullable String admit(CallKind kind, @Nullable Runnable reject);
 }

@@ -11,7 +11,6 @@ import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.peers.NettyLoop;
 import raftkv.peers.PeerAddress;
-import raftkv.peers.PeerSettings;
 import raftkv.ports.ExitCode;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore;
@@ -31,7 +30,6 @@ import raftkv.tls.NodeCertificate;
  */
 final class NodeHost implements AutoCloseable {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
-  private static final int INBOUND_BYTES = PeerSettings.Limits.DEFAULT.inboundMessageBytes();
   private static final long CERTIFICATE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   final NettyLoop netty;
@@ -101,7 +99,7 @@ final class NodeHost implements AutoCloseable {
   ApiServer api(Requests requests) {
     String version = startup.dependencies().version();
     Monitoring monitoring = startup.monitoring();
-    var builder = netty.server(NodeSettings.listenAddress(config), INBOUND_BYTES);
+    var builder = netty.server(NodeSettings.listenAddress(config));
     return new ApiServer(
         monitoring.isOpen() ? monitoring.calls.counting(builder) : builder,
         transport.service(),

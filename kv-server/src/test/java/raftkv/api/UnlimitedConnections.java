@@ -1,6 +1,7 @@
 package raftkv.api;
 
 import java.net.SocketAddress;
+import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit;
 
 /** A connection limit that is never exceeded. */
@@ -23,5 +24,10 @@ final class UnlimitedConnections implements ConnectionLimit {
   @Override
   public void close(SocketAddress local, SocketAddress remote) {
     throw new IllegalStateException("no connection exceeds the limit");
+  }
+
+  @Override
+  public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
+    return null;
   }
 }

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import raftkv.peers.inbound.InboundControl;
+import raftkv.peers.inbound.InboundLimits;
 
 /** Which connections count as clients, and which are kept above the limit. */
 class ConnectionsTest {
@@ -19,7 +21,10 @@ class ConnectionsTest {
 
   private final EmbeddedChannel listener = new EmbeddedChannel();
   private final Connections connections =
-      new Connections(new RateLimitedLog(listener.eventLoop().ticker()::nanoTime), null);
+      new Connections(
+          new RateLimitedLog(listener.eventLoop().ticker()::nanoTime),
+          null,
+          new InboundControl(InboundLimits.ofThisProcess(1 << 20), reason -> {}));
   private int ports;
 
   ConnectionsTest() {

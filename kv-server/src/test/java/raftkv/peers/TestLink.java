@@ -54,7 +54,7 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
     loop = new ExecutorEventLoop(netty.executor(), (thread, failure) -> failures.add(failure));
     transport = new GrpcTransport(settings, loop, netty, clusterId, new Incarnation(7, 7));
     ServerBuilder<?> builder =
-        netty.server(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 4 << 20).get();
+        netty.server(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)).get();
     try {
       server = builder.addService(transport.service().get()).build().start();
     } catch (IOException e) {

@@ -1,0 +1,190 @@
+package raftkv.peers.inbound;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Settings;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.ConnectionLimit.CallKind;
+
+/** Intercepts the HTTP/2 frames of one connection on their way to gRPC. */
+final class InboundConnection extends Http2FrameListenerDecorator {
+  /** For members' streams, and for the connection itself, whose window gRPC refills on arrival. */
+  static final int FULL_WINDOW_BYTES = 8 << 20;
+
+  final InboundBudget.Account account = new InboundBudget.Account();
+  private final CallCounts calls = new CallCounts();
+  private final InboundControl node;
+  private final ChannelHandlerContext context;
+  private final Http2ConnectionHandler handler;
+  private final Http2Connection http2;
+  private final Http2Connection.PropertyKey callKey;
+  private final DefaultHttp2LocalFlowController flow;
+
+  /** The number of long-lived calls that the advertised stream limit allows for. */
+  private int advertisedStreams;
+
+  private InboundConnection(
+      InboundControl node, ChannelHandlerContext context, Http2ConnectionHandler handler) {
+    super(handler.decoder().frameListener());
+    this.node = node;
+    this.context = context;
+    this.handler = handler;
+    this.http2 = handler.connection();
+    this.callKey = http2.newKey();
+    this.flow = (DefaultHttp2LocalFlowController) http2.local().flowController();
+  }
+
+  /** Takes over the frames of gRPC's handler, before that has read any. */
+  static void install(InboundControl node, ChannelHandlerContext context) {
+    Http2ConnectionHandler handler = (Http2ConnectionHandler) context.handler();
+    InboundConnection connection = new InboundConnection(node, context, handler);
+    handler.decoder().frameListener(connection);
+    handler.connection().addListener(connection.new StreamEnds());
+    connection.setWindow(handler.connection().connectionStream(), FULL_WINDOW_BYTES, false);
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext source,
+      int id,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean last)
+      throws Http2Exception {
+    Http2Stream stream = http2.stream(id);
+    if (stream.getProperty(callKey) == null) {
+      node.starting = new InboundCall(node, this, stream);
+      stream.setProperty(callKey, node.starting);
+    }
+    try {
+      super.onHeadersRead(source, id, headers, dependency, weight, exclusive, padding, last);
+    } finally {
+      node.starting = null;
+    }
+  }
+
+  /** Returns the number of bytes consumed; gRPC reports those of a message when it is read. */
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext source, int id, ByteBuf data, int padding, boolean last)
+      throws Http2Exception {
+    InboundCall call = http2.stream(id).getProperty(callKey);
+    if (call != null) {
+      call.receive(data, last);
+    }
+    return padding;
+  }
+
+  /** Passes data on to gRPC, which retains the buffer if it needs it. */
+  void deliver(Http2Stream stream, ByteBuf data, boolean last) throws Http2Exception {
+    listener.onDataRead(context, stream.id(), data, 0, last);
+  }
+
+  /** Counts a new call, or describes the limit that it exceeds. */
+  @Nullable String admit(CallKind kind) {
+    String exceeded = calls.exceededBy(kind, node.calls, node.limits);
+    if (exceeded == null) {
+      count(kind, 1);
+      keepCapacityForShortCalls();
+    }
+    return exceeded;
+  }
+
+  void count(CallKind kind, int change) {
+    calls.add(kind, change);
+    node.calls.add(kind, change);
+  }
+
+  /**
+   * HTTP/2 has one limit for all streams, above which calls wait in the client. It is raised in
+   * steps as long-lived calls accumulate, so that short calls only wait for other short calls.
+   */
+  private void keepCapacityForShortCalls() {
+    int step = node.limits.shortCalls() / 8;
+    if (calls.streams() > advertisedStreams) {
+      advertisedStreams = calls.streams() + step;
+      int max = advertisedStreams + node.limits.shortCalls();
+      var unused =
+          handler
+              .encoder()
+              .writeSettings(
+                  context, new Http2Settings().maxConcurrentStreams(max), context.newPromise());
+    }
+  }
+
+  /** The bytes that have arrived on the stream and that no handler has read. */
+  int unreadBytes(Http2Stream stream) {
+    return flow.unconsumedBytes(stream);
+  }
+
+  /**
+   * Sets how many unread bytes the stream may have.
+   *
+   * @param keepFull whether to refill the window when 1% of it is used, instead of half
+   */
+  void setWindow(Http2Stream stream, int bytes, boolean keepFull) {
+    try {
+      flow.incrementWindowSize(stream, bytes - flow.initialWindowSize(stream));
+      flow.windowUpdateRatio(stream, keepFull ? 0.99f : 0.5f);
+    } catch (Http2Exception failure) {
+      handler.onError(context, true, failure);
+    }
+    flushLater();
+  }
+
+  /** Cancels a call for both its handler and its client. */
+  void reset(Http2Stream stream) {
+    try {
+      listener.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());
+    } catch (Http2Exception failure) {
+      handler.onError(context, false, failure);
+    }
+    var unused =
+        handler.resetStream(context, stream.id(), Http2Error.CANCEL.code(), context.newPromise());
+    flushLater();
+  }
+
+  /** An immediate flush could close streams, and so reenter the budget. */
+  private void flushLater() {
+    context.executor().execute(context.channel()::flush);
+  }
+
+  ByteBufAllocator allocator() {
+    return context.alloc();
+  }
+
+  @Override
+  public String toString() {
+    return String.valueOf(context.channel().remoteAddress());
+  }
+
+  private final class StreamEnds extends Http2ConnectionAdapter {
+    @Override
+    public void onStreamHalfClosed(Http2Stream stream) {
+      if (!stream.state().localSideOpen()) {
+        onStreamClosed(stream);
+      }
+    }
+
+    @Override
+    public void onStreamClosed(Http2Stream stream) {
+      InboundCall call = stream.getProperty(callKey);
+      if (call != null) {
+        call.end();
+      }
+    }
+  }
+}

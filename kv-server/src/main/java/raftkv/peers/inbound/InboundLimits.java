@@ -1,0 +1,35 @@
+package raftkv.peers.inbound;
+
+import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
+import raftkv.ports.Transport;
+
+/**
+ * The limits of one node.
+ *
+ * @param streams long-lived calls; one connection may have half of them
+ * @param shortCalls short calls in flight on one connection; further ones wait in the client
+ * @param reservedBytes large requests that are being received or handled; further ones wait. One
+ *     connection may use half
+ * @param backlogBytes received data outside of these reservations; above it, calls are dropped
+ * @param messageBytes the largest message
+ */
+public record InboundLimits(
+    int streams, int shortCalls, long reservedBytes, long backlogBytes, int messageBytes) {
+  /** What a client may send on a stream unasked. This is HTTP/2's default. */
+  public static final int WINDOW_BYTES = 65_535;
+
+  /** An idle stream takes a few KiB, so that all of them take about an eighth of the heap. */
+  private static final int HEAP_BYTES_PER_STREAM = 32 << 10;
+
+  private static final int SHORT_CALLS = 1_024;
+
+  /** The limits that fit the memory of this process. */
+  public static InboundLimits ofThisProcess(int messageBytes) {
+    long heap = Runtime.getRuntime().maxMemory();
+    long direct = PlatformDependent.maxDirectMemory();
+    // More would overflow the queue of forwarded writes, which rejects instead of waiting.
+    long reserved = Math.min(Transport.MAX_FORWARD_BYTES, Math.min(heap, direct * 2) / 32);
+    return new InboundLimits(
+        (int) (heap / HEAP_BYTES_PER_STREAM), SHORT_CALLS, reserved, direct / 4, messageBytes);
+  }
+}

@@ -1,0 +1,9 @@
+/**
+ * Bounds what clients can make a node hold before a handler sees their requests: open calls, and
+ * partly received messages (ADR 57). Sits between Netty's HTTP/2 decoder and gRPC, and runs on the
+ * network thread. Knows nothing about services or the contents of messages.
+ */
+@NullMarked
+package raftkv.peers.inbound;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,175 @@
+package raftkv.peers.inbound;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import raftkv.ports.ConnectionLimit.CallKind;
+
+/** The limits on calls and on request memory, with Netty's real flow control. */
+class InboundControlTest {
+  private static final int MIB = 1 << 20;
+  private static final byte[] LARGE = message(MIB);
+  private static final byte[] SMALL = message(100);
+
+  private final InboundControl control =
+      new InboundControl(new InboundLimits(40, 16, 4 * MIB, 4 * MIB, 5 * MIB), reason -> {});
+  private final MemoryConnection first = new MemoryConnection(control);
+  private final MemoryConnection second = new MemoryConnection(control);
+  private final MemoryConnection third = new MemoryConnection(control);
+
+  @Test
+  void streamsLeaveCapacityForShortCallsAndKeepAlives() {
+    for (int i = 0; i < 20; i++) {
+      first.open(CallKind.LONG_LIVED);
+      assertThat(first.freeStreams()).isBetween(16, 18);
+    }
+    first.open(CallKind.SESSION);
+    first.open(CallKind.SHORT);
+    assertThat(first.exceeded).isEmpty();
+
+    first.open(CallKind.LONG_LIVED);
+    assertThat(first.exceeded).singleElement().asString().contains("one connection may have 20");
+  }
+
+  @Test
+  void nodeLimitsStreamsUntilAConnectionCloses() {
+    open(first, CallKind.LONG_LIVED, 20);
+    open(second, CallKind.LONG_LIVED, 20);
+    third.open(CallKind.LONG_LIVED);
+    third.open(CallKind.SESSION);
+    third.open(CallKind.MEMBER);
+    first.disconnect();
+    open(third, CallKind.LONG_LIVED, 19);
+
+    assertThat(third.exceeded).singleElement().asString().contains("this node allows 40");
+  }
+
+  @Test
+  void busyNodeStillAdmitsAFewShortCallsPerConnection() {
+    open(first, CallKind.SHORT, 41);
+    open(second, CallKind.SHORT, CallCounts.GUARANTEED_CALLS + 1);
+
+    assertThat(first.exceeded).hasSize(1);
+    assertThat(second.exceeded).hasSize(1);
+  }
+
+  @Test
+  void largeRequestsWaitInTheClientAndSmallOnesPass() {
+    List<Integer> calls = send(first, LARGE, 10);
+    assertThat(first.delivered).containsOnlyKeys(calls.subList(0, 2));
+    assertThat(first.transferredBytes).isLessThan(3L * MIB);
+    assertThat(first.delivered).containsKey(first.send(first.open(CallKind.SHORT), SMALL));
+
+    for (int call : calls) {
+      assertThat(first.delivered.get(call).toByteArray()).isEqualTo(LARGE);
+      first.end(call);
+    }
+  }
+
+  @Test
+  void connectionsTakeTurns() {
+    List<Integer> calls = send(first, LARGE, 10);
+    send(second, LARGE, 10);
+    send(third, LARGE, 1);
+    assertThat(third.delivered).isEmpty();
+
+    calls.subList(0, 2).forEach(first::end);
+    third.exchange();
+
+    assertThat(third.delivered).hasSize(1);
+  }
+
+  @Test
+  void stalledRequestIsDroppedOnlyIfOthersWait() {
+    List<Integer> stalled = send(first, Arrays.copyOf(message(4 * MIB), 1_000), 1);
+    control.check();
+    control.check();
+    send(second, LARGE, 1);
+    control.check();
+    assertThat(first.rejected).isEmpty();
+
+    control.check();
+    second.exchange();
+
+    assertThat(first.rejected).isEqualTo(stalled);
+    assertThat(second.delivered).hasSize(1);
+  }
+
+  @Test
+  void slowCallLosesItsReservationButContinues() {
+    send(first, message(4 * MIB), 1);
+    send(second, LARGE, 1);
+    control.check();
+    control.check();
+    second.exchange();
+
+    assertThat(second.delivered).hasSize(1);
+    assertThat(first.rejected).isEmpty();
+    assertThat(first.cancelled).isEmpty();
+  }
+
+  @Test
+  void heaviestConnectionLosesCallsWhenTheBacklogIsFull() {
+    first.handlersRead = false;
+    open(first, CallKind.SESSION, 4).forEach(call -> first.send(call, LARGE));
+    assertThat(first.cancelled).isEmpty();
+
+    send(second, message(30_000), 1);
+
+    assertThat(first.cancelled).hasSize(1);
+    // Its handler may have seen a request, so the call must not be reported as not applied.
+    assertThat(first.rejected).isEmpty();
+    assertThat(second.delivered).hasSize(1);
+  }
+
+  @Test
+  void oversizedMessageReachesGrpcWithoutBeingBuffered() {
+    send(first, new byte[] {0, -1, -1, -1, -1}, 1);
+
+    assertThat(first.delivered).hasSize(1);
+  }
+
+  @Test
+  void messagesOfAnySizeArriveIntactHoweverTheyAreSplit() {
+    Random random = new Random(1);
+    ByteArrayOutputStream messages = new ByteArrayOutputStream();
+    for (int i = 0; i < 200; i++) {
+      messages.writeBytes(message(5 + random.nextInt(1 << random.nextInt(21))));
+    }
+    messages.writeBytes(message(5 * MIB + 5));
+    byte[] all = messages.toByteArray();
+
+    for (CallKind kind : List.of(CallKind.SESSION, CallKind.LONG_LIVED)) {
+      int call = first.open(kind);
+      for (int from = 0; from < all.length; ) {
+        int to = Math.min(all.length, from + 1 + random.nextInt(1 << random.nextInt(20)));
+        first.send(call, Arrays.copyOfRange(all, from, to));
+        from = to;
+      }
+      assertThat(Arrays.mismatch(first.delivered.get(call).toByteArray(), all)).isEqualTo(-1);
+    }
+  }
+
+  private static List<Integer> open(MemoryConnection connection, CallKind kind, int count) {
+    return IntStream.range(0, count).mapToObj(i -> connection.open(kind)).toList();
+  }
+
+  private static List<Integer> send(MemoryConnection connection, byte[] bytes, int calls) {
+    List<Integer> opened = open(connection, CallKind.SHORT, calls);
+    opened.forEach(call -> connection.send(call, bytes));
+    return opened;
+  }
+
+  /** A gRPC message of this size, including its prefix. */
+  private static byte[] message(int size) {
+    byte[] bytes = new byte[size];
+    new Random(size).nextBytes(bytes);
+    return ByteBuffer.wrap(bytes).put((byte) 0).putInt(size - 5).array();
+  }
+}

@@ -1,0 +1,155 @@
+package raftkv.peers.inbound;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufUtil;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandlerBuilder;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Error;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameAdapter;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Settings;
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import raftkv.ports.ConnectionLimit.CallKind;
+
+/** Both ends of an HTTP/2 connection in memory. Records what would reach gRPC. */
+final class MemoryConnection {
+  /** The delivered bytes, by stream. */
+  final Map<Integer, ByteArrayOutputStream> delivered = new TreeMap<>();
+
+  final List<String> exceeded = new ArrayList<>();
+  final List<Integer> rejected = new ArrayList<>();
+  final List<Integer> cancelled = new ArrayList<>();
+  boolean handlersRead = true;
+  long transferredBytes;
+
+  private final InboundControl control;
+  private final Http2ConnectionHandler client = handler(false, new Http2FrameAdapter());
+  private final Http2ConnectionHandler server = handler(true, new Handlers());
+  private final EmbeddedChannel clientEnd = new EmbeddedChannel(client);
+  private final EmbeddedChannel serverEnd;
+
+  MemoryConnection(InboundControl control) {
+    this.control = control;
+    this.serverEnd = new EmbeddedChannel(control.newHandler(), server);
+    exchange();
+  }
+
+  private static Http2ConnectionHandler handler(boolean isServer, Http2FrameAdapter listener) {
+    Http2Connection connection = new DefaultHttp2Connection(isServer);
+    connection.local().flowController(new DefaultHttp2LocalFlowController(connection, 0.5f, true));
+    return new Http2ConnectionHandlerBuilder()
+        .connection(connection)
+        .initialSettings(new Http2Settings())
+        .frameListener(listener)
+        .build();
+  }
+
+  int open(CallKind kind) {
+    int id = client.connection().local().incrementAndGetNextStreamId();
+    Http2Headers headers = new DefaultHttp2Headers().add("kind", kind.name());
+    var unused =
+        client.encoder().writeHeaders(context(), id, headers, 0, false, clientEnd.newPromise());
+    exchange();
+    return id;
+  }
+
+  /** Sends as much as flow control allows; later exchanges send the rest. */
+  int send(int id, byte[] bytes) {
+    var unused =
+        client
+            .encoder()
+            .writeData(
+                context(), id, Unpooled.wrappedBuffer(bytes), 0, false, clientEnd.newPromise());
+    exchange();
+    return id;
+  }
+
+  void end(int id) {
+    var unused =
+        client.resetStream(context(), id, Http2Error.CANCEL.code(), clientEnd.newPromise());
+    exchange();
+  }
+
+  void disconnect() {
+    serverEnd.unsafe().close(serverEnd.voidPromise());
+    serverEnd.runPendingTasks();
+  }
+
+  /** How many more calls the client may open without waiting. */
+  int freeStreams() {
+    return client.connection().local().maxActiveStreams() - client.connection().numActiveStreams();
+  }
+
+  /** Transfers frames in both directions until there are none left. */
+  void exchange() {
+    do {
+      clientEnd.flush();
+      for (ByteBuf bytes = clientEnd.readOutbound();
+          bytes != null;
+          bytes = clientEnd.readOutbound()) {
+        transferredBytes += bytes.readableBytes();
+        serverEnd.writeInbound(bytes);
+      }
+      serverEnd.runPendingTasks();
+      while (!serverEnd.outboundMessages().isEmpty()) {
+        clientEnd.writeInbound(serverEnd.<ByteBuf>readOutbound());
+      }
+    } while (!clientEnd.outboundMessages().isEmpty());
+  }
+
+  private ChannelHandlerContext context() {
+    return clientEnd.pipeline().context(client);
+  }
+
+  private final class Handlers extends Http2FrameAdapter {
+    @Override
+    public void onHeadersRead(
+        ChannelHandlerContext context,
+        int id,
+        Http2Headers headers,
+        int dependency,
+        short weight,
+        boolean exclusive,
+        int padding,
+        boolean last) {
+      String limit =
+          control.admit(CallKind.valueOf(headers.get("kind").toString()), () -> rejected.add(id));
+      if (limit != null) {
+        exceeded.add(limit);
+      }
+    }
+
+    @Override
+    public int onDataRead(
+        ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean last)
+        throws Http2Exception {
+      delivered
+          .computeIfAbsent(id, key -> new ByteArrayOutputStream())
+          .writeBytes(ByteBufUtil.getBytes(data));
+      if (handlersRead) {
+        server
+            .decoder()
+            .flowController()
+            .consumeBytes(server.connection().stream(id), data.readableBytes());
+      }
+      return padding;
+    }
+
+    @Override
+    public void onRstStreamRead(ChannelHandlerContext context, int id, long code) {
+      cancelled.add(id);
+    }
+  }
+}
