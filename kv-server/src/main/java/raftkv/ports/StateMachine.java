@@ -64,8 +64,8 @@ public interface StateMachine {
   StateReader reader();
 
   /**
-   * Returns a reader that only computes the hash, so that verifying a snapshot takes only a few
-   * kilobytes of memory. Its image cannot be restored.
+   * Returns a reader that accepts exactly what {@link #reader} accepts and computes the hash, but
+   * keeps no keys or values. Its image cannot be restored.
    */
   StateReader checker();
 

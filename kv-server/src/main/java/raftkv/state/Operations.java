@@ -197,6 +197,10 @@ final class Operations implements Entries {
     long old = before == null ? KvEntry.NO_LEASE : before.lease();
     long now = after == null ? KvEntry.NO_LEASE : after.lease();
     if (old == now) {
+      if (level >= 3 && after != null && leases.owns(after)) {
+        // The key may have outlived an earlier lease with this id.
+        leases.attach(after);
+      }
       return;
     }
     if (before != null && old != KvEntry.NO_LEASE) {

@@ -106,6 +106,9 @@ final class Transaction implements TxnEntries {
 
   private void attach(long lease, @Nullable KvEntry current) throws Rejection {
     if (ownLeases.stream().anyMatch(own -> own.id() == lease)) {
+      if (attached.merge(lease, 1, Integer::sum) > 1 && entries.level() >= 3) {
+        throw new Rejection(Rejection.Reason.LEASE_FULL, 1);
+      }
       return;
     }
     Lease existing = entries.leases.get(lease);

@@ -180,6 +180,9 @@ final class StateCaptureTest {
       for (int bit = 0; bit < 8; bit++) {
         byte[] flipped = whole.clone();
         flipped[at] ^= (byte) (1 << bit);
+        assertThat(refusalOf(flipped, log.machine.checker()))
+            .as("verifying and loading agree on bit %d of byte %d", bit, at)
+            .isEqualTo(refusalOf(flipped, log.machine.reader()));
         refused += refusesOrDiffers(flipped, log) ? 1 : 0;
       }
     }
@@ -189,6 +192,16 @@ final class StateCaptureTest {
   @Test
   void nothingIsCapturedBeforeTheClusterIsFormed() {
     assertThatThrownBy(restored::captureState).isInstanceOf(IllegalStateException.class);
+  }
+
+  private static String refusalOf(byte[] state, StateReader reader) {
+    try {
+      reader.take(Bytes.wrap(state));
+      reader.finish();
+      return "none";
+    } catch (MalformedInput refused) {
+      return refused.getMessage();
+    }
   }
 
   private static boolean refusesOrDiffers(byte[] state, TestLog log) {

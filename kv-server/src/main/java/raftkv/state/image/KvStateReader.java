@@ -9,6 +9,7 @@ import raftkv.raft.Membership;
 import raftkv.state.lease.Lease;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.ByteReader;
+import raftkv.state.model.ItemHash;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.MalformedInput;
@@ -28,6 +29,7 @@ import raftkv.state.store.History;
 public final class KvStateReader implements StateReader {
   private final ItemCutter cutter = new ItemCutter(this::takeItem);
   private final HashSum sum = new HashSum();
+  private final CrossChecks crossChecks = new CrossChecks();
 
   /** Collects the contents; null if the state is only checked. */
   private final @Nullable StateBuilder builder;
@@ -89,6 +91,7 @@ public final class KvStateReader implements StateReader {
       LeaseTable.hashOfTicks(more.tickedMillis()).ifPresent(sum::add);
       sum.add(History.hashOfBounds(more.start(), more.compacted()));
     }
+    crossChecks.finish();
     Membership membership = read.membership();
     sum.add(SettingsHash.of(membership, read.limits()));
     if (read.evictedThrough() > 0) {
@@ -116,6 +119,9 @@ public final class KvStateReader implements StateReader {
   private void takeHead(ByteReader reader) {
     MalformedInput.unless(head == null, "the state has two heads");
     head = StateHead.read(reader);
+    if (head.model() != null) {
+      crossChecks.historyStartsAt(model().start());
+    }
     if (builder != null) {
       builder.begin(head, sum);
     }
@@ -153,8 +159,10 @@ public final class KvStateReader implements StateReader {
     lastChange = index;
     changes++;
     sum.add(History.Change.hash(index, before, afterHigh, afterLow));
+    var change = new StateBuilder.PastChange(index, Bytes.wrap(key), before, afterHigh, afterLow);
+    crossChecks.change(change);
     if (builder != null) {
-      builder.add(new StateBuilder.PastChange(index, Bytes.wrap(key), before, afterHigh, afterLow));
+      builder.add(change);
     }
     if (listener != null) {
       listener.change(index, key, before);
@@ -184,11 +192,14 @@ public final class KvStateReader implements StateReader {
     entries++;
     if (builder == null && listener == null) {
       // The entry is not kept, so it is not copied.
-      sum.add(KvEntry.hash(key, value, versions, lease));
+      ItemHash hash = KvEntry.hash(key, value, versions, lease);
+      sum.add(hash);
+      crossChecks.version(key, versions.modIndex(), hash.high(), hash.low());
       return;
     }
     KvEntry entry = KvEntry.of(key, value, versions, lease);
     sum.add(entry);
+    crossChecks.version(entry);
     if (builder != null) {
       builder.add(entry);
     }
@@ -217,6 +228,7 @@ public final class KvStateReader implements StateReader {
     lastOpened = session.createIndex;
     sessions++;
     sum.add(session.hash());
+    crossChecks.session(session);
     completedMissing = reader.fourBytes();
     MalformedInput.unless(completedMissing >= 0, "a number of completed requests is negative");
     lastNumber = session.floor;
@@ -247,6 +259,7 @@ public final class KvStateReader implements StateReader {
     lastNumber = done.seqNum;
     completedMissing--;
     sum.add(done.hash());
+    crossChecks.completed(done);
     if (builder != null) {
       builder.add(done);
     }

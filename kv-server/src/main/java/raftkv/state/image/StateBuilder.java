@@ -5,14 +5,12 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.state.lease.Lease;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.KvEntry;
-import raftkv.state.model.MalformedInput;
 import raftkv.state.sessions.CompletedRequest;
 import raftkv.state.sessions.Session;
 import raftkv.state.sessions.SessionSlot;
@@ -24,7 +22,8 @@ import raftkv.state.store.KvStore;
 
 /**
  * Builds a state from its items. The tree is bulk-loaded. The order of the rings and of the stored
- * answers follows from their log indexes. For one thread.
+ * answers follows from their log indexes. It rejects nothing: every check belongs in {@link
+ * KvStateReader}, where verification runs it too. For one thread.
  */
 final class StateBuilder {
   private final List<KvEntry> entries = new ArrayList<>();
@@ -41,12 +40,8 @@ final class StateBuilder {
   record PastChange(
       long index, Bytes key, @Nullable KvEntry before, long afterHigh, long afterLow) {
 
-    History.Change with(@Nullable KvEntry after) {
-      long high = after == null ? 0 : after.hashHigh();
-      long low = after == null ? 0 : after.hashLow();
-      MalformedInput.unless(high == afterHigh && low == afterLow, "the history has a gap");
-      MalformedInput.unless(before != null || after != null, "a change changes nothing");
-      return new History.Change(index, before, after);
+    boolean isDelete() {
+      return afterHigh == 0 && afterLow == 0;
     }
   }
 
@@ -60,14 +55,13 @@ final class StateBuilder {
 
   /** Adds a lease. */
   void add(Lease lease) {
-    MalformedInput.unless(leases().admit(lease), "two leases have the same id");
+    leases().admit(lease);
   }
 
   /** Adds an entry. Keys have to ascend. */
   void add(KvEntry entry) {
     entries.add(entry);
-    if (entry.lease() != KvEntry.NO_LEASE) {
-      MalformedInput.unless(leases().get(entry.lease()) != null, "an entry has no such lease");
+    if (leases().owns(entry)) {
       leases().attach(entry);
     }
   }
@@ -101,23 +95,13 @@ final class StateBuilder {
     StateHead read = Check.present(head, "the head came first");
     slots.sort(Comparator.comparingLong(slot -> slot.session.lastUsedIndex));
     stored.sort(Comparator.comparingLong(done -> done.index));
-    for (int i = 1; i < slots.size(); i++) {
-      boolean apart = used(i) > used(i - 1);
-      MalformedInput.unless(apart, "two sessions were used by the same entry");
-    }
-    for (int i = 1; i < stored.size(); i++) {
-      boolean apart = stored.get(i).index > stored.get(i - 1).index;
-      MalformedInput.unless(apart, "two answers are of the same entry");
-    }
     Sessions sessions = new Sessions(sum, table, read.evictedThrough());
     sessions.limit(read.limits());
     ModelHead model = read.model();
     if (model != null) {
       sessions.limit(model.limits());
     }
-    for (SessionSlot slot : slots) {
-      MalformedInput.unless(sessions.admit(slot), "a client has two sessions");
-    }
+    slots.forEach(sessions::admit);
     stored.forEach(sessions::admitAnswer);
     KvStore store = KvStore.bulkLoad(entries);
     return new KvImage.Parts(store, sessions, sum, model == null ? null : model(model, store));
@@ -128,13 +112,19 @@ final class StateBuilder {
    * now. So the changes are completed from the newest to the oldest.
    */
   private KvImage.Model model(ModelHead model, KvStore store) {
-    Map<Bytes, Optional<KvEntry>> later = new HashMap<>();
+    Map<Bytes, KvEntry> later = new HashMap<>();
     List<History.Change> complete = new ArrayList<>(changes.size());
     for (int i = changes.size() - 1; i >= 0; i--) {
       PastChange change = changes.get(i);
-      Optional<KvEntry> next = later.put(change.key, Optional.ofNullable(change.before));
-      KvEntry after = next == null ? store.get(KvEntry.exact(change.key)) : next.orElse(null);
-      complete.add(change.with(after));
+      KvEntry after = null;
+      if (!change.isDelete()) {
+        KvEntry replaced = later.remove(change.key);
+        after = replaced == null ? store.get(KvEntry.exact(change.key)) : replaced;
+      }
+      if (change.before != null) {
+        later.put(change.key, change.before);
+      }
+      complete.add(new History.Change(change.index, change.before, after));
     }
     long maxBytes = model.limits().maxHistoryBytes();
     History history = new History(sum, maxBytes, model.start(), model.compacted());
@@ -143,9 +133,5 @@ final class StateBuilder {
     }
     leases().limit(model.limits());
     return new KvImage.Model(model.level(), model.limits(), leases(), history);
-  }
-
-  private long used(int slot) {
-    return slots.get(slot).session.lastUsedIndex;
   }
 }

@@ -192,6 +192,15 @@ public final class LeaseTable implements Leases {
     }
   }
 
+  /**
+   * Whether the lease that an entry names exists, and did when the entry was written. At level 2, a
+   * second key under a lease of one key outlives it, and the id may then be granted again.
+   */
+  public boolean owns(KvEntry entry) {
+    Lease lease = entry.lease() == KvEntry.NO_LEASE ? null : get(entry.lease());
+    return lease != null && lease.grantIndex() <= entry.modIndex();
+  }
+
   /** Attaches the key of a new entry to its lease. */
   public void attach(KvEntry entry) {
     Slot slot = Check.present(byId.get(entry.lease()), "the lease of an entry exists");

@@ -31,6 +31,9 @@ final class Slot {
         onlyKey = key;
         return true;
       }
+      if (Arrays.equals(onlyKey, key)) {
+        return false;
+      }
       keys = new TreeSet<>(Arrays::compareUnsigned);
       keys.add(onlyKey);
       onlyKey = null;

@@ -76,14 +76,11 @@ public final class Sessions {
     this.evictedThrough = evictedThrough;
   }
 
-  /**
-   * Adds a session from a snapshot, in order of last use. Returns false if its client already has a
-   * session.
-   */
-  public boolean admit(SessionSlot slot) {
+  /** Adds a session from a snapshot, in order of last use. */
+  public void admit(SessionSlot slot) {
     completed += slot.session.completed.size();
     ringOf(slot.session).add(slot);
-    return byClient.put(slot.clientId, slot) == null;
+    byClient.put(slot.clientId, slot);
   }
 
   /** Adds a stored answer of an admitted session, in log order. */

@@ -387,6 +387,9 @@ final class ReferenceState {
       long drawn = told instanceof TxnResult.Stored stored ? stored.lease() : -ownLeases;
       long id = leases.containsKey(drawn) ? KvEntry.NO_LEASE : drawn;
       leases.put(id, new Lease(index, ttlMillis, true));
+      if (level >= 3) {
+        attached.put(id, 1);
+      }
       return id;
     }
 
