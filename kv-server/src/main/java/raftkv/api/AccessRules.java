@@ -77,6 +77,7 @@ enum AccessRules {
           ServerReflectionGrpc.getServerReflectionInfoMethod(),
           OldReflection.METHOD,
           KVGrpc.getRangeMethod(),
+          KVGrpc.getRangeStreamMethod(),
           KVGrpc.getPutMethod(),
           KVGrpc.getDeleteRangeMethod(),
           KVGrpc.getTxnMethod(),

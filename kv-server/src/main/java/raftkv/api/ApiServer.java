@@ -14,6 +14,7 @@ import raftkv.node.contract.Requests;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.EventLoop;
+import raftkv.service.KvService;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvLimits;
 
@@ -24,8 +25,8 @@ public final class ApiServer {
   private final Server server;
   private final EventLoop loop;
   private final HealthReporter health;
-  private final Pipelines pipelines;
-  private final WatchStreams watches;
+  private final Shared shared;
+  private final List<Api> apis;
 
   /**
    * What the services need from the node.
@@ -53,27 +54,22 @@ public final class ApiServer {
       long electionNanos,
       String version,
       Diagnostics diagnostics,
-      LongSupplier certificateEndMillis) {
-    private Node with(Requests other) {
-      return new Node(
-          other,
-          machine,
-          loop,
-          connections,
-          callers,
-          endpoints,
-          limits,
-          electionNanos,
-          version,
-          diagnostics,
-          certificateEndMillis);
-    }
-  }
+      LongSupplier certificateEndMillis) {}
 
-  /** Another API of the same node, on the same port. */
-  public interface Face {
+  /** What all APIs of a node have in common. */
+  public record Shared(KvService service, Errors errors, WatchTurns turns) {}
+
+  /**
+   * One API of the node.
+   *
+   * @param stop ends its long-lived calls. Runs on the loop, possibly twice
+   */
+  public record Api(List<ServerServiceDefinition> services, Runnable stop) {}
+
+  /** Creates an API. */
+  public interface ApiFactory {
     /** Creates its services. */
-    List<ServerServiceDefinition> services(Node node, ResponseBudget budget, WatchTurns turns);
+    Api create(Node node, Shared shared);
   }
 
   /**
@@ -81,43 +77,38 @@ public final class ApiServer {
    *
    * @param builder makes the builder, which has the port and the transport's limits
    * @param peers makes the service for the other members
-   * @param other the API that is served beside this one
+   * @param service serves the requests of all APIs
    */
   public ApiServer(
       Supplier<? extends ServerBuilder<?>> builder,
       Supplier<ServerServiceDefinition> peers,
       Node node,
-      Face other) {
+      KvService service,
+      List<ApiFactory> factories) {
     RefusalLog log = new RefusalLog(node.loop());
     Errors errors = new Errors(node.endpoints(), node.electionNanos(), log);
     this.loop = node.loop();
     this.health = new HealthReporter(node.loop(), node.requests());
-    DataRequests data =
-        new DataRequests(node.requests(), node.machine(), node.endpoints(), errors, node.limits());
-    ResponseBudget budget = new ResponseBudget(node.loop());
-    this.pipelines = new Pipelines(node.loop(), node.requests(), data, errors);
+    this.shared =
+        new Shared(service, errors, new WatchTurns(node.requests(), node.machine(), loop));
+    this.apis = factories.stream().map(factory -> factory.create(node, shared)).toList();
     MessageGuard guard = new MessageGuard(errors, log);
-    WatchTurns turns = new WatchTurns(node.requests(), node.machine(), node.loop());
-    this.watches = new WatchStreams(node.requests(), node.machine(), node.loop(), data, turns);
+    OutboundGuard outbound = new OutboundGuard(service.budget(), node.connections(), loop);
     ServerBuilder<?> services =
         builder
             .get()
             .intercept(new AccessGuard(node.callers(), errors, log))
             .intercept(new ConnectionGuard(node.connections(), errors))
+            // Added last, so it runs first: it must see a call while its stream is the newest.
+            .intercept(outbound)
+            .addTransportFilter(outbound)
             .addStreamTracerFactory(TransportFault.FACTORY)
             .fallbackHandlerRegistry(new UnknownMethods(errors))
             .addService(guard.before(peers.get()))
-            .addService(
-                guard.before(
-                    new KvCalls(node.requests(), data, pipelines, watches, budget).bindService()))
-            .addService(guard.before(new ClusterCalls(node, errors, budget).bindService()))
             .addService(guard.before(health.service().bindService()))
             .addService(guard.before(ProtoReflectionServiceV1.newInstance().bindService()))
             .addService(guard.before(OldReflection.service().bindService()));
-    Node contained = node.with(new ContainedRequests(node.requests(), log));
-    other
-        .services(contained, budget, turns)
-        .forEach(service -> services.addService(guard.before(service)));
+    apis.forEach(api -> api.services().forEach(each -> services.addService(guard.before(each))));
     this.server = services.build();
   }
 
@@ -135,7 +126,7 @@ public final class ApiServer {
 
   /** The number of open watches, of both APIs. Called on the loop. */
   public int watchCount() {
-    return watches.turns.watches.count();
+    return shared.turns().watches.count();
   }
 
   /**
@@ -144,14 +135,12 @@ public final class ApiServer {
    */
   public void announceStop() {
     loop.execute(health::stop);
-    loop.execute(pipelines::stop);
-    loop.execute(watches::stop);
+    apis.forEach(api -> loop.execute(api.stop()));
   }
 
   /** Stops the server. Calls that are still open after a short wait are cancelled. */
   public void stop() {
-    loop.execute(pipelines::stop);
-    loop.execute(watches::stop);
+    apis.forEach(api -> loop.execute(api.stop()));
     server.shutdown();
     try {
       if (!server.awaitTermination(SHUTDOWN_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {

@@ -7,43 +7,41 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.RequestDeadline;
+import raftkv.ports.Worker;
+import raftkv.service.Allowance;
 
-/**
- * One unary call. It is answered exactly once, even if the caller has gone. Answering runs on the
- * node's loop and never throws.
- */
-public final class Call<T extends MessageLite> implements Caller<T> {
+/** One unary call. It gets exactly one response, even if the client has gone. Owned by the loop. */
+public final class Call<T> implements Caller<T> {
   private final StreamObserver<T> observer;
-  private final ResponseBudget budget;
+  private final ToLongFunction<T> size;
+  private final @Nullable MessageLite request;
+  private final OutboundCall<?, ?> outbound = OutboundCall.current();
+  private boolean responded;
 
   /**
-   * True once the call has ended: the caller has received the response or has gone. Set on gRPC's
-   * thread.
+   * Creates the call, inside its handler.
+   *
+   * @param request null if it is always small
+   * @param size returns the serialized size of a response
    */
-  private volatile boolean ended;
-
-  /** The bytes taken from the budget. Written on the loop. */
-  private volatile int takenBytes;
-
-  // Owned by the loop.
-  private int responseBytes;
-  private boolean waited;
-  private boolean returned;
-
-  /** Creates the call. Runs on gRPC's thread, inside the handler. */
-  public Call(StreamObserver<T> observer, ResponseBudget budget) {
+  public Call(@Nullable MessageLite request, StreamObserver<T> observer, ToLongFunction<T> size) {
+    this.request = request;
     this.observer = observer;
-    this.budget = budget;
-    if (observer instanceof ServerCallStreamObserver<T> call) {
-      // Without these handlers, answering a cancelled call throws.
-      call.setOnCancelHandler(this::end);
-      call.setOnCloseHandler(this::end);
-    }
+    this.size = size;
+    // Without a handler, responding to a cancelled call throws.
+    ((ServerCallStreamObserver<T>) observer).setOnCancelHandler(() -> {});
   }
 
-  /** Returns the deadline of the current call. Runs on gRPC's thread. */
+  /** Creates a call whose response is a protobuf message. */
+  public static <T extends MessageLite> Call<T> of(
+      @Nullable MessageLite request, StreamObserver<T> observer) {
+    return new Call<>(request, observer, MessageLite::getSerializedSize);
+  }
+
+  /** Returns the deadline of the call whose handler is running. */
   public static long answerBy(long nowNanos) {
     Deadline deadline = Context.current().getDeadline();
     return deadline == null
@@ -53,64 +51,45 @@ public final class Call<T extends MessageLite> implements Caller<T> {
 
   @Override
   public void succeed(T response) {
-    take(response.getSerializedSize());
-    observer.onNext(response);
-    observer.onCompleted();
-  }
-
-  @Override
-  public boolean succeedIfRoom(Supplier<T> response) {
-    T made = response.get();
-    responseBytes = made.getSerializedSize();
-    boolean fits = budget.hasFor(responseBytes);
-    if (fits) {
-      succeed(made);
+    if (!responded) {
+      responded = true;
+      observer.onNext(response);
+      observer.onCompleted();
     }
-    return fits;
   }
 
   @Override
-  public void whenRoom(Runnable again) {
-    waited = true;
-    budget.await(responseBytes, again);
+  public void succeedOn(Worker worker, T response, Runnable done) {
+    responded = true;
+    outbound.sendOn(
+        worker,
+        () -> observer.onNext(response),
+        () -> {
+          observer.onCompleted();
+          done.run();
+        });
   }
 
   @Override
   public void fail(StatusRuntimeException status) {
-    observer.onError(status);
-    retryNextWaiting();
-  }
-
-  private void take(int bytes) {
-    if (!ResponseBudget.isLarge(bytes)) {
-      retryNextWaiting();
-      return;
-    }
-    budget.take(bytes);
-    takenBytes = bytes;
-    if (ended) {
-      giveBack();
+    if (!responded) {
+      responded = true;
+      observer.onError(status);
     }
   }
 
-  /** Offers the free budget to the next waiting call, because this one did not use it. */
-  private void retryNextWaiting() {
-    if (waited) {
-      budget.askAgain();
-    }
+  @Override
+  public long sizeOf(T response) {
+    return size.applyAsLong(response);
   }
 
-  private void end() {
-    ended = true;
-    if (takenBytes > 0) {
-      budget.loop().execute(this::giveBack);
-    }
+  @Override
+  public long requestBytes() {
+    return request == null ? 0 : request.getSerializedSize();
   }
 
-  private void giveBack() {
-    if (!returned) {
-      returned = true;
-      budget.giveBack(takenBytes);
-    }
+  @Override
+  public Allowance allowance() {
+    return outbound.allowance();
   }
 }

@@ -21,7 +21,7 @@ public record Endpoints(SortedMap<NodeId, String> addresses) {
   }
 
   /** Returns the member's address, or an empty string if it is unknown. */
-  String of(@Nullable NodeId node) {
+  public String of(@Nullable NodeId node) {
     return node == null ? "" : addresses.getOrDefault(node, "");
   }
 
@@ -29,7 +29,7 @@ public record Endpoints(SortedMap<NodeId, String> addresses) {
    * Returns the header of a response. Names are set as bytes, so that they are not encoded again
    * for each response.
    */
-  ResponseHeader.Builder header(NodeHeader header) {
+  public ResponseHeader.Builder header(NodeHeader header) {
     ResponseHeader.Builder builder =
         ResponseHeader.newBuilder()
             .setNodeId(header.node().value())

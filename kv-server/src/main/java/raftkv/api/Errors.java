@@ -22,7 +22,7 @@ import raftkv.raft.Check;
  *
  * <p>An error of a write names its outcome: NOT_APPLIED (certain), APPLIED or UNKNOWN.
  */
-final class Errors {
+public final class Errors {
   private static final long PAUSE_NANOS = 100_000_000L;
 
   private final Endpoints endpoints;
@@ -48,14 +48,20 @@ final class Errors {
    *
    * @param failure fails the call
    */
-  void answer(Consumer<StatusRuntimeException> failure, Runnable answering) {
+  public void answer(Consumer<StatusRuntimeException> failure, Runnable answering) {
     try {
       answering.run();
-    } catch (InvalidRequest invalid) {
-      failure.accept(invalid(invalid));
-    } catch (RuntimeException fault) {
-      failure.accept(fault(fault));
+    } catch (RuntimeException thrown) {
+      failure.accept(ofFailure(thrown));
     }
+  }
+
+  /** The error of a call whose handler has thrown. */
+  StatusRuntimeException ofFailure(RuntimeException thrown) {
+    if (thrown instanceof InvalidRequest invalid) {
+      return invalid(invalid);
+    }
+    return thrown instanceof StatusRuntimeException status ? status : fault(thrown);
   }
 
   /** The error of a call that cannot be answered because of a fault of this program. */
@@ -70,7 +76,7 @@ final class Errors {
   }
 
   /** The error of a malformed request. */
-  StatusRuntimeException invalid(InvalidRequest invalid) {
+  public StatusRuntimeException invalid(InvalidRequest invalid) {
     return new ErrorStatus(Code.INVALID_ARGUMENT, invalid.reason(), invalid.sentence())
         .with("outcome", "NOT_APPLIED")
         .field(invalid.field())
@@ -78,7 +84,7 @@ final class Errors {
   }
 
   /** The error of bytes that cannot be parsed. Nothing was done. */
-  StatusRuntimeException malformed(String fault) {
+  public StatusRuntimeException malformed(String fault) {
     return unreadable(Status.INTERNAL.withDescription(fault), false);
   }
 
@@ -136,18 +142,18 @@ final class Errors {
   }
 
   /** The error of a refused write. */
-  StatusRuntimeException ofWrite(Refusal refusal, Supplier<NodeHeader> header) {
+  public StatusRuntimeException ofWrite(Refusal refusal, Supplier<NodeHeader> header) {
     return from(header, refusal, status(refusal).with("outcome", refusal.fate().name()));
   }
 
   /** The error that a write got earlier. */
-  com.google.rpc.Status stored(Refusal refusal) {
+  public com.google.rpc.Status stored(Refusal refusal) {
     StatusRuntimeException thrown = status(refusal).with("outcome", refusal.fate().name()).build();
     return Check.present(StatusProto.fromThrowable(thrown), "an error has a status");
   }
 
   /** The error of any other refused request. */
-  StatusRuntimeException of(Refusal refusal, Supplier<NodeHeader> header) {
+  public StatusRuntimeException of(Refusal refusal, Supplier<NodeHeader> header) {
     return from(header, refusal, status(refusal));
   }
 
@@ -193,6 +199,7 @@ final class Errors {
     };
   }
 
+  // Kept whole: one table, in which a missing reason fails to compile.
   private static Code code(Refusal refusal) {
     return switch (refusal.reason()) {
       case NOT_LEADER,
@@ -204,7 +211,12 @@ final class Errors {
           TRANSFER_FAILED,
           LEVEL_TOO_LOW ->
           Code.UNAVAILABLE;
-      case DISK_FULL, STORE_FULL, MESSAGE_TOO_LARGE, TOO_MANY_LEASES, LEASE_FULL ->
+      case DISK_FULL,
+          STORE_FULL,
+          MESSAGE_TOO_LARGE,
+          TOO_MANY_LEASES,
+          LEASE_FULL,
+          RESPONSE_TOO_LARGE ->
           Code.RESOURCE_EXHAUSTED;
       case STATE_DIVERGED -> Code.DATA_LOSS;
       case FUTURE_INDEX, COMPACTED -> Code.OUT_OF_RANGE;

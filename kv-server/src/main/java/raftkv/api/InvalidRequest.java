@@ -1,20 +1,20 @@
 package raftkv.api;
 
 /** A malformed request: the field at fault, and the reason in one sentence. */
-final class InvalidRequest extends RuntimeException {
+public final class InvalidRequest extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   private final String reason;
   private final String field;
 
-  InvalidRequest(String reason, String field, String sentence) {
+  public InvalidRequest(String reason, String field, String sentence) {
     super(sentence, null, false, false);
     this.reason = reason;
     this.field = field;
   }
 
   /** Throws unless the condition holds. */
-  static void unless(boolean holds, String reason, String field, String sentence) {
+  public static void unless(boolean holds, String reason, String field, String sentence) {
     if (!holds) {
       throw new InvalidRequest(reason, field, sentence);
     }
@@ -24,7 +24,7 @@ final class InvalidRequest extends RuntimeException {
    * Throws if an unsigned number does not fit into a signed one. No index or sequence number is
    * that large.
    */
-  static void unlessNumber(long value, String field) {
+  public static void unlessNumber(long value, String field) {
     if (value < 0) {
       throw new InvalidRequest("NUMBER_OUT_OF_RANGE", field, field + " is out of range");
     }

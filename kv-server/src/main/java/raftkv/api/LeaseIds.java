@@ -23,7 +23,7 @@ public final class LeaseIds {
    * Returns the id for a request with an identity. All of its copies need the same one, because the
    * id is a part of what was asked for.
    */
-  static long of(Bytes clientId, long seqNum, long sessionStart) {
+  public static long of(Bytes clientId, long seqNum, long sessionStart) {
     return id(new ItemHash(ItemHash.LEASE).bytes(clientId).number(seqNum).number(sessionStart));
   }
 

@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /** Changes the methods of a service. */
-final class ServiceMethods {
+public final class ServiceMethods {
   private ServiceMethods() {}
 
   /**
    * Returns a copy of the service with each method replaced. The copy keeps the schema that
    * reflection shows.
    */
-  static ServerServiceDefinition changed(
+  public static ServerServiceDefinition changed(
       ServerServiceDefinition service, UnaryOperator<ServerMethodDefinition<?, ?>> change) {
     ServiceDescriptor known = service.getServiceDescriptor();
     List<ServerMethodDefinition<?, ?>> methods =

@@ -1,16 +1,9 @@
 /**
- * The public services. They translate calls to requests of the node and commands of the state
- * machine, and the outcomes back. The node decides on routing, waiting and deadlines.
+ * What all public APIs share: the gRPC server, the guards around every call, errors, and the link
+ * between a call and the outbound budget. The APIs in the subpackages only translate; {@code
+ * service} sequences a request. Handlers run on the node's loop (ADR 35).
  *
- * <pre>
- *   gRPC's thread: KvCalls or PipelineStream --&gt; DataRequests --parse, check, encode--&gt; Requests
- *   loop:          Requests --outcome--&gt; Headers or Errors --&gt; the Caller
- *   loop:          WatchTurns --changes after each turn--&gt; WatchStream --&gt; messages
- * </pre>
- *
- * <p>Invariants: all status codes are in {@link raftkv.api.Errors}. Every call is answered once. An
- * unknown outcome is never reported as a failure. What throws while one answer is made fails that
- * call, and not the node.
+ * <p>Invariants: every call gets one response. An unknown outcome is never reported as a failure.
  */
 @NullMarked
 package raftkv.api;

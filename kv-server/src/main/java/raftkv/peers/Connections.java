@@ -1,5 +1,6 @@
 package raftkv.peers;
 
+import raftkv.ports.StreamControl;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -249,4 +250,8 @@ final class Connections extends ChannelInboundHandlerAdapter
   public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
     return inbound.admit(kind, reject);
   }
+
+@Override public @Nullable StreamControl streams(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
+ Connection connection = find(local, remote);
+ return connection == null ? null : Http2Streams.attach(connection.channel); }
 }

@@ -19,6 +19,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import java.net.InetSocketAddress;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -121,6 +122,11 @@ public final class NettyLoop implements AutoCloseable {
         thread.scheduleWithFixedDelay(inbound::check, interval, interval, TimeUnit.SECONDS);
     // The thread factory adds a number to the name, which is removed here.
     thread.execute(() -> Thread.currentThread().setName(threadName));
+  }
+
+  /** The limit on memory outside the heap, which holds all network buffers. */
+  public static long directMemoryBytes() {
+    return PlatformDependent.maxDirectMemory();
   }
 
   /** The thread as an executor. Tasks run after the data that has arrived was read. */

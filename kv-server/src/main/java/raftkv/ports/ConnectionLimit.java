@@ -44,4 +44,7 @@ public interface ConnectionLimit {
    * @return null if the call is admitted, otherwise a description of the limit that it exceeds
    */
   @Nullable String admit(CallKind kind, @Nullable Runnable reject);
+
+/** Takes control of a connection's streams, once. Null if it is closed or not HTTP/2. */
+ @Nullable StreamControl streams(@Nullable SocketAddress local, @Nullable SocketAddress remote);
 }

@@ -79,6 +79,7 @@ public record Refusal(
     KEY_TOO_LARGE(Retry.UNSAID),
     VALUE_TOO_LARGE(Retry.UNSAID),
     MESSAGE_TOO_LARGE(Retry.UNSAID),
+    RESPONSE_TOO_LARGE(Retry.UNSAID),
     INVALID_REQUEST(Retry.UNSAID);
 
     private final Retry retry;
@@ -104,6 +105,8 @@ public record Refusal(
     SNAPSHOT,
     /** This replica's state differs from the majority's, so its answers are not used. */
     FENCED,
+    /** The result was dropped, because clients have left too many responses unread. */
+    RESPONSE_DROPPED,
     /** The process ends. */
     STOPPING
   }
@@ -158,6 +161,19 @@ public record Refusal(
         .with("index", fence.index())
         .with("own_hash", fence.own().toString())
         .with("majority_hash", fence.majority().toString());
+  }
+
+  /** The response can never fit into this node's outbound memory. */
+  public static Refusal responseTooLarge(long bytes, long maxBytes) {
+    return notApplied(
+            Reason.RESPONSE_TOO_LARGE,
+            "the response would have "
+                + bytes
+                + " bytes, and this node's limit is "
+                + maxBytes
+                + ": read the range in pages or as a stream, or raise KV_DIRECT")
+        .with("size_bytes", bytes)
+        .with("max", maxBytes);
   }
 
   /** Another entry was committed at the write's index. */

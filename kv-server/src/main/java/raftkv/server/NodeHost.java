@@ -7,6 +7,7 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.api.ApiServer;
 import raftkv.api.etcd.EtcdServices;
+import raftkv.api.kv.KvServices;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.peers.NettyLoop;
@@ -18,6 +19,8 @@ import raftkv.raft.Incarnation;
 import raftkv.server.runtime.ExecutorEventLoop;
 import raftkv.server.runtime.MachineClock;
 import raftkv.server.runtime.ThreadWorker;
+import raftkv.service.KvService;
+import raftkv.service.OutboundBudget;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvLimits;
 import raftkv.storage.snapshot.FileSnapshotStore;
@@ -26,7 +29,7 @@ import raftkv.tls.NodeCertificate;
 
 /**
  * What both a {@link Server} and a {@link HealingServer} run on: the event loop, the port, the
- * links to the other members and the snapshot thread.
+ * links to the other members and the threads for snapshots and large reads.
  */
 final class NodeHost implements AutoCloseable {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
@@ -39,6 +42,7 @@ final class NodeHost implements AutoCloseable {
   private final Startup startup;
   private final ServerConfig config;
   private final ThreadWorker snapshotWorker;
+  private final ThreadWorker readWorker;
 
   /**
    * Starts the threads, but does not open the port.
@@ -53,6 +57,7 @@ final class NodeHost implements AutoCloseable {
     this.netty = new NettyLoop("kv-" + config.self() + "-loop", NodeSettings.security(config));
     this.loop = new ExecutorEventLoop(netty.executor(), dependencies.fatalListener());
     this.snapshotWorker = dependencies.startWorker(config, "snapshot");
+    this.readWorker = dependencies.startWorker(config, "read");
     this.transport =
         new GrpcTransport(
             NodeSettings.peerSettings(config, dependencies.version(), machine.newestLevel(), run),
@@ -115,7 +120,15 @@ final class NodeHost implements AutoCloseable {
             version,
             new DiagnosticTexts(config, version, monitoring.pages::metricsText),
             netty::certificateEndMillis),
-        EtcdServices::of);
+        service(requests),
+        List.of(KvServices::of, EtcdServices::of));
+  }
+
+  /** Responses get half of the direct memory. Requests, peers and the log share the rest. */
+  private KvService service(Requests requests) {
+    OutboundBudget budget =
+        new OutboundBudget(loop, OutboundBudget.Limits.of(NettyLoop.directMemoryBytes() / 2));
+    return new KvService(requests, machine, loop, budget, readWorker, KvService.READ_WORK_PER_TURN);
   }
 
   /**
@@ -154,6 +167,7 @@ final class NodeHost implements AutoCloseable {
   public void close() {
     loop.close();
     snapshotWorker.close();
+    readWorker.close();
     netty.close();
   }
 }

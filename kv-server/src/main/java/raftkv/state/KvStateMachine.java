@@ -38,14 +38,10 @@ import raftkv.state.model.MalformedInput;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.OutcomeQuery;
 import raftkv.state.model.RaiseLevel;
-import raftkv.state.model.Rejection;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.RequestOutcome;
 import raftkv.state.model.SettingsHash;
-import raftkv.state.model.TxnBranches;
-import raftkv.state.model.TxnResult;
 import raftkv.state.sessions.Sessions;
-import raftkv.state.store.EntrySource;
 import raftkv.state.store.HashSum;
 import raftkv.state.store.History;
 import raftkv.state.store.KvView;
@@ -59,7 +55,7 @@ public final class KvStateMachine implements StateMachine {
   private HashSum hash = new HashSum();
   private Operations operations = new Operations(hash);
   private Sessions sessions = new Sessions(hash);
-  private final PastReads past = new PastReads();
+  private PastReads past = new PastReads();
   private final LeaseCommands leaseBook = new LeaseCommands(operations.leases, this::level);
 
   private KvLimits limits = KvLimits.DEFAULTS;
@@ -127,6 +123,10 @@ public final class KvStateMachine implements StateMachine {
         appliedIndex);
     Bytes answer = applyOrNameEntry(entry);
     appliedIndex = entry.index();
+    History history = operations.history();
+    if (history != null) {
+      past.forgetBefore(history.oldest());
+    }
     return answer;
   }
 
@@ -179,7 +179,7 @@ public final class KvStateMachine implements StateMachine {
     sessions = parts.sessions();
     operations = Operations.of(parts, state.limits());
     leaseBook.replace(operations.leases);
-    past.clear();
+    past = new PastReads();
     limits = state.limits();
     membership = state.membership();
     appliedIndex = state.index();
@@ -275,19 +275,24 @@ public final class KvStateMachine implements StateMachine {
     return operations.store.current();
   }
 
-  /**
-   * Returns the entries after an earlier index. Valid until the next entry is applied.
-   *
-   * @return null if the call has to be repeated in a later turn, because much has changed since
-   * @throws Rejection if the index is compacted or not reached yet
-   */
-  public @Nullable EntrySource entriesAt(long index) throws Rejection {
-    return past.entriesAt(index, operations);
+  /** Returns a view for one read of bounded work. Valid until the next entry is applied. */
+  public ReadView view(long maxWork) {
+    return new ReadView(now(), this::capture, history(), past, maxWork);
   }
 
-  /** Runs a transaction that cannot write on the present state. */
-  public TxnResult.Branch readIn(TxnBranches branches) throws Rejection {
-    return branches.applyTo(operations.begin());
+  /** Captures a view for one read of any size, in O(1). */
+  public ReadView captureView() {
+    KvView entries = capture();
+    History history = operations.history();
+    return new ReadView(
+        entries, () -> entries, history == null ? null : history.capture(), past, Long.MAX_VALUE);
+  }
+
+  /** Estimates the values in a command's result from the present state; 0 if it returns none. */
+  public long expectedResultBytes(KvCommand command) {
+    return command instanceof KvCommand.Operation operation && operation.kind().level() <= level()
+        ? answerBytes(operation)
+        : 0;
   }
 
   /** The leases. */

@@ -15,7 +15,6 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RangeQuery.By;
-import raftkv.state.model.RangeQuery.Content;
 import raftkv.state.model.RangeResult;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.TxnEntries;
@@ -23,7 +22,6 @@ import raftkv.state.store.EntrySource;
 import raftkv.state.store.History;
 import raftkv.state.store.KvView;
 import raftkv.state.store.Overlay;
-import raftkv.state.store.PastEntries;
 
 /** The changes of one transaction while it is applied. They stay apart until the end. */
 final class Transaction implements TxnEntries {
@@ -67,10 +65,23 @@ final class Transaction implements TxnEntries {
   @Override
   public RangeResult range(RangeQuery query, long atIndex) throws Rejection {
     EntrySource source = atIndex == 0 ? now : entriesAt(atIndex);
-    boolean inOrder = query.order().by() == By.KEY && query.filter().equals(RangeQuery.Filter.NONE);
-    long count = query.content() == Content.COUNT ? 1 : source.count(query.range());
-    touch(inOrder && query.limit() > 0 ? Math.min(query.limit(), count) : count);
+    touch(query.visitedKeys(source.count(query.range())));
+    if (entries.level() < 3 && query.limit() == Long.MAX_VALUE && query.order().by() == By.KEY) {
+      return firstKeyOnly(source, query);
+    }
     return source.range(query);
+  }
+
+  /**
+   * Level 2 stops after one key if the limit is the largest long. Its logs must replay unchanged.
+   */
+  private static RangeResult firstKeyOnly(EntrySource source, RangeQuery query) {
+    RangeResult first =
+        source.range(
+            new RangeQuery(
+                query.range(), 1, query.order(), RangeQuery.Filter.NONE, query.content()));
+    return new RangeResult(
+        first.entries().stream().filter(query.filter()::accepts).toList(), first.count(), false);
   }
 
   /** The changes since then count as touched keys, because they are undone for this read. */
@@ -83,9 +94,7 @@ final class Transaction implements TxnEntries {
       throw new Rejection(Rejection.Reason.FUTURE_INDEX, history.newest());
     }
     touch(history.end - history.numberOf(index + 1));
-    EntrySource past =
-        new PastEntries(index, before).undo(history, before, limits.maxTouchedKeys());
-    return Check.present(past, "all changes since the index are undone");
+    return before.rolledBack(history, index);
   }
 
   @Override

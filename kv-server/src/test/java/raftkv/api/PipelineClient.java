@@ -17,6 +17,9 @@ import raftkv.proto.kv.v1.PutRequest;
 
 /** The client of a pipeline. It reads a message only when the test asks for it. */
 final class PipelineClient extends ClientCall.Listener<PipelineResponse> {
+  /** The documented limit on the calls in flight. */
+  static final int MAX_CALLS = 2_048;
+
   final List<PipelineResponse> messages = new ArrayList<>();
   @Nullable Status status;
   @Nullable Metadata trailers;

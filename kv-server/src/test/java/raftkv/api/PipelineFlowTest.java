@@ -54,7 +54,7 @@ class PipelineFlowTest {
 
     LongStream.range(0, 3_000).forEach(id -> client.send(put(id)));
 
-    assertThat(waiting).hasSize(StreamBudget.MAX_CALLS);
+    assertThat(waiting).hasSize(PipelineClient.MAX_CALLS);
     answerAll();
     assertThat(client.ids()).hasSize(3_000);
   }
@@ -77,7 +77,7 @@ class PipelineFlowTest {
   void serverStopsReadingFromAClientThatDoesNotRead() {
     LongStream.range(0, 5_000).forEach(id -> client.send(put(id)));
 
-    assertThat(service.requests.writes).isEqualTo(StreamBudget.MAX_CALLS);
+    assertThat(service.requests.writes).isEqualTo(PipelineClient.MAX_CALLS);
     assertThat(client.messages).isEmpty();
 
     client.read(Integer.MAX_VALUE);

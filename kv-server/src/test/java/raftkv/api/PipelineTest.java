@@ -135,7 +135,8 @@ class PipelineTest {
     client.send(put(1));
 
     PipelineRequest.Builder message = PipelineRequest.newBuilder();
-    LongStream.rangeClosed(1, StreamBudget.MAX_CALLS + 1).forEach(id -> message.addCalls(put(id)));
+    LongStream.rangeClosed(1, PipelineClient.MAX_CALLS + 1)
+        .forEach(id -> message.addCalls(put(id)));
     client.send(message.build());
 
     assertThat(service.requests.writes).isEqualTo(1);
@@ -167,7 +168,7 @@ class PipelineTest {
     client.read(10);
     client.send(put(1));
 
-    service.pipelines.stop();
+    service.api.stop().run();
     client.send(put(2));
 
     assertThat(client.status).isNull();
@@ -182,14 +183,14 @@ class PipelineTest {
 
   @Test
   void idleStreamEndsWhenTheNodeStops() {
-    service.pipelines.stop();
+    service.api.stop().run();
 
     assertThat(reasonOf(endOf(client))).isEqualTo("NOT_READY");
   }
 
   @Test
   void streamOpenedDuringTheStopEndsAtOnce() {
-    service.pipelines.stop();
+    service.api.stop().run();
 
     PipelineClient late = new PipelineClient(service.channel);
 

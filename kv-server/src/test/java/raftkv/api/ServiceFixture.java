@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import raftkv.api.kv.KvServices;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.Outcome;
 import raftkv.ports.Written;
@@ -26,6 +27,8 @@ import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
+import raftkv.service.KvService;
+import raftkv.service.OutboundBudget;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.KvAnswer;
@@ -40,8 +43,8 @@ final class ServiceFixture implements AutoCloseable {
   final ScriptedRequests requests = new ScriptedRequests();
   final TestLoop loop = new TestLoop();
   final KvStateMachine machine = new KvStateMachine();
-  final Pipelines pipelines;
-  final WatchStreams watches;
+  final OutboundBudget budget = new OutboundBudget(loop, OutboundBudget.Limits.of(32 << 20));
+  final ApiServer.Api api;
   final KvServiceGrpc.KvServiceBlockingStub kv;
   final ClusterServiceGrpc.ClusterServiceBlockingStub cluster;
 
@@ -61,23 +64,23 @@ final class ServiceFixture implements AutoCloseable {
     Endpoints endpoints = new Endpoints(addresses);
     RefusalLog log = new RefusalLog(loop);
     Errors errors = new Errors(endpoints, ELECTION_NANOS, log);
-    DataRequests data = new DataRequests(requests, machine, endpoints, errors, KvLimits.DEFAULTS);
-    pipelines = new Pipelines(loop, requests, data, errors);
-    ResponseBudget budget = new ResponseBudget(loop);
+    KvService service =
+        new KvService(requests, machine, loop, budget, Runnable::run, KvService.READ_WORK_PER_TURN);
+    ApiServer.Node node = node(endpoints);
+    api =
+        KvServices.of(
+            node, new ApiServer.Shared(service, errors, new WatchTurns(requests, machine, loop)));
     MessageGuard guard = new MessageGuard(errors, log);
-    WatchTurns turns = new WatchTurns(requests, machine, loop);
-    watches = new WatchStreams(requests, machine, loop, data, turns);
+    OutboundGuard outbound = new OutboundGuard(budget, node.connections(), loop);
     String name = InProcessServerBuilder.generateName();
     try {
       server =
           InProcessServerBuilder.forName(name)
               .directExecutor()
+              .intercept(outbound)
+              .addTransportFilter(outbound)
               .fallbackHandlerRegistry(new UnknownMethods(errors))
-              .addService(
-                  guard.before(
-                      new KvCalls(requests, data, pipelines, watches, budget).bindService()))
-              .addService(
-                  guard.before(new ClusterCalls(node(endpoints), errors, budget).bindService()))
+              .addServices(api.services().stream().map(guard::before).toList())
               .build()
               .start();
     } catch (IOException e) {

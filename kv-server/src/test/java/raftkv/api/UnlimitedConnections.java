@@ -1,5 +1,6 @@
 package raftkv.api;
 
+import raftkv.ports.StreamControl;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit;
@@ -30,4 +31,6 @@ final class UnlimitedConnections implements ConnectionLimit {
   public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
     return null;
   }
+
+@Override public StreamControl streams(SocketAddress local, SocketAddress remote) { return null; }
 }

@@ -59,18 +59,14 @@ final class HistoryTest {
             .isEqualTo(Reference.range(states.get(index), query));
         compared++;
       } else {
-        assertThatThrownBy(() -> log.machine.entriesAt(index)).isInstanceOf(Rejection.class);
+        assertThatThrownBy(() -> read(index)).isInstanceOf(Rejection.class);
       }
     }
     assertThat(compared).isGreaterThan(300);
   }
 
   private EntrySource read(long index) throws Rejection {
-    EntrySource entries = log.machine.entriesAt(index);
-    while (entries == null) {
-      entries = log.machine.entriesAt(index);
-    }
-    return entries;
+    return log.machine.view(Long.MAX_VALUE).entriesAt(index);
   }
 
   private TreeMap<byte[], KvEntry> copy() {
@@ -109,7 +105,7 @@ final class HistoryTest {
     assertThat(rejection(new Compact(null, newest - 4))).isEqualTo(Rejection.Reason.COMPACTED);
     assertThat(rejection(new Compact(null, newest + 1))).isEqualTo(Rejection.Reason.FUTURE_INDEX);
     assertThat(log.machine.history().oldest).isEqualTo(newest - 4);
-    assertThatThrownBy(() -> log.machine.entriesAt(newest - 5)).isInstanceOf(Rejection.class);
+    assertThatThrownBy(() -> read(newest - 5)).isInstanceOf(Rejection.class);
   }
 
   /** What fell out by size is no error for a client that compacts it. */
@@ -173,25 +169,15 @@ final class HistoryTest {
     for (int i = 0; i < 12_000; i++) {
       log.put("key" + i, "");
     }
-    List<Long> waiting = new ArrayList<>();
     for (long index = 10; index < 30; index++) {
-      waiting.add(index);
+      long distant = index;
+      assertThatThrownBy(() -> log.machine.view(4_096).entriesAt(distant))
+          .isInstanceOf(ReadView.TooMuchWork.class);
+      ReadView captured = log.machine.captureView();
+      log.put("later" + index, "");
+      assertThat(captured.entriesAt(index).count()).isEqualTo(index - 2);
+      assertThat(log.machine.view(0).entriesAt(index).count()).as("cached").isEqualTo(index - 2);
     }
-    int turns = 0;
-    while (!waiting.isEmpty()) {
-      turns++;
-      assertThat(turns).isLessThan(1_000);
-      List<Long> left = new ArrayList<>();
-      for (long index : waiting) {
-        EntrySource entries = log.machine.entriesAt(index);
-        if (entries == null) {
-          left.add(index);
-        } else {
-          assertThat(entries.count(KeyRange.prefix(bytes("")))).isEqualTo(index - 2);
-        }
-      }
-      waiting = left;
-    }
-    assertThat(turns).isGreaterThan(2);
+    assertThat(log.machine.keyCount()).isEqualTo(12_020);
   }
 }

@@ -109,6 +109,7 @@ final class BannedCalls {
     return resideInAnyPackage(
         "raftkv.raft..",
         "raftkv.node..",
+        "raftkv.service..",
         "raftkv.storage..",
         "raftkv.state..",
         "raftkv.simulation..");

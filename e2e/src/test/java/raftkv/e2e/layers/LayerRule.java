@@ -12,6 +12,7 @@ enum LayerRule {
       BannedCalls.timeRandomnessAndThreadsComeFromTheEdges()),
   PACKAGES_HAVE_NO_CYCLES(Layers.packagesHaveNoCycles()),
   API_KNOWS_WHAT_IT_TRANSLATES(Layers.apiKnowsWhatItTranslates()),
+  SERVICE_KNOWS_THE_CONTRACT_AND_THE_STATE(Layers.serviceKnowsTheContractAndTheState()),
   SIMULATION_HAS_NO_EDGES(Layers.simulationHasNoEdges()),
   ONLY_THE_SERVER_KNOWS_RECOVERY(Layers.onlyTheServerKnowsRecovery()),
   NO_PACKAGE_DEPENDS_ON_THE_SERVER(Layers.noPackageDependsOnTheServer()),

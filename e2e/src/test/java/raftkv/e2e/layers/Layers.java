@@ -92,11 +92,23 @@ final class Layers {
     return knowsOnlyOfOurs(
         "raftkv.api..",
         "raftkv.api..",
+        "raftkv.service..",
         "raftkv.node..",
         "raftkv.state..",
         "raftkv.ports..",
         "raftkv.raft..",
         "raftkv.proto..");
+  }
+
+  /** The request layer sees a node only through its contract, and no API. */
+  static ArchRule serviceKnowsTheContractAndTheState() {
+    return knowsOnlyOfOurs(
+        "raftkv.service..",
+        "raftkv.service..",
+        "raftkv.node.contract..",
+        "raftkv.state..",
+        "raftkv.ports..",
+        "raftkv.raft..");
   }
 
   /** Layer rule 8: the simulation uses the parts of the server, but not its network and threads. */

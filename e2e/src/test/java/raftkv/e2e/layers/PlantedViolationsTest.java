@@ -117,6 +117,10 @@ final class PlantedViolationsTest {
   private static Stream<Arguments> roots() {
     return Stream.of(
         arguments(
+            LayerRule.SERVICE_KNOWS_THE_CONTRACT_AND_THE_STATE,
+            "package raftkv.api; public class A {}\n"
+                + "package raftkv.service; class Bad { raftkv.api.A a; }"),
+        arguments(
             LayerRule.API_KNOWS_WHAT_IT_TRANSLATES,
             """
             package raftkv.storage.wal; public class Wal {}

@@ -1,7 +1,6 @@
 package raftkv.api.etcd;
 
 import io.grpc.stub.StreamObserver;
-import raftkv.api.Caller;
 import raftkv.proto.etcd.AuthGrpc;
 import raftkv.proto.etcd.AuthStatusRequest;
 import raftkv.proto.etcd.AuthStatusResponse;
@@ -24,14 +23,13 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
 
   @Override
   public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> observer) {
-    Caller<AuthStatusResponse> caller = node.caller(observer);
-    node.requests.status(
+    node.status(
+        observer,
         status ->
-            caller.succeed(
-                AuthStatusResponse.newBuilder()
-                    .setHeader(node.header())
-                    .setAuthRevision(FIRST_REVISION)
-                    .build()));
+            AuthStatusResponse.newBuilder()
+                .setHeader(node.header())
+                .setAuthRevision(FIRST_REVISION)
+                .build());
   }
 
   @Override

@@ -76,6 +76,7 @@ enum EtcdErrors {
       case LEASE_EXISTS -> LEASE_EXISTS.status(refusal);
       case TOO_MANY_KEYS, ANSWER_TOO_LARGE, KEY_TOO_LARGE, VALUE_TOO_LARGE, MESSAGE_TOO_LARGE ->
           TOO_LARGE.status(refusal);
+      case RESPONSE_TOO_LARGE -> inOurWords(Code.RESOURCE_EXHAUSTED, refusal);
       case INVALID_REQUEST,
           SEQ_NUM_REUSED,
           SEQ_NUM_TOO_OLD,
@@ -84,9 +85,14 @@ enum EtcdErrors {
           ANSWER_FORGOTTEN,
           CANCELLED_BY_CLIENT,
           WRONG_SESSION_KIND ->
-          new ErrorStatus(Code.INVALID_ARGUMENT, refusal.reason().name(), refusal.sentence())
-              .with("outcome", refusal.fate().name())
-              .build();
+          inOurWords(Code.INVALID_ARGUMENT, refusal);
     };
+  }
+
+  /** An error that etcd does not have. */
+  private static StatusRuntimeException inOurWords(Code code, Refusal refusal) {
+    return new ErrorStatus(code, refusal.reason().name(), refusal.sentence())
+        .with("outcome", refusal.fate().name())
+        .build();
   }
 }

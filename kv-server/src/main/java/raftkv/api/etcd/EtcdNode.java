@@ -1,151 +1,98 @@
 package raftkv.api.etcd;
 
 import com.google.protobuf.MessageLite;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.api.ApiServer;
 import raftkv.api.Call;
 import raftkv.api.Caller;
-import raftkv.api.ResponseBudget;
+import raftkv.api.CallerResponder;
+import raftkv.api.Errors;
 import raftkv.node.contract.NodeHeader;
+import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
-import raftkv.ports.Written;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.raft.ClusterId;
+import raftkv.service.KvService;
+import raftkv.service.Responder;
 import raftkv.state.KvStateMachine;
-import raftkv.state.model.AnswerCodec;
-import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
-import raftkv.state.model.Rejection;
 import raftkv.state.store.History;
 
-/** What the services of etcd's API share. Thread-safe, but for what reads the state. */
+/** Calls the {@link KvService} with the headers and errors of etcd's API. Owned by the loop. */
 final class EtcdNode {
   final Requests requests;
   final KvStateMachine machine;
-  private final ResponseBudget budget;
+  final KvService service;
+  private final Errors errors;
 
-  EtcdNode(Requests requests, KvStateMachine machine, ResponseBudget budget) {
-    this.requests = requests;
-    this.machine = machine;
-    this.budget = budget;
+  EtcdNode(ApiServer.Node node, ApiServer.Shared shared) {
+    this.requests = node.requests();
+    this.machine = node.machine();
+    this.service = shared.service();
+    this.errors = shared.errors();
   }
 
-  /** Makes the response to a read from the state. */
-  interface Reading<A> {
-    /**
-     * Reads the state.
-     *
-     * @return null if the state has to be asked again in a later turn
-     * @throws Rejection if the state does not allow it
-     */
-    @Nullable A read(KvStateMachine machine) throws Rejection;
-  }
-
-  /** Returns the caller of the present unary call. */
+  /** Returns the caller of the present unary call, whose request is small. */
   <A extends MessageLite> Caller<A> caller(StreamObserver<A> observer) {
-    return new Call<>(observer, budget);
+    return Call.of(null, observer);
   }
 
-  /** Replicates a command and answers with what its result says. */
+  <A> Responder<A> responder(Caller<A> caller) {
+    return new CallerResponder<>(caller, EtcdErrors::of, errors);
+  }
+
+  /** Responds with something about this node. */
+  <A extends MessageLite> void status(
+      StreamObserver<A> observer, Function<NodeStatus, A> response) {
+    Caller<A> caller = caller(observer);
+    requests.status(
+        service.contain(responder(caller), status -> caller.succeed(response.apply(status))));
+  }
+
+  /** Replicates a command and responds with its result. */
   <A> void write(
       KvCommand command, long answerBy, Caller<A> caller, Function<KvAnswer.Result, A> response) {
-    requests.write(
-        new WriteRequest(
-            CommandCodec.encode(command),
-            command.identity() != null,
-            WriteRequest.Routing.ANY,
-            answerBy),
-        outcome -> onWritten(outcome, answerBy, caller, response));
-  }
-
-  private <A> void onWritten(
-      Outcome<Written> outcome,
-      long answerBy,
-      Caller<A> caller,
-      Function<KvAnswer.Result, A> response) {
-    Refusal refusal = outcome.refusal();
-    if (refusal != null) {
-      caller.fail(EtcdErrors.of(refusal));
-      return;
-    }
-    Written written = outcome.get();
-    KvAnswer answer = AnswerCodec.decode(written.answer());
-    if (answer instanceof KvAnswer.Refused refused) {
-      caller.fail(EtcdErrors.of(refused.refusal(written.otherCopyUndecided())));
-    } else {
-      KvAnswer.Result result = (KvAnswer.Result) answer;
-      whenApplied(result.index(), answerBy, () -> caller.succeed(response.apply(result)));
-    }
+    service.write(
+        command,
+        WriteRequest.Routing.ANY,
+        KvService.Acknowledge.APPLIED_HERE,
+        answerBy,
+        responder(caller),
+        result -> response.apply((KvAnswer.Result) result));
   }
 
   /**
-   * Runs the action when this node has applied the write that another node has proposed. Without
-   * that, the revision in its later answers could be lower than that of this one. A read brings the
-   * leader's commit index at once.
-   */
-  private void whenApplied(long index, long answerBy, Runnable action) {
-    if (machine.appliedIndex() >= index) {
-      action.run();
-    } else {
-      requests.read(
-          new ReadRequest(new ReadRequest.Linearizable(), answerBy), outcome -> action.run());
-    }
-  }
-
-  /**
-   * Reads the state once it may be read.
+   * Looks something up in the state machine.
    *
    * @param serializable whether this node's own state, which may be old, is enough
    */
-  <A> void read(boolean serializable, long answerBy, Caller<A> caller, Reading<A> reading) {
-    ReadRequest.Consistency consistency =
-        serializable ? new ReadRequest.Stale(0, 0) : new ReadRequest.Linearizable();
-    read(new ReadRequest(consistency, answerBy), caller, reading);
+  <A> void read(boolean serializable, long answerBy, Caller<A> caller, KvService.Lookup<A> lookup) {
+    service.read(
+        request(serializable, answerBy), KvService.HISTORY_LEVEL, responder(caller), lookup);
   }
 
-  private <A> void read(ReadRequest request, Caller<A> caller, Reading<A> reading) {
-    requests.read(
-        request,
-        outcome -> {
-          Refusal refusal = outcome.refusal();
-          if (refusal != null) {
-            caller.fail(EtcdErrors.of(refusal));
-          } else if (machine.history() != null) {
-            answer(request, caller, reading);
-          } else if (request.consistency() instanceof ReadRequest.Linearizable) {
-            // A member of the cluster runs a version that knows no history.
-            caller.fail(EtcdErrors.NOT_CAPABLE.status());
-          } else {
-            // This node may have started just now, and not have applied the entry that raised the
-            // level.
-            read(
-                new ReadRequest(new ReadRequest.Linearizable(), request.deadlineNanos()),
-                caller,
-                reading);
-          }
-        });
+  /** Reads any number of keys. */
+  <A> void scan(
+      boolean serializable,
+      long answerBy,
+      Caller<A> caller,
+      KvService.Scan<ResponseHeader, A> scan) {
+    service.scan(
+        request(serializable, answerBy),
+        KvService.HISTORY_LEVEL,
+        responder(caller),
+        this::header,
+        scan);
   }
 
-  private <A> void answer(ReadRequest request, Caller<A> caller, Reading<A> reading) {
-    try {
-      A response = reading.read(machine);
-      if (response == null) {
-        read(request, caller, reading);
-      } else if (!caller.succeedIfRoom(() -> response)) {
-        caller.whenRoom(() -> read(request, caller, reading));
-      }
-    } catch (Rejection rejection) {
-      caller.fail(EtcdErrors.of(rejection.answer(0).refusal()));
-    } catch (StatusRuntimeException refused) {
-      caller.fail(refused);
-    }
+  private static ReadRequest request(boolean serializable, long answerBy) {
+    return new ReadRequest(
+        serializable ? new ReadRequest.Stale(0, 0) : new ReadRequest.Linearizable(), answerBy);
   }
 
   /** Returns the header of a response from the present state. Called on the loop. */

@@ -5,7 +5,6 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.stream.Stream;
 import raftkv.api.ApiServer;
-import raftkv.api.ResponseBudget;
 import raftkv.api.WatchTurns;
 
 /** All services of etcd's API on one node. */
@@ -13,20 +12,22 @@ public final class EtcdServices {
   private EtcdServices() {}
 
   /** Creates the services. */
-  public static List<ServerServiceDefinition> of(
-      ApiServer.Node server, ResponseBudget budget, WatchTurns turns) {
-    EtcdNode node = new EtcdNode(server.requests(), server.machine(), budget);
+  public static ApiServer.Api of(ApiServer.Node server, ApiServer.Shared shared) {
+    EtcdNode node = new EtcdNode(server, shared);
+    WatchTurns turns = shared.turns();
     WaitingLine line = new WaitingLine(node, turns, server.loop());
-    return guarded(
-        server,
-        new KvCalls(node, server.limits()).bindService(),
-        new WatchCalls(node, server.loop(), turns).service(),
-        new LeaseCalls(node).bindService(),
-        new ClusterCalls(node, server.endpoints()).bindService(),
-        new MaintenanceCalls(node, server.loop()).bindService(),
-        new AuthCalls(node).bindService(),
-        new LockCalls(node, line).bindService(),
-        new ElectionCalls(node, server.loop(), turns, line).bindService());
+    List<ServerServiceDefinition> services =
+        guarded(
+            server,
+            new KvCalls(node, server.limits()).bindService(),
+            new WatchCalls(node, server.loop(), turns).service(),
+            new LeaseCalls(node).bindService(),
+            new ClusterCalls(node, server.endpoints()).bindService(),
+            new MaintenanceCalls(node, server.loop()).bindService(),
+            new AuthCalls(node).bindService(),
+            new LockCalls(node, line).bindService(),
+            new ElectionCalls(node, server.loop(), turns, line).bindService());
+    return new ApiServer.Api(services, () -> {});
   }
 
   private static List<ServerServiceDefinition> guarded(

@@ -1,11 +1,20 @@
 package raftkv.api.etcd;
 
+import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import raftkv.api.Call;
 import raftkv.api.Caller;
+import raftkv.api.ServiceMethods;
 import raftkv.proto.etcd.CompactionRequest;
 import raftkv.proto.etcd.CompactionResponse;
 import raftkv.proto.etcd.DeleteRangeRequest;
@@ -14,24 +23,20 @@ import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.PutResponse;
 import raftkv.proto.etcd.RangeRequest;
-import raftkv.proto.etcd.RangeResponse;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.TxnRequest;
-import raftkv.proto.etcd.TxnResponse;
 import raftkv.state.model.Compact;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.RangeQuery;
-import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnResult;
 import raftkv.state.model.TxnRules;
 import raftkv.state.model.TxnStep;
-import raftkv.state.store.EntrySource;
 
-/** etcd's service KV. Handlers run on gRPC's thread; responses are made on the node's loop. */
-final class KvCalls extends KVGrpc.KVImplBase {
+/** etcd's service KV. */
+final class KvCalls implements KVGrpc.AsyncService, BindableService {
   private final EtcdNode node;
   private final KvLimits limits;
 
@@ -41,41 +46,51 @@ final class KvCalls extends KVGrpc.KVImplBase {
   }
 
   @Override
-  public void range(RangeRequest request, StreamObserver<RangeResponse> observer) {
-    Caller<RangeResponse> caller = node.caller(observer);
+  public ServerServiceDefinition bindService() {
+    Map<MethodDescriptor<?, ?>, ServerMethodDefinition<?, ?>> large =
+        Map.of(
+            KVGrpc.getRangeMethod(),
+                WireMessage.method(KVGrpc.getRangeMethod(), ServerCalls.asyncUnaryCall(this::read)),
+            KVGrpc.getRangeStreamMethod(),
+                WireMessage.method(
+                    KVGrpc.getRangeStreamMethod(),
+                    ServerCalls.asyncServerStreamingCall(this::stream)),
+            KVGrpc.getTxnMethod(),
+                WireMessage.method(
+                    KVGrpc.getTxnMethod(), ServerCalls.asyncUnaryCall(this::transact)));
+    return ServiceMethods.changed(
+        KVGrpc.bindService(this),
+        method -> large.getOrDefault(method.getMethodDescriptor(), method));
+  }
+
+  private void read(RangeRequest request, StreamObserver<WireMessage> observer) {
+    Caller<WireMessage> caller = new Call<>(request, observer, WireMessage::size);
     refusing(
         caller,
         () -> {
           RangeQuery query = KvMessages.query(request);
-          long answerBy = Call.answerBy(node.requests.nowNanos());
-          node.read(
+          long revision = Math.max(0, request.getRevision());
+          node.scan(
               request.getSerializable(),
-              answerBy,
+              Call.answerBy(node.requests.nowNanos()),
               caller,
-              machine -> {
-                EntrySource entries = entriesAt(request.getRevision());
-                return entries == null
-                    ? null
-                    : KvMessages.response(
-                        entries.range(query), request.getKeysOnly(), node.header());
+              (view, header) -> {
+                view.requireReached(revision);
+                return RangeResponses.range(
+                    view.range(query, revision), request.getKeysOnly(), header);
               });
         });
   }
 
-  private @org.jspecify.annotations.Nullable EntrySource entriesAt(long revision) throws Rejection {
-    if (revision <= 0) {
-      return node.machine.now();
-    }
-    if (revision > node.revision()) {
-      throw new Rejection(Rejection.Reason.FUTURE_INDEX, node.revision());
-    }
-    return node.machine.entriesAt(revision);
+  private void stream(RangeRequest request, StreamObserver<WireMessage> observer) {
+    RangeStream stream = new RangeStream(node, request, observer);
+    refusing(stream, stream::start);
   }
 
   @Override
   public void put(PutRequest request, StreamObserver<PutResponse> observer) {
     single(
-        observer,
+        Call.of(request, observer),
         () -> KvMessages.put(request),
         (result, header) -> KvMessages.response((TxnResult.Stored) result, header));
   }
@@ -84,17 +99,17 @@ final class KvCalls extends KVGrpc.KVImplBase {
   public void deleteRange(
       DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
     single(
-        observer,
+        Call.of(request, observer),
         () -> KvMessages.remove(request),
         (result, header) -> KvMessages.response((TxnResult.Removed) result, header));
   }
 
   /** Runs a transaction of one operation. */
-  private <A extends com.google.protobuf.MessageLite> void single(
-      StreamObserver<A> observer,
-      java.util.function.Supplier<TxnStep> operation,
+  private <A> void single(
+      Caller<A> caller,
+      Supplier<TxnStep> operation,
       BiFunction<TxnResult, ResponseHeader, A> response) {
-    Caller<A> caller = node.caller(observer);
+
     refusing(
         caller,
         () ->
@@ -104,25 +119,33 @@ final class KvCalls extends KVGrpc.KVImplBase {
                 (branch, header) -> response.apply(branch.results().get(0), header)));
   }
 
-  @Override
-  public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
-    Caller<TxnResponse> caller = node.caller(observer);
+  private void transact(TxnRequest request, StreamObserver<WireMessage> observer) {
+    Caller<WireMessage> caller = new Call<>(request, observer, WireMessage::size);
     refusing(
         caller,
         () -> {
           TxnBranches branches = KvMessages.branches(request, limits.maxBatchOperations());
           if (branches.canWrite()) {
-            write(
-                branches, caller, (branch, header) -> KvMessages.response(request, branch, header));
+            write(branches, caller, RangeResponses::transaction);
           } else {
             check(branches);
-            node.read(
-                false,
+            node.scan(
+                isSerializable(request),
                 Call.answerBy(node.requests.nowNanos()),
                 caller,
-                machine -> KvMessages.response(request, machine.readIn(branches), node.header()));
+                (view, header) -> RangeResponses.transaction(view.transaction(branches), header));
           }
         });
+  }
+
+  /**
+   * Whether all operations are serializable ranges. etcd says the same of a transaction without
+   * operations; here its conditions stay linearizable, since no client asked for less.
+   */
+  private static boolean isSerializable(TxnRequest request) {
+    return request.getSuccessCount() + request.getFailureCount() > 0
+        && Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
+            .allMatch(operation -> operation.getRequestRange().getSerializable());
   }
 
   private <A> void write(

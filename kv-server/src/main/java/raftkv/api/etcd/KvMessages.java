@@ -14,12 +14,9 @@ import raftkv.proto.etcd.PutResponse;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.RangeRequest.SortOrder;
 import raftkv.proto.etcd.RangeRequest.SortTarget;
-import raftkv.proto.etcd.RangeResponse;
 import raftkv.proto.etcd.RequestOp;
 import raftkv.proto.etcd.ResponseHeader;
-import raftkv.proto.etcd.ResponseOp;
 import raftkv.proto.etcd.TxnRequest;
-import raftkv.proto.etcd.TxnResponse;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Compare.Property;
 import raftkv.state.model.Compare.Relation;
@@ -31,7 +28,6 @@ import raftkv.state.model.RangeQuery.By;
 import raftkv.state.model.RangeQuery.Content;
 import raftkv.state.model.RangeQuery.Filter;
 import raftkv.state.model.RangeQuery.Order;
-import raftkv.state.model.RangeResult;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnResult;
 import raftkv.state.model.TxnStep;
@@ -64,10 +60,12 @@ final class KvMessages {
     Filter filter =
         new Filter(
             Math.max(0, request.getMinModRevision()),
-            Math.max(0, request.getMaxModRevision()),
+            request.getMaxModRevision(),
             Math.max(0, request.getMinCreateRevision()),
-            Math.max(0, request.getMaxCreateRevision()));
-    return new RangeQuery(keys, Math.max(0, request.getLimit()), order(request), filter, content);
+            request.getMaxCreateRevision());
+    // The largest limit is none. Level 2 would misread it in a transaction.
+    long limit = request.getLimit() == Long.MAX_VALUE ? 0 : Math.max(0, request.getLimit());
+    return new RangeQuery(keys, limit, order(request), filter, content);
   }
 
   private static Order order(RangeRequest request) {
@@ -84,18 +82,6 @@ final class KvMessages {
           default -> By.KEY;
         };
     return new Order(by, request.getSortOrder() == SortOrder.DESCEND);
-  }
-
-  static RangeResponse response(RangeResult range, boolean keysOnly, ResponseHeader header) {
-    RangeResponse.Builder response =
-        RangeResponse.newBuilder()
-            .setHeader(header)
-            .setCount(range.count())
-            .setMore(range.hasMore());
-    for (KvEntry entry : range.entries()) {
-      response.addKvs(keysOnly ? withoutValue(entry) : entry(entry));
-    }
-    return response.build();
   }
 
   static KeyValue.Builder entry(KvEntry entry) {
@@ -219,42 +205,6 @@ final class KvMessages {
   private static raftkv.state.model.Compare number(
       KeyRange keys, Property property, Relation relation, long number) {
     return raftkv.state.model.Compare.number(keys, property, relation, number);
-  }
-
-  static TxnResponse response(TxnRequest request, TxnResult.Branch branch, ResponseHeader header) {
-    // The headers of the answers inside name the revision alone.
-    ResponseHeader inner = ResponseHeader.newBuilder().setRevision(header.getRevision()).build();
-    return responses(request, branch, inner).setHeader(header).build();
-  }
-
-  private static TxnResponse.Builder responses(
-      TxnRequest request, TxnResult.Branch branch, ResponseHeader inner) {
-    TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(branch.succeeded());
-    List<RequestOp> operations =
-        branch.succeeded() ? request.getSuccessList() : request.getFailureList();
-    for (int i = 0; i < operations.size(); i++) {
-      response.addResponses(response(operations.get(i), branch.results().get(i), inner));
-    }
-    return response;
-  }
-
-  private static ResponseOp.Builder response(
-      RequestOp operation, TxnResult result, ResponseHeader header) {
-    ResponseOp.Builder response = ResponseOp.newBuilder();
-    if (result instanceof TxnResult.Stored stored) {
-      return response.setResponsePut(response(stored, header));
-    }
-    if (result instanceof TxnResult.Removed removed) {
-      return response.setResponseDeleteRange(response(removed, header));
-    }
-    if (result instanceof TxnResult.Found found) {
-      boolean keysOnly = operation.getRequestRange().getKeysOnly();
-      return response.setResponseRange(response(found.range(), keysOnly, header));
-    }
-    // Like etcd's, the header of a nested transaction is empty.
-    return response.setResponseTxn(
-        responses(operation.getRequestTxn(), (TxnResult.Branch) result, header)
-            .setHeader(ResponseHeader.getDefaultInstance()));
   }
 
   static PutResponse response(TxnResult.Stored stored, ResponseHeader header) {

@@ -1,7 +1,6 @@
 package raftkv.api.etcd;
 
 import io.grpc.stub.StreamObserver;
-import org.jspecify.annotations.Nullable;
 import raftkv.api.BackupStream;
 import raftkv.api.Call;
 import raftkv.api.Caller;
@@ -23,21 +22,16 @@ import raftkv.proto.etcd.SnapshotRequest;
 import raftkv.proto.etcd.SnapshotResponse;
 import raftkv.proto.etcd.StatusRequest;
 import raftkv.proto.etcd.StatusResponse;
-import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
-import raftkv.state.model.KeyRange;
-import raftkv.state.model.KvEntry;
+import raftkv.state.ReadView;
 import raftkv.state.model.Rejection;
-import raftkv.state.store.EntrySource;
+import raftkv.state.store.KvView;
 
 /** etcd's service Maintenance. */
 final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
   /** The version of etcd whose API is served. Clients switch features on by it. */
   static final String ETCD_VERSION = "3.5.21";
-
-  /** The number of entries that a turn adds to a hash. */
-  private static final int HASHED_A_TURN = 5_000;
 
   private final EtcdNode node;
   private final EventLoop loop;
@@ -56,8 +50,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
-    Caller<StatusResponse> caller = node.caller(observer);
-    node.requests.status(status -> caller.succeed(status(status)));
+    node.status(observer, this::status);
   }
 
   private StatusResponse status(NodeStatus status) {
@@ -89,8 +82,8 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
    */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
-    Caller<AlarmResponse> caller = node.caller(observer);
-    node.requests.status(
+    node.status(
+        observer,
         status -> {
           AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(node.header());
           AlarmType alarm =
@@ -101,74 +94,46 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
             response.addAlarms(
                 AlarmMember.newBuilder().setMemberID(status.self().value()).setAlarm(alarm));
           }
-          caller.succeed(response.build());
+          return response.build();
         });
   }
 
   /** Nothing has to be defragmented here, so it is done already. */
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
-    Caller<DefragmentResponse> caller = node.caller(observer);
-    node.requests.status(
-        status -> caller.succeed(DefragmentResponse.newBuilder().setHeader(node.header()).build()));
+    node.status(
+        observer, status -> DefragmentResponse.newBuilder().setHeader(node.header()).build());
   }
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> observer) {
     Caller<HashKVResponse> caller = node.caller(observer);
-    Hashing hashing = new Hashing(request.getRevision());
-    node.read(true, Call.answerBy(node.requests.nowNanos()), caller, machine -> hashing.next());
+    node.scan(
+        true,
+        Call.answerBy(node.requests.nowNanos()),
+        caller,
+        (view, header) -> {
+          long revision = request.getRevision() == 0 ? header.getRevision() : request.getRevision();
+          return HashKVResponse.newBuilder()
+              .setHeader(header)
+              .setHash(hash(view, revision))
+              .setHashRevision(revision)
+              .build();
+        });
   }
 
-  /** The hash of all entries at a revision. It takes several turns if there are many. */
-  private final class Hashing {
-    private long revision;
-    private KeyRange rest = KeyRange.prefix(Bytes.EMPTY);
-    private long sum;
-
-    Hashing(long revision) {
-      this.revision = revision;
-    }
-
-    @Nullable HashKVResponse next() throws Rejection {
-      if (revision == 0) {
-        revision = node.revision();
-      }
-      if (revision > node.revision()) {
-        throw new Rejection(Rejection.Reason.FUTURE_INDEX, node.revision());
-      }
-      EntrySource entries = node.machine.entriesAt(revision);
-      if (entries == null) {
-        return null;
-      }
-      int[] hashed = {0};
-      boolean ended =
-          entries.scan(
-              rest,
-              false,
-              entry -> {
-                if (hashed[0] == HASHED_A_TURN) {
-                  rest = KeyRange.between(entry.key(), null);
-                  return false;
-                }
-                add(entry);
-                hashed[0]++;
-                return true;
-              });
-      return ended ? response() : null;
-    }
-
-    private void add(KvEntry entry) {
-      sum += entry.hashHigh() ^ Long.rotateLeft(entry.hashLow(), 32);
-    }
-
-    private HashKVResponse response() {
-      return HashKVResponse.newBuilder()
-          .setHeader(node.header())
-          .setHash((int) (sum ^ sum >>> 32))
-          .setHashRevision(revision)
-          .build();
-    }
+  /** The hash of all entries at a revision. */
+  private static int hash(ReadView view, long revision) throws Rejection {
+    view.requireReached(revision);
+    KvView entries = view.entriesAt(revision);
+    view.spend(entries.count());
+    long[] sum = {0};
+    entries.scan(
+        entry -> {
+          sum[0] += entry.hashHigh() ^ Long.rotateLeft(entry.hashLow(), 32);
+          return true;
+        });
+    return Long.hashCode(sum[0]);
   }
 
   @Override
@@ -181,17 +146,19 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
     }
     node.requests.transfer(
         new TransferRequest(new NodeId((int) target), Call.answerBy(node.requests.nowNanos())),
-        outcome -> {
-          if (outcome.refusal() == null) {
-            caller.succeed(MoveLeaderResponse.newBuilder().setHeader(node.header()).build());
-            return;
-          }
-          caller.fail(
-              switch (outcome.refusal().reason()) {
-                case NOT_LEADER -> EtcdErrors.NOT_LEADER.status();
-                case NO_TARGET -> EtcdErrors.BAD_LEADER_TRANSFEREE.status();
-                default -> EtcdErrors.of(outcome.refusal());
-              });
-        });
+        node.service.contain(
+            node.responder(caller),
+            outcome -> {
+              if (outcome.refusal() == null) {
+                caller.succeed(MoveLeaderResponse.newBuilder().setHeader(node.header()).build());
+                return;
+              }
+              caller.fail(
+                  switch (outcome.refusal().reason()) {
+                    case NOT_LEADER -> EtcdErrors.NOT_LEADER.status();
+                    case NO_TARGET -> EtcdErrors.BAD_LEADER_TRANSFEREE.status();
+                    default -> EtcdErrors.of(outcome.refusal());
+                  });
+            }));
   }
 }

@@ -61,17 +61,6 @@ final class WaitingLine {
 
     /** What he waits for. Owned by the loop. */
     private @Nullable FirstChange change;
-
-    @Override
-    public boolean succeedIfRoom(java.util.function.Supplier<Place> place) {
-      succeed(place.get());
-      return true;
-    }
-
-    @Override
-    public void whenRoom(Runnable again) {
-      again.run();
-    }
   }
 
   /** The caller has gone. Its key is deleted unless it is first. Runs on gRPC's thread. */
@@ -230,14 +219,6 @@ final class WaitingLine {
 
     @Override
     public void fail(StatusRuntimeException status) {}
-
-    @Override
-    public boolean succeedIfRoom(java.util.function.Supplier<T> response) {
-      return true;
-    }
-
-    @Override
-    public void whenRoom(Runnable again) {}
   }
 
   private <C extends raftkv.state.model.KvCommand> void write(
@@ -254,18 +235,6 @@ final class WaitingLine {
           @Override
           public void fail(StatusRuntimeException status) {
             waiter.fail(status);
-          }
-
-          @Override
-          public boolean succeedIfRoom(
-              java.util.function.Supplier<raftkv.state.model.KvAnswer.Result> result) {
-            succeed(result.get());
-            return true;
-          }
-
-          @Override
-          public void whenRoom(Runnable again) {
-            again.run();
           }
         },
         result -> result);

@@ -1,5 +1,8 @@
 package raftkv.state.model;
 
+import java.util.Arrays;
+import raftkv.raft.Bytes;
+
 /**
  * Selects entries of a range. Filters and order apply before the limit.
  *
@@ -16,6 +19,46 @@ public record RangeQuery(KeyRange range, long limit, Order order, Filter filter,
   /** All entries of the range in key order. */
   public static RangeQuery all(KeyRange range) {
     return new RangeQuery(range, 0, Order.BY_KEY, Filter.NONE, Content.ENTRIES);
+  }
+
+  /** Up to {@code limit} entries of the range in key order. */
+  public static RangeQuery page(KeyRange range, long limit, boolean descending, boolean keysOnly) {
+    return new RangeQuery(
+        range,
+        limit,
+        new Order(By.KEY, descending),
+        Filter.NONE,
+        keysOnly ? Content.KEYS : Content.ENTRIES);
+  }
+
+  /** The query for the page after the one that ended with this key. For key order only. */
+  public RangeQuery after(Bytes lastKey) {
+    byte[] end = range.end();
+    KeyRange rest =
+        order.descending
+            ? KeyRange.between(Bytes.wrap(range.from()), lastKey)
+            : KeyRange.between(
+                Bytes.wrap(Arrays.copyOf(lastKey.toByteArray(), lastKey.length() + 1)),
+                end == null ? null : Bytes.wrap(end));
+    return new RangeQuery(rest, limit, order, filter, content);
+  }
+
+  /** The same query with another limit. */
+  public RangeQuery withLimit(long other) {
+    return new RangeQuery(range, other, order, filter, content);
+  }
+
+  /** Whether a scan in key order can stop at the limit, because it neither sorts nor filters. */
+  public boolean isSequential() {
+    return order.by == By.KEY && filter.equals(Filter.NONE);
+  }
+
+  /** The number of keys that reading visits if the range has {@code count}. */
+  public long visitedKeys(long count) {
+    if (content == Content.COUNT) {
+      return 1;
+    }
+    return isSequential() && limit > 0 ? Math.min(limit, count) : count;
   }
 
   /** What is returned of the entries. The codes are their ordinals. */

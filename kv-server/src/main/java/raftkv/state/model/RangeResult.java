@@ -1,6 +1,9 @@
 package raftkv.state.model;
 
+import java.util.AbstractList;
+import java.util.Collections;
 import java.util.List;
+import raftkv.raft.Bytes;
 
 /**
  * The selected entries of a range.
@@ -10,8 +13,30 @@ import java.util.List;
  * @param hasMore whether the limit cut entries off
  */
 public record RangeResult(List<KvEntry> entries, long count, boolean hasMore) {
-  /** Copies the list. */
+  /** Takes over the list, which may have millions of entries. */
   public RangeResult {
-    entries = List.copyOf(entries);
+    entries = Collections.unmodifiableList(entries);
+  }
+
+  /** The key of the last entry. There must be one. */
+  public Bytes lastKey() {
+    return entries.get(entries.size() - 1).key();
+  }
+
+  /** The same result with empty values. Entries are made when they are read. */
+  RangeResult withoutValues() {
+    List<KvEntry> keys =
+        new AbstractList<>() {
+          @Override
+          public KvEntry get(int index) {
+            return entries.get(index).withoutValue();
+          }
+
+          @Override
+          public int size() {
+            return entries.size();
+          }
+        };
+    return new RangeResult(keys, count, hasMore);
   }
 }

@@ -1,6 +1,5 @@
 package raftkv.state.model;
 
-import java.util.ArrayList;
 import java.util.List;
 import raftkv.raft.Bytes;
 
@@ -184,13 +183,13 @@ public sealed interface TxnStep {
 
     @Override
     public TxnResult.Found applyTo(TxnEntries entries) throws Rejection {
-      RangeResult result = entries.range(query, atIndex);
-      if (query.content() != RangeQuery.Content.KEYS) {
-        return new TxnResult.Found(result);
-      }
-      List<KvEntry> keys = new ArrayList<>();
-      result.entries().forEach(entry -> keys.add(entry.withoutValue()));
-      return new TxnResult.Found(new RangeResult(keys, result.count(), result.hasMore()));
+      return found(entries.range(query, atIndex));
+    }
+
+    /** The result of this operation if its query selected these entries. */
+    public TxnResult.Found found(RangeResult range) {
+      return new TxnResult.Found(
+          query.content() == RangeQuery.Content.KEYS ? range.withoutValues() : range);
     }
   }
 

@@ -26,6 +26,13 @@ public final class KvStore {
     root = new Leaf(edit.epoch);
   }
 
+  /** Creates a store that shares a tree, and copies each node before changing it. */
+  KvStore(Node shared) {
+    // Every other store counts its epochs from 1.
+    edit.epoch = 0;
+    root = shared;
+  }
+
   /** Creates a store with these entries. Their keys have to ascend. */
   public static KvStore bulkLoad(List<KvEntry> ascending) {
     KvStore store = new KvStore();

@@ -87,6 +87,27 @@ public final class KvView implements EntrySource {
     }
   }
 
+  /**
+   * Returns the entries after an earlier index, by undoing the changes since. The result shares the
+   * untouched nodes with this view, and is valid as long as this view is.
+   *
+   * @param history the changes up to this view, which must be one of the live store
+   */
+  public KvView rolledBack(History.View history, long index) {
+    KvStore past = new KvStore(root);
+    long first = history.numberOf(index + 1);
+    for (long number = history.end - 1; number >= first; number--) {
+      History.Change change = history.at(number);
+      KvEntry before = change.before();
+      if (before == null) {
+        past.remove(change.key());
+      } else {
+        past.put(before);
+      }
+    }
+    return past.current();
+  }
+
   /** Visits all entries. */
   public void scan(Visitor visitor) {
     root.scan(FIRST_KEY, visitor);

@@ -15,7 +15,7 @@ import raftkv.state.model.KvEntry;
  */
 public final class Overlay implements EntrySource {
   private final NavigableMap<byte[], Change> changes = new TreeMap<>(Arrays::compareUnsigned);
-  private EntrySource below;
+  private final EntrySource below;
 
   /**
    * How the overlay differs at a key.
@@ -33,25 +33,9 @@ public final class Overlay implements EntrySource {
     this.below = below;
   }
 
-  /** Replaces the entries below. The caller has to {@link #set} what has changed there. */
-  void below(EntrySource entries) {
-    below = entries;
-  }
-
-  /** The number of changes. */
-  public int size() {
-    return changes.size();
-  }
-
   /** Sets the entry of a key; null removes it. */
   public void set(byte[] key, @Nullable KvEntry entry, boolean existsBelow) {
     changes.put(key, new Change(entry, existsBelow));
-  }
-
-  /** As {@link #set}, but an entry that was set before stays. */
-  void setIfAbsent(byte[] key, @Nullable KvEntry entry, boolean existsBelow) {
-    Change before = changes.get(key);
-    set(key, before == null ? entry : before.entry, existsBelow);
   }
 
   @Override

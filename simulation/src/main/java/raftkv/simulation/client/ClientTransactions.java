@@ -33,7 +33,6 @@ import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnResult;
 import raftkv.state.model.TxnStep;
-import raftkv.state.store.EntrySource;
 
 /**
  * What one client does with level 2 of the state: transfers between accounts, counters, random
@@ -228,10 +227,11 @@ final class ClientTransactions {
 
     static View past(KvStateMachine machine, RangeQuery query, long index) {
       try {
-        EntrySource entries = machine.entriesAt(index);
-        return entries == null
-            ? new Unfinished()
-            : new Seen(query, index, entries.range(query), machine.leases().count());
+        return new Seen(
+            query,
+            index,
+            machine.view(Long.MAX_VALUE).range(query, index),
+            machine.leases().count());
       } catch (Rejection rejection) {
         return new Compacted(index, rejection.number());
       }
@@ -259,7 +259,7 @@ final class ClientTransactions {
   private record Branch(TxnBranches branches, TxnResult result) implements View {
     static View read(KvStateMachine machine, TxnBranches branches) {
       try {
-        return new Branch(branches, machine.readIn(branches));
+        return new Branch(branches, machine.view(Long.MAX_VALUE).transaction(branches));
       } catch (Rejection rejection) {
         throw new IllegalStateException("a read was refused: " + rejection.reason(), rejection);
       }
@@ -276,14 +276,6 @@ final class ClientTransactions {
     @Override
     public void check(ReferenceModel model, long stateIndex) {
       model.readPast(wanted, stateIndex, oldest);
-    }
-  }
-
-  /** The node needs another turn to undo all changes since. Here there are never so many. */
-  private record Unfinished() implements View {
-    @Override
-    public void check(ReferenceModel model, long stateIndex) {
-      model.claim(false, "a read of the past ends");
     }
   }
 

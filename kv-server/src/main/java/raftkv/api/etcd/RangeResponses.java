@@ -1,0 +1,118 @@
+package raftkv.api.etcd;
+
+import com.google.protobuf.CodedOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import raftkv.proto.etcd.KeyValue;
+import raftkv.proto.etcd.RangeResponse;
+import raftkv.proto.etcd.ResponseHeader;
+import raftkv.proto.etcd.ResponseOp;
+import raftkv.proto.etcd.TxnResponse;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.RangeResult;
+import raftkv.state.model.TxnResult;
+
+/** Encodes the responses that can contain any number of keys: ranges and transactions. */
+final class RangeResponses {
+  private RangeResponses() {}
+
+  /** A {@code RangeResponse}. */
+  static WireMessage range(RangeResult range, boolean keysOnly, ResponseHeader header) {
+    RangeResponse summary =
+        RangeResponse.newBuilder()
+            .setHeader(header)
+            .setCount(range.count())
+            .setMore(range.hasMore())
+            .build();
+    return WireMessage.concat(List.of(WireMessage.of(summary), kvs(range.entries(), keysOnly)));
+  }
+
+  /** A {@code RangeResponse} with nothing but {@code kvs}. */
+  static WireMessage kvs(List<KvEntry> entries, boolean keysOnly) {
+    long size = 0;
+    for (KvEntry entry : entries) {
+      size += WireMessage.fieldSize(RangeResponse.KVS_FIELD_NUMBER, sizeOf(entry, keysOnly));
+    }
+    return new WireMessage(
+        size,
+        out -> {
+          for (KvEntry entry : entries) {
+            write(out, entry, keysOnly);
+          }
+        });
+  }
+
+  private static int sizeOf(KvEntry entry, boolean keysOnly) {
+    int size =
+        CodedOutputStream.computeByteArraySize(KeyValue.KEY_FIELD_NUMBER, entry.keyArray())
+            + CodedOutputStream.computeInt64Size(
+                KeyValue.CREATE_REVISION_FIELD_NUMBER, entry.createIndex())
+            + CodedOutputStream.computeInt64Size(
+                KeyValue.MOD_REVISION_FIELD_NUMBER, entry.modIndex())
+            + CodedOutputStream.computeInt64Size(KeyValue.VERSION_FIELD_NUMBER, entry.version());
+    if (hasValue(entry, keysOnly)) {
+      size +=
+          CodedOutputStream.computeByteArraySize(KeyValue.VALUE_FIELD_NUMBER, entry.valueArray());
+    }
+    if (entry.lease() != KvEntry.NO_LEASE) {
+      size += CodedOutputStream.computeInt64Size(KeyValue.LEASE_FIELD_NUMBER, entry.lease());
+    }
+    return size;
+  }
+
+  private static void write(CodedOutputStream out, KvEntry entry, boolean keysOnly)
+      throws IOException {
+    WireMessage.beginField(out, RangeResponse.KVS_FIELD_NUMBER, sizeOf(entry, keysOnly));
+    out.writeByteArray(KeyValue.KEY_FIELD_NUMBER, entry.keyArray());
+    out.writeInt64(KeyValue.CREATE_REVISION_FIELD_NUMBER, entry.createIndex());
+    out.writeInt64(KeyValue.MOD_REVISION_FIELD_NUMBER, entry.modIndex());
+    out.writeInt64(KeyValue.VERSION_FIELD_NUMBER, entry.version());
+    if (hasValue(entry, keysOnly)) {
+      out.writeByteArray(KeyValue.VALUE_FIELD_NUMBER, entry.valueArray());
+    }
+    if (entry.lease() != KvEntry.NO_LEASE) {
+      out.writeInt64(KeyValue.LEASE_FIELD_NUMBER, entry.lease());
+    }
+  }
+
+  private static boolean hasValue(KvEntry entry, boolean keysOnly) {
+    return !keysOnly && entry.valueArray().length > 0;
+  }
+
+  /** A {@code TxnResponse}. As in etcd, the headers of its operations name only the revision. */
+  static WireMessage transaction(TxnResult.Branch branch, ResponseHeader header) {
+    return branch(
+        branch, header, ResponseHeader.newBuilder().setRevision(header.getRevision()).build());
+  }
+
+  private static WireMessage branch(
+      TxnResult.Branch branch, ResponseHeader header, ResponseHeader inner) {
+    List<WireMessage> parts = new ArrayList<>();
+    parts.add(
+        WireMessage.of(
+            TxnResponse.newBuilder().setHeader(header).setSucceeded(branch.succeeded()).build()));
+    for (TxnResult result : branch.results()) {
+      parts.add(operation(result, inner).asField(TxnResponse.RESPONSES_FIELD_NUMBER));
+    }
+    return WireMessage.concat(parts);
+  }
+
+  private static WireMessage operation(TxnResult result, ResponseHeader header) {
+    if (result instanceof TxnResult.Stored stored) {
+      return WireMessage.of(KvMessages.response(stored, header))
+          .asField(ResponseOp.RESPONSE_PUT_FIELD_NUMBER);
+    }
+    if (result instanceof TxnResult.Removed removed) {
+      return WireMessage.of(KvMessages.response(removed, header))
+          .asField(ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER);
+    }
+    if (result instanceof TxnResult.Found found) {
+      // A read of keys only has dropped the values already.
+      return range(found.range(), false, header).asField(ResponseOp.RESPONSE_RANGE_FIELD_NUMBER);
+    }
+    // As in etcd, the header of a nested transaction is empty.
+    return branch((TxnResult.Branch) result, ResponseHeader.getDefaultInstance(), header)
+        .asField(ResponseOp.RESPONSE_TXN_FIELD_NUMBER);
+  }
+}

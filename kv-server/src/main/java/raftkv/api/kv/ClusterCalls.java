@@ -1,0 +1,320 @@
+package raftkv.api.kv;
+
+import io.grpc.stub.StreamObserver;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import raftkv.api.ApiServer;
+import raftkv.api.BackupStream;
+import raftkv.api.Call;
+import raftkv.api.Diagnostics;
+import raftkv.api.Endpoints;
+import raftkv.api.Errors;
+import raftkv.api.InvalidRequest;
+import raftkv.node.contract.HashAnswer;
+import raftkv.node.contract.HashRequest;
+import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.Requests;
+import raftkv.node.contract.TransferRequest;
+import raftkv.ports.ConnectionLimit;
+import raftkv.ports.EventLoop;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.ports.SnapshotFile;
+import raftkv.ports.Transport;
+import raftkv.proto.kv.v1.BackupRequest;
+import raftkv.proto.kv.v1.BackupResponse;
+import raftkv.proto.kv.v1.ClusterServiceGrpc;
+import raftkv.proto.kv.v1.DiagnoseRequest;
+import raftkv.proto.kv.v1.DiagnoseResponse;
+import raftkv.proto.kv.v1.FinishUpgradeRequest;
+import raftkv.proto.kv.v1.FinishUpgradeResponse;
+import raftkv.proto.kv.v1.Limits;
+import raftkv.proto.kv.v1.Member;
+import raftkv.proto.kv.v1.MembersRequest;
+import raftkv.proto.kv.v1.MembersResponse;
+import raftkv.proto.kv.v1.Role;
+import raftkv.proto.kv.v1.SnapshotRequest;
+import raftkv.proto.kv.v1.SnapshotResponse;
+import raftkv.proto.kv.v1.StateHashRequest;
+import raftkv.proto.kv.v1.StateHashResponse;
+import raftkv.proto.kv.v1.StatusRequest;
+import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.proto.kv.v1.TransferLeadershipRequest;
+import raftkv.proto.kv.v1.TransferLeadershipResponse;
+import raftkv.raft.NodeId;
+import raftkv.raft.NodeView;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.KvLimits;
+
+/**
+ * The service for operators. Handlers run on gRPC's thread; responses are made on the node's loop.
+ */
+final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
+  private static final long MILLISECOND = 1_000_000;
+
+  private final Requests requests;
+  private final KvStateMachine machine;
+  private final ConnectionLimit connections;
+  private final Endpoints endpoints;
+  private final Errors errors;
+  private final EventLoop loop;
+  private final String version;
+  private final Diagnostics diagnostics;
+  private final LongSupplier certificateEndMillis;
+
+  ClusterCalls(ApiServer.Node node, Errors errors) {
+    this.requests = node.requests();
+    this.machine = node.machine();
+    this.connections = node.connections();
+    this.endpoints = node.endpoints();
+    this.version = node.version();
+    this.diagnostics = node.diagnostics();
+    this.certificateEndMillis = node.certificateEndMillis();
+    this.errors = errors;
+    this.loop = node.loop();
+  }
+
+  @Override
+  public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
+    Call<StatusResponse> call = Call.of(request, observer);
+    requests.status(status -> errors.answer(call::fail, () -> call.succeed(status(status))));
+  }
+
+  private StatusResponse status(NodeStatus status) {
+    NodeView raft = status.raft();
+    StatusResponse.Builder response =
+        StatusResponse.newBuilder()
+            .setHeader(endpoints.header(requests.header()))
+            .setRole(role(raft.role()))
+            .setTerm(raft.term())
+            .setCommitIndex(raft.commitIndex())
+            .setAppliedIndex(raft.appliedIndex())
+            .setLastLogIndex(raft.lastIndex())
+            .setDurableIndex(raft.durableIndex())
+            .setFirstLogIndex(raft.firstIndex())
+            .setStateHash(status.stateHash().toString())
+            .setVersion(version)
+            .setUptimeMs(status.uptimeNanos() / MILLISECOND)
+            .setIncarnation(raft.incarnation().toString())
+            .setCounts(raft.counts())
+            .setCondition(status.condition())
+            .setFenced(status.fence() != null)
+            .setSnapshotIndex(status.snapshots().lastIndex())
+            .setSnapshotBytes(status.snapshots().lastBytes())
+            .setLogBytes(status.snapshots().logBytes())
+            .setStoredLogBytes(status.snapshots().storedLogBytes())
+            .setStanding(status.standing())
+            .setClientConnections(connections.clients())
+            .setMaxClientConnections(
+                connections.maxClients() == Integer.MAX_VALUE ? 0 : connections.maxClients())
+            .setLoopLatenessMs(raft.latenessNanos() / MILLISECOND)
+            .setElectionTimeoutMaxMs(raft.longestTimeoutNanos() / MILLISECOND);
+    if (raft.leader() != null) {
+      response.setLeaderId(raft.leader().value()).setLeaderEndpoint(endpoints.of(raft.leader()));
+    }
+    if (status.contactAgeNanos() >= 0) {
+      response.setContactAgeMs(status.contactAgeNanos() / MILLISECOND);
+    }
+    addState(status, response);
+    return response.build();
+  }
+
+  private void addState(NodeStatus status, StatusResponse.Builder response) {
+    response
+        .setKeyCount(machine.keyCount())
+        .setSessionCount(machine.sessionCount())
+        .setLevel(machine.level())
+        .setLevelHeldBack(status.levelHeldBack())
+        .setCertificateEndMs(certificateEndMillis.getAsLong())
+        .setLimits(limits(machine.limits()));
+  }
+
+  @Override
+  public void members(MembersRequest request, StreamObserver<MembersResponse> observer) {
+    Call<MembersResponse> call = Call.of(request, observer);
+    requests.status(status -> errors.answer(call::fail, () -> call.succeed(members(status))));
+  }
+
+  private MembersResponse members(NodeStatus status) {
+    boolean leads = status.raft().role() == NodeView.RoleName.LEADER;
+    MembersResponse.Builder response =
+        MembersResponse.newBuilder()
+            .setHeader(endpoints.header(requests.header()))
+            .setFromLeader(leads);
+    for (NodeStatus.MemberStatus member : status.members()) {
+      boolean self = member.node().equals(status.self());
+      response.addMembers(
+          Member.newBuilder()
+              .setNodeId(member.node().value())
+              .setEndpoint(endpoints.of(member.node()))
+              .setIsLeader(member.isLeader())
+              .setReachable(self || member.linkState().equals(Transport.CONNECTED))
+              .setMatchIndex(member.matchIndex())
+              .setLag(member.lagEntries())
+              .setCounts(member.counts())
+              .setStanding(leads ? (member.counts() ? "member" : "learner") : ""));
+    }
+    return response.build();
+  }
+
+  @Override
+  public void transferLeadership(
+      TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> observer) {
+    Call<TransferLeadershipResponse> call = Call.of(request, observer);
+    NodeId target;
+    try {
+      target = target(request.getTargetId());
+    } catch (InvalidRequest invalid) {
+      call.fail(errors.invalid(invalid));
+      return;
+    }
+    requests.transfer(
+        new TransferRequest(target, Call.answerBy(requests.nowNanos())),
+        outcome -> errors.answer(call::fail, () -> onTransferred(call, outcome)));
+  }
+
+  private @Nullable NodeId target(int id) {
+    if (id == 0) {
+      return null;
+    }
+    InvalidRequest.unless(
+        id >= 1 && id <= NodeId.MAX && endpoints.addresses().containsKey(new NodeId(id)),
+        "TARGET_UNKNOWN",
+        "target_id",
+        "there is no such member");
+    return new NodeId(id);
+  }
+
+  private void onTransferred(Call<TransferLeadershipResponse> call, Outcome<NodeId> outcome) {
+    if (refused(call, outcome)) {
+      return;
+    }
+    call.succeed(
+        TransferLeadershipResponse.newBuilder()
+            .setHeader(endpoints.header(requests.header()))
+            .setLeaderId(outcome.get().value())
+            .build());
+  }
+
+  @Override
+  public void finishUpgrade(
+      FinishUpgradeRequest request, StreamObserver<FinishUpgradeResponse> observer) {
+    Call<FinishUpgradeResponse> call = Call.of(request, observer);
+    requests.finishUpgrade(
+        outcome -> errors.answer(call::fail, () -> onUpgradeFinished(call, outcome)));
+  }
+
+  private void onUpgradeFinished(Call<FinishUpgradeResponse> call, Outcome<String> outcome) {
+    if (!refused(call, outcome)) {
+      call.succeed(
+          FinishUpgradeResponse.newBuilder()
+              .setHeader(endpoints.header(requests.header()))
+              .setLevel(machine.level())
+              .setHeldBack(outcome.get())
+              .build());
+    }
+  }
+
+  @Override
+  public void diagnose(DiagnoseRequest request, StreamObserver<DiagnoseResponse> observer) {
+    Call<DiagnoseResponse> call = Call.of(request, observer);
+    diagnostics.collect(
+        texts ->
+            loop.execute(
+                () ->
+                    call.succeed(
+                        DiagnoseResponse.newBuilder()
+                            .setHeader(endpoints.header(requests.header()))
+                            .putAllTexts(texts)
+                            .build())));
+  }
+
+  @Override
+  public void stateHash(StateHashRequest request, StreamObserver<StateHashResponse> observer) {
+    Call<StateHashResponse> call = Call.of(request, observer);
+    try {
+      InvalidRequest.unlessNumber(request.getIndex(), "index");
+    } catch (InvalidRequest invalid) {
+      call.fail(errors.invalid(invalid));
+      return;
+    }
+    requests.stateHash(
+        new HashRequest(request.getIndex(), Call.answerBy(requests.nowNanos())),
+        answer -> errors.answer(call::fail, () -> onHash(call, answer)));
+  }
+
+  private void onHash(Call<StateHashResponse> call, Outcome<HashAnswer> answer) {
+    if (refused(call, answer)) {
+      return;
+    }
+    call.succeed(
+        StateHashResponse.newBuilder()
+            .setHeader(endpoints.header(requests.header()))
+            .setIndex(answer.get().index())
+            .setStateHash(answer.get().hash().toString())
+            .build());
+  }
+
+  @Override
+  public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
+    Call<SnapshotResponse> call = Call.of(request, observer);
+    requests.snapshot(
+        new raftkv.node.contract.SnapshotRequest(Call.answerBy(requests.nowNanos())),
+        outcome -> errors.answer(call::fail, () -> onSnapshot(call, outcome)));
+  }
+
+  private void onSnapshot(Call<SnapshotResponse> call, Outcome<SnapshotFile> outcome) {
+    if (refused(call, outcome)) {
+      return;
+    }
+    SnapshotFile file = outcome.get();
+    call.succeed(
+        SnapshotResponse.newBuilder()
+            .setHeader(endpoints.header(requests.header()))
+            .setIndex(file.meta().lastIncluded().index())
+            .setTerm(file.meta().lastIncluded().term())
+            .setSizeBytes(file.sizeBytes())
+            .setStateHash(file.hash().toString())
+            .build());
+  }
+
+  @Override
+  public void backup(BackupRequest request, StreamObserver<BackupResponse> observer) {
+    BackupStream.open(
+        requests,
+        loop,
+        observer,
+        new BackupMessages(() -> endpoints.header(requests.header()).build()),
+        refusal -> errors.of(refusal, requests::header));
+  }
+
+  /** Answers with the error if the request was refused. */
+  private boolean refused(Call<?> call, Outcome<?> outcome) {
+    Refusal refusal = outcome.refusal();
+    if (refusal != null) {
+      call.fail(errors.of(refusal, requests::header));
+    }
+    return refusal != null;
+  }
+
+  private static Role role(NodeView.RoleName role) {
+    return switch (role) {
+      case FOLLOWER -> Role.ROLE_FOLLOWER;
+      case PRE_CANDIDATE -> Role.ROLE_PRE_CANDIDATE;
+      case CANDIDATE -> Role.ROLE_CANDIDATE;
+      case LEADER -> Role.ROLE_LEADER;
+    };
+  }
+
+  private static Limits limits(KvLimits limits) {
+    return Limits.newBuilder()
+        .setMaxKeyBytes(limits.maxKeyBytes())
+        .setMaxValueBytes(limits.maxValueBytes())
+        .setMaxPageEntries(limits.maxPageEntries())
+        .setMaxPageBytes(limits.maxPageBytes())
+        .setMaxSessions(limits.maxSessions())
+        .setSessionWindow(limits.sessionWindow())
+        .setMaxStoredAnswerBytes(limits.maxStoredAnswerBytes())
+        .build();
+  }
+}

@@ -1,0 +1,46 @@
+package raftkv.api.kv;
+
+import raftkv.api.Caller;
+import raftkv.proto.kv.v1.CountRequest;
+import raftkv.proto.kv.v1.CountResponse;
+import raftkv.proto.kv.v1.KvServiceGrpc;
+import raftkv.proto.kv.v1.PipelineAnswer;
+import raftkv.proto.kv.v1.PipelineCall;
+import raftkv.state.model.KeyRange;
+
+/** {@code Count} of the data service. */
+final class CountMethod extends DataMethod<CountRequest, CountResponse> {
+  CountMethod() {
+    super(KvServiceGrpc.getCountMethod(), PipelineCall.CallCase.COUNT);
+  }
+
+  @Override
+  void begin(CountRequest request, DataRequests data, long answerBy, Caller<CountResponse> caller) {
+    KeyRange keys =
+        KeySelection.ofPrefix(request.getPrefix(), request.getFrom(), request.getTo())
+            .orAll(data.fields());
+    long atIndex = request.getAtIndex();
+    boolean isNew = atIndex != 0 || !request.getFrom().isEmpty() || !request.getTo().isEmpty();
+    data.scanAt(
+        atIndex,
+        request.getRead(),
+        answerBy,
+        caller,
+        (view, header) ->
+            CountResponse.newBuilder()
+                .setHeader(header)
+                .setCount(view.entriesAt(atIndex).count(keys))
+                .setIndex(isNew ? ListMethod.indexOfState(atIndex, header) : 0)
+                .build());
+  }
+
+  @Override
+  CountRequest requestOf(PipelineCall call) {
+    return call.getCount();
+  }
+
+  @Override
+  void addTo(CountResponse response, PipelineAnswer.Builder answer) {
+    answer.setCount(response);
+  }
+}

@@ -1,0 +1,148 @@
+package raftkv.api.kv;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.StatusRuntimeException;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import raftkv.api.ApiServer;
+import raftkv.api.Caller;
+import raftkv.api.CallerResponder;
+import raftkv.api.Errors;
+import raftkv.api.InvalidRequest;
+import raftkv.node.contract.ReadRequest;
+import raftkv.node.contract.Requests;
+import raftkv.node.contract.WriteRequest;
+import raftkv.ports.Refusal;
+import raftkv.proto.kv.v1.ReadOptions;
+import raftkv.proto.kv.v1.ResponseHeader;
+import raftkv.service.KvService;
+import raftkv.service.Responder;
+import raftkv.state.model.KvAnswer;
+import raftkv.state.model.KvCommand;
+
+/** Calls the {@link KvService} with the headers, errors and read options of {@code kv.v1}. */
+final class DataRequests {
+  private final KvService service;
+  private final Requests requests;
+  private final Headers headers;
+  private final Errors errors;
+  private final RequestFields fields;
+  private final Function<Refusal, StatusRuntimeException> readErrors;
+  private final Function<Refusal, StatusRuntimeException> writeErrors;
+
+  DataRequests(ApiServer.Node node, ApiServer.Shared shared) {
+    this.service = shared.service();
+    this.requests = node.requests();
+    this.headers = new Headers(node.endpoints());
+    this.errors = shared.errors();
+    this.fields = new RequestFields(node.limits());
+    this.readErrors = refusal -> errors.of(refusal, requests::header);
+    this.writeErrors = refusal -> errors.ofWrite(refusal, requests::header);
+  }
+
+  KvService service() {
+    return service;
+  }
+
+  RequestFields fields() {
+    return fields;
+  }
+
+  Errors errors() {
+    return errors;
+  }
+
+  /** Returns the header of a response made now. */
+  ResponseHeader header() {
+    return headers.of(requests.header());
+  }
+
+  /** Returns the responder of a request that is not a write. */
+  <A> Responder<A> responder(Caller<A> caller) {
+    return new CallerResponder<>(caller, readErrors, errors);
+  }
+
+  /** Starts a request. A malformed one is refused at once. */
+  <Q extends MessageLite, A extends MessageLite> void begin(
+      DataMethod<Q, A> method, Q request, long answerBy, Caller<A> caller) {
+    errors.answer(caller::fail, () -> method.begin(request, this, answerBy, caller));
+  }
+
+  /** Replicates a command and responds with its result. */
+  <A> void write(
+      KvCommand command,
+      WriteRequest.Routing routing,
+      long answerBy,
+      Caller<A> caller,
+      BiFunction<KvAnswer, ResponseHeader, A> response) {
+    service.write(
+        command,
+        routing,
+        KvService.Acknowledge.COMMITTED,
+        answerBy,
+        new CallerResponder<>(caller, writeErrors, errors),
+        result -> response.apply(result, header(result)));
+  }
+
+  private ResponseHeader header(KvAnswer answer) {
+    ResponseHeader header = header();
+    return answer.deduplicated() ? header.toBuilder().setDeduplicated(true).build() : header;
+  }
+
+  /** Looks something up in a linearizable state. */
+  <A> void read(long answerBy, Caller<A> caller, KvService.Lookup<A> lookup) {
+    service.read(
+        new ReadRequest(new ReadRequest.Linearizable(), answerBy),
+        KvService.ANY_LEVEL,
+        responder(caller),
+        lookup);
+  }
+
+  /**
+   * Reads keys, now or after an earlier index. The past is the same on all nodes, so it needs no
+   * leader, but this node has to have reached the index.
+   *
+   * @param atIndex 0 for the present
+   */
+  <A> void scanAt(
+      long atIndex,
+      ReadOptions options,
+      long answerBy,
+      Caller<A> caller,
+      KvService.Scan<ResponseHeader, A> scan) {
+    InvalidRequest.unlessNumber(atIndex, "at_index");
+    ReadRequest.Consistency consistency = RequestFields.consistency(options);
+    if (atIndex == 0) {
+      scan(new ReadRequest(consistency, answerBy), KvService.ANY_LEVEL, caller, scan);
+      return;
+    }
+    ReadRequest.Stale past =
+        consistency instanceof ReadRequest.Stale stale
+            ? new ReadRequest.Stale(Math.max(atIndex, stale.minIndex()), stale.maxStalenessNanos())
+            : new ReadRequest.Stale(atIndex, 0);
+    scan(new ReadRequest(past, answerBy), KvService.HISTORY_LEVEL, caller, scan);
+  }
+
+  <A> void scan(
+      ReadRequest request, int level, Caller<A> caller, KvService.Scan<ResponseHeader, A> scan) {
+    service.scan(request, level, responder(caller), this::header, scan);
+  }
+
+  /** Runs the action once a state with history may be read, or fails the call. */
+  void whenRaised(ReadRequest request, Consumer<StatusRuntimeException> failure, Runnable action) {
+    Caller<Runnable> caller =
+        new Caller<>() {
+          @Override
+          public void succeed(Runnable next) {
+            next.run();
+          }
+
+          @Override
+          public void fail(StatusRuntimeException status) {
+            failure.accept(status);
+          }
+        };
+    service.read(request, KvService.HISTORY_LEVEL, responder(caller), machine -> action);
+  }
+}

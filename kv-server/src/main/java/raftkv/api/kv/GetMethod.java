@@ -1,0 +1,56 @@
+package raftkv.api.kv;
+
+import org.jspecify.annotations.Nullable;
+import raftkv.api.Caller;
+import raftkv.proto.kv.v1.GetRequest;
+import raftkv.proto.kv.v1.GetResponse;
+import raftkv.proto.kv.v1.KvServiceGrpc;
+import raftkv.proto.kv.v1.PipelineAnswer;
+import raftkv.proto.kv.v1.PipelineCall;
+import raftkv.proto.kv.v1.ResponseHeader;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.KvValue;
+
+/** {@code Get} of the data service. */
+final class GetMethod extends DataMethod<GetRequest, GetResponse> {
+  GetMethod() {
+    super(KvServiceGrpc.getGetMethod(), PipelineCall.CallCase.GET);
+  }
+
+  @Override
+  void begin(GetRequest request, DataRequests data, long answerBy, Caller<GetResponse> caller) {
+    byte[] key = KvEntry.exact(data.fields().key(request.getKey()));
+    long atIndex = request.getAtIndex();
+    data.scanAt(
+        atIndex,
+        request.getRead(),
+        answerBy,
+        caller,
+        (view, header) ->
+            response(view.entriesAt(atIndex).get(key), header).setAtIndex(atIndex).build());
+  }
+
+  private static GetResponse.Builder response(@Nullable KvEntry found, ResponseHeader header) {
+    GetResponse.Builder response =
+        GetResponse.newBuilder().setHeader(header).setFound(found != null);
+    if (found != null) {
+      KvValue value = found.value();
+      switch (value.kind()) {
+        case TEXT -> response.setValueBytes(EntryMessages.wrap(value.bytes()));
+        case BYTES -> response.setBytesValue(EntryMessages.wrap(value.bytes()));
+      }
+      response.setEntry(EntryMessages.entry(found));
+    }
+    return response;
+  }
+
+  @Override
+  GetRequest requestOf(PipelineCall call) {
+    return call.getGet();
+  }
+
+  @Override
+  void addTo(GetResponse response, PipelineAnswer.Builder answer) {
+    answer.setGet(response);
+  }
+}

@@ -1,0 +1,67 @@
+package raftkv.api.kv;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import raftkv.api.InvalidRequest;
+import raftkv.raft.Bytes;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvEntry;
+
+/**
+ * The keys that a request names: one key, those with a prefix, or those between two bounds.
+ *
+ * @param key null if the request does not have it, as the prefix
+ * @param from the first key; empty for no bound
+ * @param to the key behind the last one; empty for no bound
+ */
+record KeySelection(@Nullable String key, @Nullable String prefix, String from, String to) {
+  private static final KeyRange ALL = KeyRange.prefix(Bytes.EMPTY);
+
+  /** The selection of a request in which an empty prefix is the same as none. */
+  static KeySelection ofPrefix(String prefix, String from, String to) {
+    return new KeySelection(null, prefix.isEmpty() ? null : prefix, from, to);
+  }
+
+  /** Returns the named keys, or all keys if none are named. */
+  KeyRange orAll(RequestFields fields) {
+    return isEmpty() ? ALL : range(fields);
+  }
+
+  /** Returns the named keys. Refuses a request that names none, so that it does not mean all. */
+  KeyRange required(RequestFields fields) {
+    InvalidRequest.unless(
+        !isEmpty(), "KEYS_MISSING", "keys", "the keys are missing: give a prefix, or from and to");
+    return range(fields);
+  }
+
+  private boolean isEmpty() {
+    return key == null && prefix == null && !isBounded();
+  }
+
+  private boolean isBounded() {
+    return !from.isEmpty() || !to.isEmpty();
+  }
+
+  private KeyRange range(RequestFields fields) {
+    InvalidRequest.unless(
+        (key == null && prefix == null) || !isBounded(),
+        "KEYS_AMBIGUOUS",
+        "from",
+        "from and to cannot be combined with a key or a prefix");
+    if (key != null) {
+      return KeyRange.only(fields.key(key));
+    }
+    return prefix == null ? between(fields) : KeyRange.prefix(fields.prefix(prefix));
+  }
+
+  private KeyRange between(RequestFields fields) {
+    Bytes first = fields.bound(from, "from");
+    Bytes end = fields.bound(to, "to");
+    InvalidRequest.unless(
+        to.isEmpty() || Arrays.compareUnsigned(KvEntry.exact(first), KvEntry.exact(end)) <= 0,
+        "RANGE_INVALID",
+        "to",
+        "to is in front of from, in the order of their bytes");
+    return KeyRange.between(first, to.isEmpty() ? null : end);
+  }
+}

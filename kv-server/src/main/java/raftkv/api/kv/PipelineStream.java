@@ -1,0 +1,341 @@
+package raftkv.api.kv;
+
+import com.google.protobuf.MessageLite;
+import com.google.rpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import raftkv.api.Caller;
+import raftkv.api.InvalidRequest;
+import raftkv.api.OutboundCall;
+import raftkv.node.contract.RequestDeadline;
+import raftkv.proto.kv.v1.PipelineAnswer;
+import raftkv.proto.kv.v1.PipelineCall;
+import raftkv.proto.kv.v1.PipelineResponse;
+import raftkv.service.Allowance;
+
+/**
+ * One pipeline. At the end of a turn it sends the responses of that turn together. Owned by the
+ * loop.
+ *
+ * <pre>
+ *   message --&gt; a Reply per call --&gt; unsent --turn ends--&gt; undrained --written--&gt; read more
+ * </pre>
+ *
+ * <p>A large response has an allowance of its own, as on a unary call. Small ones are charged to
+ * the stream's allowance when they are sent.
+ *
+ * <p>The stream ends when reading has ended (the client has finished, or the node stops) and all
+ * calls that were read are answered. So after a regular end, a call without an answer was never
+ * started.
+ */
+final class PipelineStream implements StreamObserver<PipelineFrame> {
+  /** The maximum size of a message. A single larger answer is sent alone. */
+  private static final int MAX_MESSAGE_BYTES = 256 << 10;
+
+  private static final long MILLISECOND = 1_000_000;
+
+  private static final Map<PipelineCall.CallCase, DataMethod<?, ?>> METHODS =
+      DataMethods.ALL.stream().collect(Collectors.toMap(method -> method.callCase, each -> each));
+
+  private record Response(PipelineAnswer answer, @Nullable Allowance allowance) {}
+
+  private final Pipelines pipelines;
+  private final DataRequests data;
+  private final ServerCallStreamObserver<PipelineResponse> out;
+  private final long endNanos;
+  private final StreamBudget budget = new StreamBudget();
+
+  private final OutboundCall<?, ?> outbound = OutboundCall.current();
+  private final Allowance streamAllowance = outbound.allowance();
+
+  /** The allowances of single calls that are open. */
+  private final Set<Allowance> callAllowances = new HashSet<>();
+
+  private final ArrayDeque<Response> unsent = new ArrayDeque<>();
+  private final List<Allowance> undrained = new ArrayList<>();
+  private int undrainedCalls;
+  private long undrainedBytes;
+  private boolean flushing;
+  private boolean closed;
+  private @Nullable StatusRuntimeException end;
+
+  /**
+   * Creates a stream that does not read yet.
+   *
+   * @param endNanos the deadline for all calls of the stream
+   */
+  PipelineStream(
+      Pipelines pipelines, ServerCallStreamObserver<PipelineResponse> out, long endNanos) {
+    this.pipelines = pipelines;
+    this.data = pipelines.data();
+    this.out = out;
+    this.endNanos = endNanos;
+  }
+
+  /** Starts reading. Runs inside the handler that opened the stream. */
+  void begin() {
+    out.disableAutoRequest();
+    out.setOnReadyHandler(() -> pipelines.loop().execute(this::resume));
+    out.setOnCancelHandler(this::abandon);
+    outbound.onProgress(
+        () -> {
+          streamAllowance.progress();
+          undrained.forEach(Allowance::progress);
+        });
+    askForMore();
+  }
+
+  private void askForMore() {
+    if (budget.mayAsk()) {
+      out.request(1);
+    }
+  }
+
+  @Override
+  public void onNext(PipelineFrame message) {
+    String fault = message.fault();
+    int count = message.calls().size() + message.unreadable().size();
+    if (fault != null || count > StreamBudget.MAX_CALLS) {
+      StatusRuntimeException violation =
+          fault != null
+              ? pipelines.errors().malformed(fault)
+              : pipelines.errors().invalid(tooManyCalls(count));
+      pipelines.loop().execute(() -> end(violation));
+      return;
+    }
+    if (!budget.take(count, sizeOf(message.calls()))) {
+      return;
+    }
+    long now = pipelines.requests().nowNanos();
+    for (PipelineCall call : message.calls()) {
+      begin(call, answerBy(call, now));
+    }
+    for (PipelineFrame.Unreadable call : message.unreadable()) {
+      refuse(call.id(), 0, pipelines.errors().malformed(call.fault()));
+    }
+    askForMore();
+  }
+
+  /** Returns the size of the calls. Each message caches its size, so asking again is cheap. */
+  private static long sizeOf(List<PipelineCall> calls) {
+    long bytes = 0;
+    for (PipelineCall call : calls) {
+      bytes += call.getSerializedSize();
+    }
+    return bytes;
+  }
+
+  private static InvalidRequest tooManyCalls(int count) {
+    return new InvalidRequest(
+        "TOO_MANY_CALLS",
+        "calls",
+        "a message of " + count + " calls, at most " + StreamBudget.MAX_CALLS + " are allowed");
+  }
+
+  private long answerBy(PipelineCall call, long now) {
+    long timeoutMs = Integer.toUnsignedLong(call.getTimeoutMs());
+    long answerBy =
+        timeoutMs == 0
+            ? now + RequestDeadline.DEFAULT_NANOS
+            : RequestDeadline.answerBy(now, timeoutMs * MILLISECOND);
+    return Math.min(answerBy, endNanos);
+  }
+
+  private void begin(PipelineCall call, long answerBy) {
+    DataMethod<?, ?> method = METHODS.get(call.getCallCase());
+    if (method == null) {
+      InvalidRequest missing =
+          new InvalidRequest("CALL_MISSING", "call", "one of the calls is needed");
+      refuse(call.getId(), call.getSerializedSize(), pipelines.errors().invalid(missing));
+    } else {
+      begin(method, call, answerBy);
+    }
+  }
+
+  private <Q extends MessageLite, A extends MessageLite> void begin(
+      DataMethod<Q, A> method, PipelineCall call, long answerBy) {
+    Reply<A> reply =
+        new Reply<>(
+            call.getId(),
+            call.getSerializedSize(),
+            (answer, response) -> method.addTo(response, answer));
+    data.begin(method, method.requestOf(call), answerBy, reply);
+  }
+
+  private void refuse(long id, int requestBytes, StatusRuntimeException why) {
+    new Reply<PipelineAnswer>(id, requestBytes, (answer, none) -> {}).fail(why);
+  }
+
+  @Override
+  public void onCompleted() {
+    budget.endReading();
+    pipelines.loop().execute(this::closeIfDone);
+  }
+
+  @Override
+  public void onError(Throwable gone) {
+    pipelines.loop().execute(this::abandon);
+  }
+
+  /** The caller of one call of this pipeline. */
+  private final class Reply<T extends MessageLite> implements Caller<T> {
+    private final long id;
+    private final int requestBytes;
+    private final BiConsumer<PipelineAnswer.Builder, T> setter;
+    private @Nullable Allowance allowance;
+
+    Reply(long id, int requestBytes, BiConsumer<PipelineAnswer.Builder, T> setter) {
+      this.id = id;
+      this.requestBytes = requestBytes;
+      this.setter = setter;
+    }
+
+    @Override
+    public void succeed(T response) {
+      PipelineAnswer.Builder answer = PipelineAnswer.newBuilder().setId(id);
+      setter.accept(answer, response);
+      answered(requestBytes, new Response(answer.build(), allowance));
+    }
+
+    @Override
+    public void fail(StatusRuntimeException thrown) {
+      Status status = Objects.requireNonNull(StatusProto.fromThrowable(thrown), "status");
+      PipelineAnswer answer = PipelineAnswer.newBuilder().setId(id).setError(status).build();
+      answered(requestBytes, new Response(answer, allowance));
+    }
+
+    @Override
+    public long sizeOf(T response) {
+      return response.getSerializedSize();
+    }
+
+    @Override
+    public long requestBytes() {
+      return requestBytes;
+    }
+
+    @Override
+    public Allowance allowance() {
+      if (allowance == null) {
+        allowance = closed ? streamAllowance : outbound.openAllowance();
+        callAllowances.add(allowance);
+      }
+      return allowance;
+    }
+  }
+
+  private void answered(int requestBytes, Response response) {
+    budget.exchange(requestBytes, response.answer.getSerializedSize());
+    if (closed) {
+      return;
+    }
+    unsent.add(response);
+    if (!flushing) {
+      flushing = true;
+      pipelines.requests().whenTurnEnds(this::flush);
+    }
+  }
+
+  private void flush() {
+    flushing = false;
+    while (!unsent.isEmpty()) {
+      send();
+    }
+    resume();
+  }
+
+  private void send() {
+    PipelineResponse.Builder message = PipelineResponse.newBuilder();
+    long bytes = 0;
+    long unreserved = 0;
+    while (!unsent.isEmpty()) {
+      int size = unsent.element().answer.getSerializedSize();
+      if (bytes > 0 && bytes + size > MAX_MESSAGE_BYTES) {
+        break;
+      }
+      Response next = unsent.remove();
+      message.addAnswers(next.answer);
+      bytes += size;
+      if (next.allowance == null) {
+        unreserved += size;
+      } else {
+        undrained.add(next.allowance);
+      }
+    }
+    if (streamAllowance.tryOverdraw(unreserved)) {
+      undrainedCalls += message.getAnswersCount();
+      undrainedBytes += bytes;
+      out.onNext(message.build());
+    } else {
+      outbound.reset();
+      abandon();
+    }
+  }
+
+  /** Releases the responses that were sent if all have left, and reads on if possible. */
+  private void resume() {
+    if (out.isReady()) {
+      budget.sent(undrainedCalls, undrainedBytes);
+      undrainedCalls = 0;
+      undrainedBytes = 0;
+      List<Allowance> drained = List.copyOf(undrained);
+      undrained.clear();
+      for (Allowance allowance : drained) {
+        callAllowances.remove(allowance);
+        allowance.close();
+      }
+    }
+    askForMore();
+    closeIfDone();
+  }
+
+  /**
+   * Stops reading. The stream closes with the status once all calls that were read are answered.
+   */
+  void end(StatusRuntimeException status) {
+    if (end == null) {
+      end = status;
+    }
+    budget.endReading();
+    closeIfDone();
+  }
+
+  private void closeIfDone() {
+    if (closed || !budget.isDone()) {
+      return;
+    }
+    closed = true;
+    pipelines.closed(this);
+    StatusRuntimeException status = end;
+    if (status == null) {
+      out.onCompleted();
+    } else {
+      out.onError(status);
+    }
+  }
+
+  private void abandon() {
+    budget.endReading();
+    if (!closed) {
+      closed = true;
+      pipelines.closed(this);
+    }
+    unsent.clear();
+    undrained.clear();
+    streamAllowance.close();
+    List.copyOf(callAllowances).forEach(Allowance::close);
+    callAllowances.clear();
+  }
+}

@@ -1,0 +1,93 @@
+package raftkv.api.kv;
+
+import io.grpc.Context;
+import io.grpc.Deadline;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import raftkv.api.Errors;
+import raftkv.node.contract.RequestDeadline;
+import raftkv.node.contract.Requests;
+import raftkv.ports.EventLoop;
+import raftkv.ports.Refusal;
+import raftkv.proto.kv.v1.PipelineResponse;
+
+/** The open pipelines. A node that stops ends them after their calls are answered. */
+final class Pipelines {
+  private final EventLoop loop;
+  private final Requests requests;
+  private final DataRequests data;
+  private final Errors errors;
+
+  /** Owned by the loop, like the flag below. */
+  private final Set<PipelineStream> open = new LinkedHashSet<>();
+
+  private boolean stopped;
+
+  Pipelines(EventLoop loop, Requests requests, DataRequests data, Errors errors) {
+    this.loop = loop;
+    this.requests = requests;
+    this.data = data;
+    this.errors = errors;
+  }
+
+  /** Opens a stream. Runs on gRPC's thread, inside the handler. */
+  StreamObserver<PipelineFrame> open(ServerCallStreamObserver<PipelineResponse> observer) {
+    PipelineStream stream = new PipelineStream(this, observer, endNanos());
+    loop.execute(() -> opened(stream));
+    stream.begin();
+    return stream;
+  }
+
+  /** Returns the deadline of the stream, if its client set one. */
+  private long endNanos() {
+    long now = requests.nowNanos();
+    Deadline deadline = Context.current().getDeadline();
+    return deadline == null
+        ? Long.MAX_VALUE
+        : RequestDeadline.endOfStream(now, deadline.timeRemaining(TimeUnit.NANOSECONDS));
+  }
+
+  private void opened(PipelineStream stream) {
+    open.add(stream);
+    if (stopped) {
+      stream.end(stopping());
+    }
+  }
+
+  void closed(PipelineStream stream) {
+    open.remove(stream);
+  }
+
+  /** Stops reading. Each stream ends once the calls it has read are answered. Runs on the loop. */
+  void stop() {
+    if (!stopped) {
+      stopped = true;
+      List.copyOf(open).forEach(stream -> stream.end(stopping()));
+    }
+  }
+
+  private StatusRuntimeException stopping() {
+    return errors.ofWrite(Refusal.notReady("stopping"), requests::header);
+  }
+
+  Requests requests() {
+    return requests;
+  }
+
+  DataRequests data() {
+    return data;
+  }
+
+  Errors errors() {
+    return errors;
+  }
+
+  EventLoop loop() {
+    return loop;
+  }
+}

@@ -1,0 +1,194 @@
+package raftkv.api.kv;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+import raftkv.api.InvalidRequest;
+import raftkv.node.contract.ReadRequest;
+import raftkv.node.contract.WriteRequest;
+import raftkv.proto.kv.v1.ReadOptions;
+import raftkv.proto.kv.v1.Routing;
+import raftkv.raft.Bytes;
+import raftkv.state.model.GrantLease;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.KvLimits;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.RequestIdentity;
+import raftkv.state.model.SizeLimit;
+import raftkv.state.model.ValueKind;
+
+/** Reads and checks the fields that several requests share. Thread-safe. */
+final class RequestFields {
+  /** The maximum size of a request: a value, its key and the other fields. */
+  static final int MAX_REQUEST_BYTES = 5 << 18;
+
+  private static final int DEFAULT_PAGE = 100;
+  private static final long MILLISECOND = 1_000_000;
+  private static final long MAX_STALENESS_MS = Long.MAX_VALUE / MILLISECOND;
+
+  private final KvLimits limits;
+
+  RequestFields(KvLimits limits) {
+    this.limits = limits;
+  }
+
+  static WriteRequest.Routing routing(Routing routing) {
+    return switch (routing) {
+      case ROUTING_UNSPECIFIED, ROUTING_ANY -> WriteRequest.Routing.ANY;
+      case ROUTING_LEADER_ONLY -> WriteRequest.Routing.LEADER_ONLY;
+      case UNRECOGNIZED ->
+          throw new InvalidRequest("ROUTING_UNKNOWN", "routing", "routing is not known here");
+    };
+  }
+
+  static ReadRequest.Consistency consistency(ReadOptions read) {
+    InvalidRequest.unlessNumber(read.getMinIndex(), "min_index");
+    InvalidRequest.unlessNumber(read.getMaxStalenessMs(), "max_staleness_ms");
+    return switch (read.getConsistency()) {
+      case CONSISTENCY_STALE ->
+          new ReadRequest.Stale(
+              read.getMinIndex(),
+              Math.min(read.getMaxStalenessMs(), MAX_STALENESS_MS) * MILLISECOND);
+      case CONSISTENCY_UNSPECIFIED, CONSISTENCY_LINEARIZABLE -> linearizable(read);
+      case UNRECOGNIZED ->
+          throw new InvalidRequest(
+              "CONSISTENCY_UNKNOWN", "read.consistency", "read.consistency is not known here");
+    };
+  }
+
+  /** Refuses options that apply only to stale reads, instead of ignoring them. */
+  private static ReadRequest.Consistency linearizable(ReadOptions read) {
+    InvalidRequest.unless(
+        read.getMinIndex() == 0 && read.getMaxStalenessMs() == 0,
+        "READ_OPTIONS_INVALID",
+        "read.consistency",
+        "min_index and max_staleness_ms are for CONSISTENCY_STALE");
+    return new ReadRequest.Linearizable();
+  }
+
+  KvLimits limits() {
+    return limits;
+  }
+
+  /** Returns the key after checking its size. */
+  Bytes key(String key) {
+    InvalidRequest.unless(!key.isEmpty(), "KEY_EMPTY", "key", "key is empty");
+    return sized(utf8(key), "KEY_TOO_LARGE", "key", limits.maxKeyBytes());
+  }
+
+  /** Returns the prefix after checking its size. An empty prefix matches all keys. */
+  Bytes prefix(String prefix) {
+    return sized(utf8(prefix), "PREFIX_TOO_LARGE", "prefix", limits.maxKeyBytes());
+  }
+
+  /**
+   * Returns a bound of a range after checking its size. It may be one byte longer than a key: the
+   * next key after another one ends with a zero byte.
+   */
+  Bytes bound(String key, String field) {
+    return sized(utf8(key), "KEY_TOO_LARGE", field, limits.maxKeyBytes() + 1);
+  }
+
+  /** Returns the number of entries of a page, which has a default and a limit. */
+  int pageSize(int asked) {
+    int max = limits.maxPageEntries();
+    InvalidRequest.unless(
+        asked >= 0 && asked <= max,
+        "PAGE_SIZE_INVALID",
+        "page_size",
+        "page_size is " + asked + ", allowed are 0 to " + max);
+    return asked == 0 ? Math.min(DEFAULT_PAGE, max) : asked;
+  }
+
+  /** Returns the id of a lease. 0 stands for a missing one. */
+  static long lease(long id) {
+    InvalidRequest.unless(
+        id != KvEntry.NO_LEASE, "LEASE_ID_MISSING", "lease_id", "lease_id is missing or 0");
+    return id;
+  }
+
+  /**
+   * Returns the time of a lease in milliseconds. 0 is refused: a program that computes it by
+   * mistake must not store a key for ever.
+   */
+  static long ttlMillis(long ttl) {
+    InvalidRequest.unless(
+        ttl >= 1 && ttl <= GrantLease.MAX_TTL_MILLIS,
+        "TTL_OUT_OF_RANGE",
+        "ttl_ms",
+        "ttl_ms is "
+            + Long.toUnsignedString(ttl)
+            + ", allowed are 1 to "
+            + GrantLease.MAX_TTL_MILLIS);
+    return ttl;
+  }
+
+  KvValue text(String text, String field) {
+    return value(ValueKind.TEXT, utf8(text), field);
+  }
+
+  KvValue bytes(ByteString bytes, String field) {
+    return value(ValueKind.BYTES, bytes.toByteArray(), field);
+  }
+
+  private KvValue value(ValueKind kind, byte[] bytes, String field) {
+    return new KvValue(kind, sized(bytes, "VALUE_TOO_LARGE", field, limits.maxValueBytes()));
+  }
+
+  static @Nullable RequestIdentity identity(
+      String clientId, long seqNum, @Nullable Long ackSeq, @Nullable Long sessionStart) {
+    if (clientId.isEmpty()) {
+      InvalidRequest.unless(
+          seqNum == 0 && ackSeq == null && sessionStart == null,
+          "CLIENT_ID_MISSING",
+          "client_id",
+          "seq_num, ack_seq and session_start mean nothing without client_id");
+      return null;
+    }
+    Bytes id =
+        sized(
+            utf8(clientId),
+            "CLIENT_ID_TOO_LARGE",
+            "client_id",
+            RequestIdentity.MAX_CLIENT_ID_BYTES);
+    InvalidRequest.unless(
+        seqNum != 0, "SEQ_NUM_MISSING", "seq_num", "client_id needs a seq_num, from 1");
+    InvalidRequest.unlessNumber(seqNum, "seq_num");
+    if (sessionStart != null) {
+      InvalidRequest.unlessNumber(sessionStart, "session_start");
+    }
+    if (ackSeq != null) {
+      InvalidRequest.unlessNumber(ackSeq, "ack_seq");
+      InvalidRequest.unless(
+          ackSeq < seqNum, "ACK_SEQ_INVALID", "ack_seq", "ack_seq must be below seq_num");
+    }
+    return new RequestIdentity(
+        id,
+        seqNum,
+        ackSeq == null ? RequestIdentity.NO_ACK : ackSeq,
+        sessionStart == null ? 0 : sessionStart);
+  }
+
+  private static byte[] utf8(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static Bytes sized(byte[] bytes, String reason, String field, int maxBytes) {
+    if (bytes.length > maxBytes) {
+      throw new InvalidRequest(reason, field, SizeLimit.sentence(field, bytes.length, maxBytes));
+    }
+    return Bytes.wrap(bytes);
+  }
+
+  /**
+   * Checks the size of the whole request. A value and an expected value can be too large together.
+   */
+  static void checkSize(MessageLite request) {
+    int size = request.getSerializedSize();
+    if (size > MAX_REQUEST_BYTES) {
+      throw new InvalidRequest(
+          "REQUEST_TOO_LARGE", "request", SizeLimit.sentence("request", size, MAX_REQUEST_BYTES));
+    }
+  }
+}

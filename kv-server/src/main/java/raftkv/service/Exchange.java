@@ -1,0 +1,107 @@
+package raftkv.service;
+
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.state.model.Rejection;
+
+/** One request in flight: contains its failures and reserves the memory of its response. */
+final class Exchange<A> {
+  /** A step of a request. */
+  interface Step {
+    void run() throws Rejection;
+  }
+
+  final Responder<A> responder;
+  private final OutboundBudget.Limits limits;
+  private boolean hasWaited;
+
+  Exchange(Responder<A> responder, OutboundBudget.Limits limits) {
+    this.responder = responder;
+    this.limits = limits;
+  }
+
+  /**
+   * Runs a step, and ends the request if it throws. An exception must not stop the node: the client
+   * would repeat its request at the next one.
+   */
+  void run(Step step) {
+    try {
+      runOrRefuse(step);
+    } catch (RuntimeException failure) {
+      responder.fail(failure);
+    }
+  }
+
+  private void runOrRefuse(Step step) {
+    try {
+      step.run();
+    } catch (Rejection rejection) {
+      responder.refuse(rejection.answer(0).refusal());
+    }
+  }
+
+  /** Passes on the node's refusal, or else runs the next step. */
+  void proceed(Outcome<?> outcome, Step next) {
+    Refusal refusal = outcome.refusal();
+    run(refusal == null ? next : () -> responder.refuse(refusal));
+  }
+
+  /**
+   * Reserves memory for a response, in place of an earlier reservation.
+   *
+   * @param retry runs with the memory reserved if the request had to wait for it
+   * @return false if the request now waits, or was refused
+   */
+  boolean reserve(long bytes, Runnable retry) {
+    Allowance allowance = allowanceFor(bytes);
+    if (allowance == null) {
+      return true;
+    }
+    if (bytes > limits.maxResponseBytes()) {
+      responder.refuse(Refusal.responseTooLarge(bytes, limits.maxResponseBytes()));
+      return false;
+    }
+    if (allowance.tryReserve(bytes)) {
+      return true;
+    }
+    if (park()) {
+      allowance.whenAvailable(bytes, () -> run(() -> resume(bytes, retry)));
+    }
+    return false;
+  }
+
+  private void resume(long bytes, Runnable retry) {
+    if (reserve(bytes, retry)) {
+      retry.run();
+    }
+  }
+
+  /** Reserves memory for a response that cannot wait, in place of an earlier reservation. */
+  boolean overdraw(long bytes) {
+    Allowance allowance = allowanceFor(bytes);
+    return allowance == null || allowance.tryOverdraw(bytes);
+  }
+
+  /** Returns the allowance with nothing reserved, or null if the response needs none. */
+  private @Nullable Allowance allowanceFor(long bytes) {
+    Allowance allowance =
+        hasWaited || bytes > limits.uncountedBytes() ? responder.allowance() : null;
+    if (allowance != null) {
+      allowance.unpark();
+      allowance.release();
+    }
+    return allowance;
+  }
+
+  /** Accounts for the request while it waits, or refuses it and returns false. */
+  boolean park() {
+    hasWaited = true;
+    Allowance allowance = responder.allowance();
+    boolean parked = allowance == null || allowance.tryPark(responder.requestBytes());
+    if (!parked) {
+      responder.refuse(Refusal.overloaded("requests that wait for a large response"));
+    }
+    return parked;
+  }
+}

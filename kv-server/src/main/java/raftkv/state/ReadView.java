@@ -1,0 +1,165 @@
+package raftkv.state;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import raftkv.raft.Check;
+import raftkv.state.model.Compare;
+import raftkv.state.model.RangeQuery;
+import raftkv.state.model.RangeResult;
+import raftkv.state.model.Rejection;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnResult;
+import raftkv.state.model.TxnStep;
+import raftkv.state.store.History;
+import raftkv.state.store.KvView;
+import raftkv.state.store.RangeScan;
+
+/**
+ * The keys and their history at one log index, for one read. It counts work before doing it, one
+ * unit per visited key, and throws {@link TooMuchWork} at its limit. A view from {@link
+ * KvStateMachine#captureView} has no such limit and may be used on any one thread.
+ *
+ * <p>An index of 0 means the present. So does one after the newest change.
+ */
+public final class ReadView {
+  /** Undoing a change copies a path of the tree. */
+  private static final int UNITS_PER_UNDO = 4;
+
+  /** A transaction may visit every key this many times, and {@link #SPARE_KEYS} more. */
+  private static final int PASSES_PER_TRANSACTION = 2;
+
+  private static final long SPARE_KEYS = 1 << 20;
+
+  /** The read has to be repeated on a captured view. */
+  public static final class TooMuchWork extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private TooMuchWork() {
+      super(null, null, false, false);
+    }
+  }
+
+  private final KvView now;
+  private final Supplier<KvView> immutableNow;
+  private final History.@Nullable View history;
+  private final PastReads past;
+  private final long maxWork;
+  private long work;
+
+  ReadView(
+      KvView now,
+      Supplier<KvView> immutableNow,
+      History.@Nullable View history,
+      PastReads past,
+      long maxWork) {
+    this.now = now;
+    this.immutableNow = immutableNow;
+    this.history = history;
+    this.past = past;
+    this.maxWork = maxWork;
+  }
+
+  /** Counts work that is about to be done. */
+  public void spend(long units) {
+    if (units > maxWork - work) {
+      throw new TooMuchWork();
+    }
+    work += units;
+  }
+
+  public long workDone() {
+    return work;
+  }
+
+  /** Rejects a revision after the newest change, as etcd does. */
+  public void requireReached(long revision) throws Rejection {
+    if (revision > 0 && revision > history().newest()) {
+      throw new Rejection(Rejection.Reason.FUTURE_INDEX, history().newest());
+    }
+  }
+
+  /** The entries after an index. A caller that scans them has to {@link #spend} first. */
+  public KvView entriesAt(long index) throws Rejection {
+    if (index == 0 || index >= history().newest()) {
+      return now;
+    }
+    History.View changes = history();
+    if (index < changes.oldest) {
+      throw new Rejection(Rejection.Reason.COMPACTED, changes.oldest);
+    }
+    KvView entries = past.get(index);
+    if (entries == null) {
+      spend(UNITS_PER_UNDO * (changes.end - changes.numberOf(index + 1)));
+      entries = immutableNow.get().rolledBack(changes, index);
+      past.put(index, entries);
+    }
+    return entries;
+  }
+
+  private History.View history() {
+    return Check.present(history, "reads of the past need level 2");
+  }
+
+  /** Reads a range. */
+  public RangeResult range(RangeQuery query, long atIndex) throws Rejection {
+    return page(query, atIndex, Long.MAX_VALUE);
+  }
+
+  /** Reads as much of a range as fits into {@code maxBytes}, but at least one entry. */
+  public RangeResult page(RangeQuery query, long atIndex, long maxBytes) throws Rejection {
+    KvView entries = entriesAt(atIndex);
+    spend(query.range().isOneKey() ? 1 : query.visitedKeys(entries.count(query.range())));
+    if (query.order().by() == RangeQuery.By.VALUE) {
+      requireCaptured();
+    }
+    return new RangeScan(query, maxBytes).read(entries);
+  }
+
+  /** For work that cannot be counted in keys, such as comparing values of any length. */
+  public void requireCaptured() {
+    if (maxWork != Long.MAX_VALUE) {
+      throw new TooMuchWork();
+    }
+  }
+
+  /** Runs a transaction that cannot write. */
+  public TxnResult.Branch transaction(TxnBranches branches) throws Rejection {
+    boolean holds = true;
+    for (Compare condition : branches.conditions()) {
+      holds = holds && holds(condition);
+    }
+    List<TxnResult> results = new ArrayList<>();
+    for (TxnStep step : holds ? branches.then() : branches.otherwise()) {
+      results.add(
+          step instanceof TxnStep.Nested nested
+              ? transaction(nested.branches())
+              : read((TxnStep.Read) step));
+    }
+    return new TxnResult.Branch(holds, results);
+  }
+
+  private boolean holds(Compare condition) throws Rejection {
+    checkTransactionWork();
+    if (condition.property() == Compare.Property.VALUE && !condition.range().isOneKey()) {
+      requireCaptured();
+    }
+    spend(1 + now.count(condition.range()));
+    return now.holds(condition);
+  }
+
+  private TxnResult read(TxnStep.Read step) throws Rejection {
+    checkTransactionWork();
+    requireReached(step.atIndex());
+    return step.found(range(step.query(), step.atIndex()));
+  }
+
+  /** Bounds the worker's time and the heap of the results. */
+  private void checkTransactionWork() throws Rejection {
+    long maxKeys = PASSES_PER_TRANSACTION * now.count() + SPARE_KEYS;
+    if (work > maxKeys) {
+      throw new Rejection(Rejection.Reason.TOO_MANY_KEYS, maxKeys);
+    }
+  }
+}
