@@ -71,13 +71,12 @@ public final class LeaseCalls {
         session -> {
           LeaseGrantRequest.Builder request =
               LeaseGrantRequest.newBuilder().setTtlMs(TxnMessages.millis(ttl));
-          if (session.ackSeq() != null) {
-            request.setAckSeq(session.ackSeq());
-          }
-          if (session.sessionStart() != null) {
-            request.setSessionStart(session.sessionStart());
-          }
-          return request.setClientId(session.clientId()).setSeqNum(session.seqNum()).build();
+          session.copyTo(
+              request::setClientId,
+              request::setSeqNum,
+              request::setAckSeq,
+              request::setSessionStart);
+          return request.build();
         };
     return new Operation<>(
         KvServiceGrpc.getLeaseGrantMethod(),
@@ -95,13 +94,12 @@ public final class LeaseCalls {
     Function<SessionFields, LeaseRevokeRequest> encode =
         session -> {
           LeaseRevokeRequest.Builder request = LeaseRevokeRequest.newBuilder().setLeaseId(leaseId);
-          if (session.ackSeq() != null) {
-            request.setAckSeq(session.ackSeq());
-          }
-          if (session.sessionStart() != null) {
-            request.setSessionStart(session.sessionStart());
-          }
-          return request.setClientId(session.clientId()).setSeqNum(session.seqNum()).build();
+          session.copyTo(
+              request::setClientId,
+              request::setSeqNum,
+              request::setAckSeq,
+              request::setSessionStart);
+          return request.build();
         };
     return new Operation<>(
         KvServiceGrpc.getLeaseRevokeMethod(),

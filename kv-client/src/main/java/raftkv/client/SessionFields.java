@@ -1,5 +1,7 @@
 package raftkv.client;
 
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestId;
 
@@ -22,6 +24,25 @@ record SessionFields(
     return id == null
         ? NONE
         : new SessionFields(id.clientId(), id.seqNum(), options.ackSeq(), options.sessionStart());
+  }
+
+  /**
+   * Sets these fields in a request. It takes the setters because the generated builders share no
+   * type that has them, and protobuf's reflection would load all descriptors at startup.
+   */
+  void copyTo(
+      Consumer<String> setClientId,
+      LongConsumer setSeqNum,
+      LongConsumer setAckSeq,
+      LongConsumer setSessionStart) {
+    setClientId.accept(clientId);
+    setSeqNum.accept(seqNum);
+    if (ackSeq != null) {
+      setAckSeq.accept(ackSeq);
+    }
+    if (sessionStart != null) {
+      setSessionStart.accept(sessionStart);
+    }
   }
 
   /** The same identity for the user; null if there is none. */

@@ -17,10 +17,7 @@ import raftkv.proto.kv.v1.Routing;
 import raftkv.proto.kv.v1.TxnRequest;
 import raftkv.proto.kv.v1.TxnResponse;
 
-/**
- * Makes the requests that change keys. Each adds the session fields to its message itself, because
- * the generated builders have no common type.
- */
+/** Makes the requests that change keys. */
 final class Writes {
   private Writes() {}
 
@@ -34,17 +31,12 @@ final class Writes {
           } else {
             request.setValue(value.toText());
           }
-          if (session.ackSeq() != null) {
-            request.setAckSeq(session.ackSeq());
-          }
-          if (session.sessionStart() != null) {
-            request.setSessionStart(session.sessionStart());
-          }
-          return request
-              .setClientId(session.clientId())
-              .setSeqNum(session.seqNum())
-              .setRouting(routing(options))
-              .build();
+          session.copyTo(
+              request::setClientId,
+              request::setSeqNum,
+              request::setAckSeq,
+              request::setSessionStart);
+          return request.setRouting(routing(options)).build();
         };
     return new Operation<>(
         KvServiceGrpc.getPutMethod(),
@@ -72,17 +64,12 @@ final class Writes {
     Function<SessionFields, DeleteRequest> encode =
         session -> {
           DeleteRequest.Builder request = plain.toBuilder();
-          if (session.ackSeq() != null) {
-            request.setAckSeq(session.ackSeq());
-          }
-          if (session.sessionStart() != null) {
-            request.setSessionStart(session.sessionStart());
-          }
-          return request
-              .setClientId(session.clientId())
-              .setSeqNum(session.seqNum())
-              .setRouting(routing(options))
-              .build();
+          session.copyTo(
+              request::setClientId,
+              request::setSeqNum,
+              request::setAckSeq,
+              request::setSessionStart);
+          return request.setRouting(routing(options)).build();
         };
     return new Operation<>(
         KvServiceGrpc.getDeleteMethod(),
@@ -100,17 +87,12 @@ final class Writes {
     Function<SessionFields, CompareAndSetRequest> encode =
         session -> {
           CompareAndSetRequest.Builder request = plain.toBuilder();
-          if (session.ackSeq() != null) {
-            request.setAckSeq(session.ackSeq());
-          }
-          if (session.sessionStart() != null) {
-            request.setSessionStart(session.sessionStart());
-          }
-          return request
-              .setClientId(session.clientId())
-              .setSeqNum(session.seqNum())
-              .setRouting(routing(options))
-              .build();
+          session.copyTo(
+              request::setClientId,
+              request::setSeqNum,
+              request::setAckSeq,
+              request::setSessionStart);
+          return request.setRouting(routing(options)).build();
         };
     return new Operation<>(
         KvServiceGrpc.getCompareAndSetMethod(),
@@ -142,17 +124,12 @@ final class Writes {
     Function<SessionFields, TxnRequest> encode =
         session -> {
           TxnRequest.Builder request = plain.toBuilder();
-          if (session.ackSeq() != null) {
-            request.setAckSeq(session.ackSeq());
-          }
-          if (session.sessionStart() != null) {
-            request.setSessionStart(session.sessionStart());
-          }
-          return request
-              .setClientId(session.clientId())
-              .setSeqNum(session.seqNum())
-              .setRouting(routing(options))
-              .build();
+          session.copyTo(
+              request::setClientId,
+              request::setSeqNum,
+              request::setAckSeq,
+              request::setSessionStart);
+          return request.setRouting(routing(options)).build();
         };
     boolean writes = txn.canWrite();
     return new Operation<>(
@@ -177,17 +154,12 @@ final class Writes {
     Function<SessionFields, DeleteRangeRequest> encode =
         session -> {
           DeleteRangeRequest.Builder request = plain.clone();
-          if (session.ackSeq() != null) {
-            request.setAckSeq(session.ackSeq());
-          }
-          if (session.sessionStart() != null) {
-            request.setSessionStart(session.sessionStart());
-          }
-          return request
-              .setClientId(session.clientId())
-              .setSeqNum(session.seqNum())
-              .setRouting(routing(options))
-              .build();
+          session.copyTo(
+              request::setClientId,
+              request::setSeqNum,
+              request::setAckSeq,
+              request::setSessionStart);
+          return request.setRouting(routing(options)).build();
         };
     return new Operation<>(
         KvServiceGrpc.getDeleteRangeMethod(),
