@@ -27,7 +27,7 @@ final class AtExit {
   }
 
   /** Waits for the end of the process, which is under way. Never returns. */
-  static IllegalStateException awaitEnd() {
+  private static IllegalStateException awaitEnd() {
     new CompletableFuture<Void>().join();
     return new IllegalStateException("the process goes on");
   }

@@ -2,6 +2,7 @@ package raftkv.cli;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -12,6 +13,7 @@ import picocli.CommandLine.ParentCommand;
 import raftkv.client.Election;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
+import raftkv.client.Turn;
 
 /** Runs a command while it leads, or tells who leads. */
 @Command(
@@ -42,7 +44,7 @@ final class ElectCommand implements Callable<Integer> {
   private List<String> command = List.of();
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     RootCommand shared = Objects.requireNonNull(root);
     if (command.isEmpty()) {
       return printLeader(shared);
@@ -50,16 +52,15 @@ final class ElectCommand implements Callable<Integer> {
     String given = value;
     String shown =
         given == null ? shared.terminal().environment().getOrDefault("HOSTNAME", "") : given;
-    Election office =
-        LockFlags.await(
-            shared.client().async().elect(name, KvValue.of(shown), flags.options()),
-            Election::close);
-    if (office == null) {
+    Turn<Election> turn = shared.client().async().elect(name, KvValue.of(shown), flags.options());
+    OptionalInt code =
+        new GuardedCommand(shared, command, flags.options().ttl()).run(turn, Holding::of);
+    if (code.isEmpty()) {
       Json json = new Json().with("name", name).with("elected", false);
-      new ResultPrinter(shared).printNegative("another one leads '" + name + "'", json);
-      return ExitCode.NOT_MET;
+      new ResultPrinter(shared)
+          .printBlocked("another one leads '" + name + "'", json, turn.blocker());
     }
-    return new GuardedCommand(shared, command).run(office.token(), office.end(), office::close);
+    return code.orElse(ExitCode.NOT_MET);
   }
 
   private int printLeader(RootCommand shared) {

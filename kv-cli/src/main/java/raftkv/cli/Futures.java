@@ -1,7 +1,11 @@
 package raftkv.cli;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.KvException;
 
@@ -31,6 +35,15 @@ final class Futures {
       return on(future);
     } catch (KvException noAnswer) {
       return null;
+    }
+  }
+
+  /** Waits until the future completes in any way, or the time is up. */
+  static void await(CompletableFuture<?> future, Duration limit) throws InterruptedException {
+    try {
+      future.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException | TimeoutException notSuccessful) {
+      // The caller examines the future.
     }
   }
 }

@@ -2,6 +2,7 @@ package raftkv.cli;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -9,6 +10,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.client.Lock;
+import raftkv.client.Turn;
 
 /** Runs a command while it holds a lock. */
 @Command(
@@ -18,8 +20,10 @@ import raftkv.client.Lock;
     footer = {
       "",
       "The command finds its fencing token in KV_LOCK_TOKEN: a number that rises with each",
-      "holder. The lock is released when the command ends. If the lock is lost, the command",
-      "is ended, and the exit code is 4; else it is that of the command.",
+      "holder. The lock is released when the command exits, and its exit code is returned.",
+      "If the lock is lost or about to expire, the command and its descendants get SIGTERM,",
+      "then SIGKILL after at most 2s, and the exit code is 4. If kv-cli itself gets SIGKILL,",
+      "the command keeps running without the lock.",
     })
 final class LockCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
@@ -32,14 +36,16 @@ final class LockCommand implements Callable<Integer> {
   private List<String> command = List.of();
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     RootCommand shared = Objects.requireNonNull(root);
-    Lock lock = LockFlags.await(shared.client().async().lock(name, flags.options()), Lock::close);
-    if (lock == null) {
+    Turn<Lock> turn = shared.client().async().lock(name, flags.options());
+    OptionalInt code =
+        new GuardedCommand(shared, command, flags.options().ttl()).run(turn, Holding::of);
+    if (code.isEmpty()) {
       Json json = new Json().with("name", name).with("locked", false);
-      new ResultPrinter(shared).printNegative("'" + name + "' is locked by others", json);
-      return ExitCode.NOT_MET;
+      new ResultPrinter(shared)
+          .printBlocked("'" + name + "' is locked by others", json, turn.blocker());
     }
-    return new GuardedCommand(shared, command).run(lock.token(), lock.end(), lock::close);
+    return code.orElse(ExitCode.NOT_MET);
   }
 }

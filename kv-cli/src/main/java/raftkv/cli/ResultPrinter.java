@@ -51,6 +51,16 @@ final class ResultPrinter {
     err.flush();
   }
 
+  /** Reports that a lock or an election was not won in time, and which key was in the way. */
+  void printBlocked(String sentence, Json json, @Nullable KvEntry blocker) {
+    if (blocker == null) {
+      printNegative(sentence, json);
+    } else {
+      String key = blocker.key();
+      printNegative(sentence + ": blocked by key '" + key + "'", json.with("blocked_by", key));
+    }
+  }
+
   /** Prints the bare value, or its entry in JSON. */
   void value(KvEntry entry, AnsweredBy by) {
     if (isJson()) {

@@ -98,7 +98,7 @@ class LeaseAndLockTest {
         fixture.cluster().node(id).next(Treatment.then(() -> pause(600), Treatment.answer()));
       }
 
-      LockFlags.leave(turn, Lock::close);
+      GuardedCommand.leave(turn, Lock::close);
 
       assertThat(store.entries("job/")).hasSize(1);
       assertThat(held.isHeld()).isTrue();

@@ -2,6 +2,7 @@ package raftkv.client;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,8 @@ public final class Lease implements AutoCloseable {
   private final long id;
   private final long ttlNanos;
   private final CompletableFuture<End> end = new CompletableFuture<>();
+  private final AtomicBoolean isReleasing = new AtomicBoolean();
+  private final CompletableFuture<Void> released = new CompletableFuture<>();
   private final Runnable onClientClosed = () -> end(End.CLOSED);
 
   /** Written by the loop, read by any thread. */
@@ -157,9 +160,17 @@ public final class Lease implements AutoCloseable {
 
   /**
    * Ends the lease, without waiting. The future completes when its keys are deleted, or when that
-   * could not be done: then they are deleted at the end of the lease's time.
+   * could not be done: then they are deleted at the end of the lease's time. Repeated calls wait
+   * for the same request.
    */
   public CompletableFuture<Void> release() {
+    if (isReleasing.compareAndSet(false, true)) {
+      var unused = revoke().thenRun(() -> released.complete(null));
+    }
+    return released.copy();
+  }
+
+  private CompletableFuture<Void> revoke() {
     boolean wasAlive = end.complete(End.CLOSED);
     engine.loop().executeIfOpen(() -> engine.removeBackground(onClientClosed));
     if (!wasAlive && end.join() != End.UNCONFIRMED) {
@@ -178,9 +189,9 @@ public final class Lease implements AutoCloseable {
   /** Ends the lease. Its keys are deleted. Never fails, see {@link #release}. */
   @Override
   public void close() {
-    CompletableFuture<Void> released = release();
+    CompletableFuture<Void> done = release();
     if (!engine.loop().isCurrentThread()) {
-      released.join();
+      done.join();
     }
   }
 }

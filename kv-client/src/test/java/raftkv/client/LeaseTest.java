@@ -98,6 +98,18 @@ class LeaseTest {
     assertThat(leases.revoke(granted.leaseId()).join().count()).isEqualTo(1);
   }
 
+  /** A shutdown hook that returned early would let the process exit with the lease still held. */
+  @Test
+  void secondReleaseWaitsForTheFirst() {
+    Lease lease = fixture.client().openLease(Duration.ofMinutes(1));
+    for (int id = 1; id <= 3; id++) {
+      fixture.cluster().node(id).hang();
+    }
+
+    assertThat(lease.release()).isNotDone();
+    assertThat(lease.release()).isNotDone();
+  }
+
   private long keepAlives(int node) {
     return fixture.cluster().node(node).received().stream()
         .filter(LeaseKeepAliveRequest.class::isInstance)

@@ -1,0 +1,103 @@
+package raftkv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.cli.CallFixture.Call;
+import raftkv.client.fake.FakeStore;
+
+/** How lock and elect wait, and how they stop their command. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class GuardedCommandTest {
+  private static final Duration LIMIT = Duration.ofSeconds(20);
+
+  @TempDir private Path directory;
+  private final CallFixture fixture = new CallFixture();
+  private final FakeStore store = fixture.cluster().store();
+
+  @AfterEach
+  void stop() {
+    fixture.close();
+  }
+
+  private CompletableFuture<Call> start(String command, String ttl, String script) {
+    String inDirectory = "cd " + directory + "; " + script;
+    return CompletableFuture.supplyAsync(
+        () -> fixture.call(command, "job", "--ttl", ttl, "--", "sh", "-c", inDirectory));
+  }
+
+  private void awaitFile(String name) {
+    await().atMost(LIMIT).until(() -> Files.exists(directory.resolve(name)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lock", "elect"})
+  void grandchildGetsItsGracePeriodWhenTheKeyIsDeleted(String command) {
+    CompletableFuture<Call> call =
+        start(
+            command,
+            "1m",
+            "(trap 'sleep 0.2; : >clean; exit' TERM; sleep 50 & : >up; wait) & wait");
+    awaitFile("up");
+
+    fixture.call("del", store.entries("job/").get(0).getKey());
+
+    assertThat(call.join().code()).isEqualTo(ExitCode.UNKNOWN);
+    assertThat(call.join().err()).contains("the lock is lost");
+    assertThat(directory.resolve("clean")).exists();
+  }
+
+  @Tag("long")
+  @Test
+  void commandThatIgnoresSigtermIsDeadBeforeTheLeaseExpires() throws IOException {
+    CompletableFuture<Call> call =
+        start("lock", "6s", "trap '' TERM; echo $$ >pid; : >up; exec sleep 50");
+    awaitFile("up");
+    long pid = Long.parseLong(Files.readString(directory.resolve("pid")).strip());
+
+    for (int id = 1; id <= 3; id++) {
+      fixture.cluster().node(id).hang();
+    }
+
+    await().atMost(Duration.ofSeconds(6)).until(() -> ProcessHandle.of(pid).isEmpty());
+    assertThat(call.join().code()).isEqualTo(ExitCode.UNKNOWN);
+    assertThat(call.join().err()).contains("not renewed in time");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lock", "elect"})
+  void waiterWhoseKeyIsDeletedDoesNotRun(String command) {
+    fixture.call("put", "job/timeout", "5");
+    CompletableFuture<Call> call = start(command, "1m", ": >ran");
+    await().atMost(LIMIT).until(() -> store.entries("job/").size() == 2);
+
+    fixture.call("del", store.entries("job/").get(0).getKey());
+    fixture.call("del", "job/timeout");
+
+    assertThat(call.join().code()).isEqualTo(ExitCode.UNAVAILABLE);
+    assertThat(directory.resolve("ran")).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lock", "elect"})
+  void blockingKeyIsNamed(String command) {
+    fixture.call("put", "config/timeout", "5");
+
+    Call call = fixture.call(command, "config", "--wait", "1ms", "-o", "json", "--", "true");
+
+    assertThat(call.err()).contains("waiting for key 'config/timeout', which has no lease");
+    assertThat(call.out()).contains("\"blocked_by\":\"config/timeout\"");
+  }
+}
