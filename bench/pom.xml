@@ -62,8 +62,7 @@
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
     </dependency>
-    <!-- Lines of results, and their plots: see ADR 44. The versions are not managed for all modules, since gRPC
-         brings gson into what is shipped, in a version of its own choice. -->
+    <!-- Lines of results, and their plots: see ADR 44. -->
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>

@@ -3,7 +3,10 @@ package raftkv.cli;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Builds a JSON object on one line. Members keep their order. */
+/**
+ * Builds a JSON object on one line. Members keep their order. Unlike Gson's writer, it escapes DEL
+ * and the C1 controls, which a terminal would interpret.
+ */
 final class Json {
   private final StringBuilder text = new StringBuilder("{");
 

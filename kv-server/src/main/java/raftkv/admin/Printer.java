@@ -1,5 +1,7 @@
 package raftkv.admin;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import java.io.PrintStream;
 import java.util.Locale;
 import java.util.function.Consumer;
@@ -88,32 +90,20 @@ final class Printer implements Consumer<DumpLine> {
   }
 
   private static String json(DumpLine line) {
-    StringBuilder json = new StringBuilder("{\"file\":").append(quoted(line.file()));
-    json.append(",\"offset\":").append(line.offset());
-    json.append(",\"type\":").append(quoted(line.kind()));
-    for (DumpLine.Field field : line.fields()) {
-      json.append(',').append(quoted(field.name())).append(':').append(value(field.value()));
-    }
-    return json.append('}').toString();
+    JsonObject json = new JsonObject();
+    json.addProperty("file", line.file());
+    json.addProperty("offset", line.offset());
+    json.addProperty("type", line.kind());
+    line.fields().forEach(field -> json.add(field.name(), value(field.value())));
+    return json.toString();
   }
 
-  private static String value(Object value) {
-    boolean plain = value instanceof Number || value instanceof Boolean;
-    return plain ? value.toString() : quoted(value.toString());
-  }
-
-  private static String quoted(String text) {
-    StringBuilder json = new StringBuilder("\"");
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
-      if (c == '"' || c == '\\') {
-        json.append('\\').append(c);
-      } else if (c < ' ' || Character.isSurrogate(c)) {
-        json.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-      } else {
-        json.append(c);
-      }
+  private static JsonPrimitive value(Object value) {
+    if (value instanceof Number number) {
+      return new JsonPrimitive(number);
     }
-    return json.append('"').toString();
+    return value instanceof Boolean flag
+        ? new JsonPrimitive(flag)
+        : new JsonPrimitive(value.toString());
   }
 }
