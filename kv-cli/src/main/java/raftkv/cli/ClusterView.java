@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ClusterCalls;
@@ -18,6 +19,9 @@ import raftkv.proto.kv.v1.StatusResponse;
  */
 record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> statuses) {
   private static final long FRESH_MILLIS = 1_000;
+
+  /** The conditions of a working leader. One that is out of space still serves reads. */
+  private static final Set<String> LEADING = Set.of("", "store is full", "disk full");
 
   /** Requests the status of all nodes. A node that does not answer within the timeout has none. */
   static ClusterView ask(ClusterCalls cluster, Duration timeout) {
@@ -61,7 +65,7 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
       return isLedByAnotherNode();
     }
     StatusResponse leads = statuses.get(at);
-    if (leads == null || !leads.getCondition().isEmpty()) {
+    if (leads == null || !LEADING.contains(leads.getCondition())) {
       return false;
     }
     boolean alone = endpoints.size() == 1;

@@ -1,6 +1,7 @@
 package raftkv.cli;
 
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.KvException;
 import raftkv.client.session.CopyFailure;
@@ -55,7 +56,8 @@ final class FailureReporter {
     if (failure.outcome() == Outcome.APPLIED) {
       return ExitCode.DONE;
     }
-    boolean temporary = failure.isTransient() || failure.reason().equals("DISK_FULL");
+    boolean temporary =
+        failure.isTransient() || Set.of("DISK_FULL", "STORE_FULL").contains(failure.reason());
     return temporary ? ExitCode.UNAVAILABLE : ExitCode.REFUSED;
   }
 

@@ -149,6 +149,15 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void leaderWithAFullStoreLeadsButIsNotHealthy() {
+    fixture.cluster().node(1).report("store is full");
+
+    assertThat(fixture.call("status", "--wait", "leader").code()).isZero();
+    assertThat(fixture.call("status", "--wait", "healthy", "--timeout", "200ms").code())
+        .isEqualTo(3);
+  }
+
+  @Test
   void laggingFollowerIsNotHealthy() {
     fixture.cluster().store().skipTo(5_000);
     fixture.cluster().node(3).lagBy(3_531);

@@ -40,6 +40,7 @@ final class ErrorReader {
           "PROPOSAL_DROPPED",
           "SEQ_NUM_AHEAD",
           "DISK_FULL",
+          "STORE_FULL",
           "NO_TARGET",
           "TRANSFER_FAILED");
 

@@ -59,6 +59,7 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
             .setDurableIndex(index)
             .setStateHash(node.cluster().hash(node.id(), index))
             .setCounts(true)
+            .setCondition(node.condition())
             .setVersion("fake")
             .setLevel(node.cluster().level())
             .setLevelHeldBack(

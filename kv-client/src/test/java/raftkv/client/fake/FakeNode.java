@@ -34,6 +34,7 @@ public final class FakeNode implements AutoCloseable {
   private int pipelinesRefused;
   private boolean hung;
   private long lag;
+  private String condition = "";
   private boolean old;
 
   FakeNode(FakeCluster cluster, int id) {
@@ -138,6 +139,15 @@ public final class FakeNode implements AutoCloseable {
   /** Makes this node report that it lacks the last entries of the log. */
   public synchronized void lagBy(long entries) {
     lag = entries;
+  }
+
+  /** Makes this node report a condition in its status. */
+  public synchronized void report(String reported) {
+    condition = reported;
+  }
+
+  synchronized String condition() {
+    return condition;
   }
 
   synchronized long lag() {
