@@ -19,8 +19,8 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "backup",
     description = {
-      "Write a copy of the whole cluster to FILE, from which 'kv-server restore' makes a",
-      "new cluster. It contains every write that was acknowledged before.",
+      "Write a copy of the whole cluster to FILE.",
+      "'kv-server restore' makes a new cluster from it. It contains every write that was acknowledged before.",
     },
     footer = {
       "",

@@ -25,11 +25,11 @@ import raftkv.client.session.Outcome;
     description = "Remove keys; --if-index releases a lock safely.",
     footer = {
       "",
-      "Several keys are removed one by one, not all or none: each is reported, and the",
-      "exit code is that of the worst: 1 if a key was not found.",
+      "Several keys are removed one by one, not all or none: each is reported, and the exit"
+          + " code is that of the worst: 1 if a key was not found.",
       "",
-      "Up to 10,000 keys of a --prefix are removed at once, all or none. More are removed in",
-      "steps: others see some of them gone before the rest.",
+      "Up to 10,000 keys of a --prefix are removed at once, all or none. More are removed"
+          + " in steps: others see some of them gone before the rest.",
     })
 final class DelCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;

@@ -20,8 +20,8 @@ import raftkv.client.Turn;
     name = "elect",
     description = "Run a command on one of several machines: that of the leader.",
     customSynopsis = {
-      "kv-cli elect [options] NAME -- COMMAND...   (waits to be elected, then runs it)",
-      "       kv-cli elect NAME                         (prints the value of the leader)",
+      "kv-cli elect [options] NAME -- COMMAND...   (runs it once elected)",
+      "       kv-cli elect NAME                         (prints the leader)",
     },
     footer = {
       "",

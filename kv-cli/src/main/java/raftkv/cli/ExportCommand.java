@@ -22,8 +22,8 @@ import raftkv.client.PageRequest;
     },
     footer = {
       "",
-      "It is read page by page: what others write meanwhile may be in it or not. Each",
-      "entry is whole, and stderr says at the end whether anything was written.",
+      "It is read page by page: what others write meanwhile may be in it or not. Each entry"
+          + " is whole, and stderr says at the end whether anything was written.",
       "'load' refuses an export without its last line. Without --timeout each page has 5s.",
     })
 final class ExportCommand implements Callable<Integer> {

@@ -20,7 +20,7 @@ import raftkv.client.LeaseInfo;
     description = "Create, renew, show and end leases: keys under one are deleted with it.",
     customSynopsis = {
       "kv-cli lease grant TIME      (prints the id, for 'put --lease ID')",
-      "       kv-cli lease keep-alive ID   (until it is stopped, or the lease has ended)",
+      "       kv-cli lease keep-alive ID   (until stopped, or the lease is gone)",
       "       kv-cli lease info ID",
       "       kv-cli lease revoke ID",
     },

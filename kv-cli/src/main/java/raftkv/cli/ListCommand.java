@@ -19,8 +19,8 @@ import raftkv.client.PageRequest;
     description = "Print keys and values, in the order of the keys' bytes.",
     footer = {
       "",
-      "Keys and values are printed as they are, but for control characters on a terminal:",
-      "'export' writes what 'load' reads again. Without --timeout each page has 5s.",
+      "Keys and values are printed as they are, but for control characters on a terminal:"
+          + " 'export' writes what 'load' reads again. Without --timeout each page has 5s.",
     })
 final class ListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;

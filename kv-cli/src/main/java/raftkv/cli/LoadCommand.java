@@ -13,10 +13,11 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "load",
     description = {
-      "Store what a file holds, a line each: key, one space or tab, value; or what",
-      "'export' has written. Escapes: \\t \\n \\r \\s (space) \\\\ \\xHH (any byte). The file is",
-      "UTF-8. Empty lines are skipped, comments are not. If any line is bad, nothing is",
-      "stored (exit code 2).",
+      "Store the entries of a file.",
+      "One entry per line: key, one space or tab, value; or what 'export' has written."
+          + " Escapes: \\t \\n \\r \\s (space) \\\\ \\xHH (any byte). The file is UTF-8. Empty"
+          + " lines are skipped, comments are not. If any line is bad, nothing is stored (exit"
+          + " code 2).",
     },
     customSynopsis = "kv-cli load [options] FILE|-",
     footer = {"", "--timeout is for each entry. Default: 30s."})

@@ -19,11 +19,11 @@ import raftkv.client.Turn;
     customSynopsis = "kv-cli lock [options] NAME -- COMMAND...",
     footer = {
       "",
-      "The command finds its fencing token in KV_LOCK_TOKEN: a number that rises with each",
-      "holder. The lock is released when the command exits, and its exit code is returned.",
-      "If the lock is lost or about to expire, the command and its descendants get SIGTERM,",
-      "then SIGKILL after at most 2s, and the exit code is 4. If kv-cli itself gets SIGKILL,",
-      "the command keeps running without the lock.",
+      "The command finds its fencing token in KV_LOCK_TOKEN: a number that rises with each"
+          + " holder. The lock is released when the command exits, and its exit code is returned.",
+      "If the lock is lost or about to expire, the command and its descendants get SIGTERM,"
+          + " then SIGKILL after at most 2s, and the exit code is 4. If kv-cli itself gets"
+          + " SIGKILL, the command keeps running without the lock.",
     })
 final class LockCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;

@@ -16,8 +16,8 @@ import raftkv.client.session.RequestId;
     description = "Say what became of an earlier write.",
     footer = {
       "",
-      "Exit codes: 0 applied; 1 not applied, or not so far; 3 unavailable;",
-      "4 no longer remembered, or nobody knows whether it was cancelled.",
+      "Exit codes: 0 applied; 1 not applied, or not so far; 3 unavailable; 4 no longer"
+          + " remembered, or nobody knows whether it was cancelled.",
     })
 final class OutcomeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;

@@ -32,14 +32,14 @@ import raftkv.client.session.Outcome;
     customSynopsis = {
       "kv-cli put [options] KEY VALUE",
       "       kv-cli put [options] KEY -              (value from stdin)",
-      "       kv-cli put [options] --from FILE|-      (a line each: key, blank, value)",
-      "       kv-cli put [options] --from-file FILE|- (many lines: the same as load FILE)",
+      "       kv-cli put [options] --from FILE|-      (lines of key, space, value)",
+      "       kv-cli put [options] --from-file FILE|- (the same as load FILE)",
     },
     footer = {
       "",
-      "With --from, --timeout is for each line. Once nobody takes a line in time, or",
-      "its outcome is unknown, no more are sent. A line that is refused is reported,",
-      "and the others are stored.",
+      "With --from, --timeout is for each line. Once nobody takes a line in time, or its"
+          + " outcome is unknown, no more are sent. A line that is refused is reported, and the"
+          + " others are stored.",
     })
 final class PutCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;

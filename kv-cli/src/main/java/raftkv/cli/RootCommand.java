@@ -28,8 +28,8 @@ import raftkv.client.TlsConfig;
     versionProvider = Version.class,
     footer = {
       "",
-      "Exit codes: 0 done; 1 key not found or condition not met; 2 usage;",
-      "3 unavailable, not applied; 4 outcome unknown; 5 refused for good.",
+      "Exit codes: 0 done; 1 key not found or condition not met; 2 usage; 3 unavailable,"
+          + " not applied; 4 outcome unknown; 5 refused for good.",
     })
 final class RootCommand implements Callable<Integer> {
   private static final String DEFAULT_ENDPOINTS = "localhost:9001,localhost:9002,localhost:9003";

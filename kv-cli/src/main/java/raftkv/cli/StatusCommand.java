@@ -20,8 +20,9 @@ import raftkv.proto.kv.v1.MembersResponse;
     footer = {
       "",
       "A node that does not answer is shown as another node sees it, and marked with *.",
-      "With --wait the exit code is 0 once the cluster is so, 3 if the time is up. All nodes of",
-      "--endpoints are asked; with --port that one alone, whether it leads or follows.",
+      "With --wait the exit code is 0 once the cluster is so, 3 if the time is up. All"
+          + " nodes of --endpoints are asked; with --port that one alone, whether it leads or"
+          + " follows.",
       "Default of --timeout: 2s, of which a silent node costs half; with --wait: 10s.",
     })
 final class StatusCommand implements Callable<Integer> {

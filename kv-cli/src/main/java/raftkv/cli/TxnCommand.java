@@ -35,8 +35,8 @@ import raftkv.client.session.Outcome;
       "  put b 1 --ttl 30s",
       "  else",
       "  get a",
-      "Conditions: = != < > with a value, exists, absent, and 'if KEY index = N', also with",
-      "version, created, lease. Operations: put, del, get, list, count, as the commands.",
+      "Conditions: = != < > with a value, exists, absent, and 'if KEY index = N', also with"
+          + " version, created, lease. Operations: put, del, get, list, count, as the commands.",
       "Exit code 1 if a condition did not hold.",
     })
 final class TxnCommand implements Callable<Integer> {

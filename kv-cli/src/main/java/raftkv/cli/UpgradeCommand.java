@@ -21,8 +21,8 @@ import raftkv.proto.kv.v1.StatusResponse;
     footer = {
       "",
       "  kv-cli upgrade           only shows",
-      "  kv-cli upgrade finish    lets the data get the newest format now; the older version",
-      "                           cannot come back then",
+      "  kv-cli upgrade finish    switches to the newest data format now; the",
+      "                           older version cannot run afterwards",
       "",
       "Exit codes: 0 done; 3 a node does not answer, or something holds the format back.",
     })

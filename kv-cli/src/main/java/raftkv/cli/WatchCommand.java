@@ -22,10 +22,10 @@ import raftkv.client.WatchOptions;
     description = "Print the changes of keys as they happen, until it is stopped.",
     footer = {
       "",
-      "A line each: put or del, the key, the value. It goes on at another node by itself,",
-      "without loss. With --exec, 'sh -c COMMAND' runs for each change, one after another: it",
-      "finds KV_EVENT (put or del), KV_KEY and KV_INDEX in its environment, and the value on",
-      "stdin.",
+      "A line each: put or del, the key, the value. It goes on at another node by itself,"
+          + " without loss. With --exec, 'sh -c COMMAND' runs for each change, one after another:"
+          + " it finds KV_EVENT (put or del), KV_KEY and KV_INDEX in its environment, and the"
+          + " value on stdin.",
     })
 final class WatchCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
