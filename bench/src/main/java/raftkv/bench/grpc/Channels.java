@@ -27,6 +27,7 @@ public final class Channels implements AutoCloseable {
 
   /** A connection to {@code host:port}, made at the first call. */
   public ManagedChannel open(String endpoint) {
+    NodeAddress.checkPlaintext(List.of(endpoint));
     return build(builder(endpoint).maxInboundMessageSize(MAX_MESSAGE_BYTES));
   }
 
