@@ -14,7 +14,9 @@ final class Exchange<A> {
 
   final Responder<A> responder;
   private final OutboundBudget.Limits limits;
-  private boolean hasWaited;
+
+  /** Most responses are tiny and never need an allowance. */
+  private boolean usesAllowance;
 
   Exchange(Responder<A> responder, OutboundBudget.Limits limits) {
     this.responder = responder;
@@ -85,8 +87,8 @@ final class Exchange<A> {
 
   /** Returns the allowance with nothing reserved, or null if the response needs none. */
   private @Nullable Allowance allowanceFor(long bytes) {
-    Allowance allowance =
-        hasWaited || bytes > limits.uncountedBytes() ? responder.allowance() : null;
+    usesAllowance |= bytes > limits.uncountedBytes();
+    Allowance allowance = usesAllowance ? responder.allowance() : null;
     if (allowance != null) {
       allowance.unpark();
       allowance.release();
@@ -96,7 +98,7 @@ final class Exchange<A> {
 
   /** Accounts for the request while it waits, or refuses it and returns false. */
   boolean park() {
-    hasWaited = true;
+    usesAllowance = true;
     Allowance allowance = responder.allowance();
     boolean parked = allowance == null || allowance.tryPark(responder.requestBytes());
     if (!parked) {

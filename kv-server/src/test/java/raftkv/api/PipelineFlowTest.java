@@ -98,13 +98,18 @@ class PipelineFlowTest {
 
     long asked = service.requests.reads;
     assertThat(asked).as("each read asked the node once").isEqualTo(500);
+    assertThat(service.budget.usedBytes()).isBetween(1L, 10L * MEBIBYTE);
     client.read(1);
     assertThat(client.messages).hasSize(1);
     assertThat(service.requests.reads - asked)
         .as("retries after one message")
         .isLessThanOrEqualTo(64);
 
-    client.read(Integer.MAX_VALUE);
+    client.read(1_000);
+    for (int i = 0; i < 500; i++) {
+      service.loop.runTimers();
+    }
+    assertThat(service.budget.usedBytes()).isZero();
     assertThat(service.requests.reads)
         .as("postponed reads asked the node again")
         .isGreaterThanOrEqualTo(500 + 495);
