@@ -29,6 +29,7 @@ final class Transaction implements TxnEntries {
   private final ModelLimits limits;
   private final KvView before;
   private final Overlay now;
+  private final TxnWork work;
   private final List<Planned> planned = new ArrayList<>();
   private final List<Lease> ownLeases = new ArrayList<>();
   private final Map<Long, Integer> attached = new HashMap<>();
@@ -49,11 +50,14 @@ final class Transaction implements TxnEntries {
     this.limits = limits;
     this.before = entries.store.current();
     this.now = new Overlay(before);
+    this.work = new TxnWork(entries.level());
   }
 
   @Override
   public boolean holdsBefore(Compare condition) throws Rejection {
-    touch(condition.range().isOneKey() ? 1 : before.count(condition.range()));
+    long keys = condition.range().isOneKey() ? 1 : before.count(condition.range());
+    touch(keys);
+    work.add(keys * condition.value().length());
     return before.holds(condition);
   }
 
@@ -65,9 +69,14 @@ final class Transaction implements TxnEntries {
   @Override
   public RangeResult range(RangeQuery query, long atIndex) throws Rejection {
     EntrySource source = atIndex == 0 ? now : entriesAt(atIndex);
+
     touch(query.visitedKeys(source.count(query.range())));
     if (entries.level() < 3 && query.limit() == Long.MAX_VALUE && query.order().by() == By.KEY) {
       return firstKeyOnly(source, query);
+    }
+    skipDeleted(query.range());
+    if (query.order().by() == By.VALUE && query.content() != RangeQuery.Content.COUNT) {
+      work.sortByValue(source, query.range());
     }
     return source.range(query);
   }
@@ -99,6 +108,7 @@ final class Transaction implements TxnEntries {
 
   @Override
   public KvEntry put(Bytes key, KvValue value, long lease) throws Rejection {
+    work.add(value.bytes().length());
     KvEntry current = before.get(key);
     if (lease != KvEntry.NO_LEASE) {
       attach(lease, current);
@@ -136,12 +146,19 @@ final class Transaction implements TxnEntries {
   @Override
   public List<KvEntry> remove(KeyRange range) throws Rejection {
     touch(range.isOneKey() ? 1 : now.count(range));
+    skipDeleted(range);
     List<KvEntry> removed = now.range(RangeQuery.all(range)).entries();
     for (KvEntry entry : removed) {
       planned.add(new Planned(entry.key(), entry, null, KvEntry.NO_LEASE));
       now.set(entry.keyArray(), null, true);
     }
     return removed;
+  }
+
+  private void skipDeleted(KeyRange range) throws Rejection {
+    if (!planned.isEmpty()) {
+      work.skip(before.count(range) - now.count(range));
+    }
   }
 
   private void touch(long keys) throws Rejection {

@@ -41,7 +41,11 @@ public final class Rejection extends Exception {
     /** The number is the oldest index that can be read. */
     COMPACTED(Refusal.Reason.COMPACTED, "this index is compacted already, the oldest one is"),
     /** The number is the index of the newest change. */
-    FUTURE_INDEX(Refusal.Reason.FUTURE_INDEX, "this index is not reached yet, the newest one is");
+    FUTURE_INDEX(Refusal.Reason.FUTURE_INDEX, "this index is not reached yet, the newest one is"),
+    /** A transaction compares, sorts or rewrites too many bytes. The number is the maximum. */
+    TOO_MUCH_DATA(
+        Refusal.Reason.TOO_MANY_KEYS,
+        "the transaction would process too much data: split it up; the limit in bytes is");
 
     private static final Reason[] BY_CODE = values();
 

@@ -1,0 +1,52 @@
+package raftkv.state;
+
+import java.util.LongSummaryStatistics;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.Rejection;
+import raftkv.state.store.EntrySource;
+
+/**
+ * Bounds the bytes that one transaction compares or hashes. The limit on touched keys does not: a
+ * request of a few hundred bytes can sort the same large values many times. The costs are part of
+ * level 3, because they decide results.
+ */
+final class TxnWork {
+  /** Tens of milliseconds. */
+  static final long MAX_BYTES = 256L << 20;
+
+  private static final int FIRST_LEVEL = 3;
+  private static final long SKIPPED_KEY_BYTES = 1 << 10;
+
+  private final boolean limited;
+  private long bytes;
+
+  TxnWork(int level) {
+    this.limited = level >= FIRST_LEVEL;
+  }
+
+  /** Counts bytes that are about to be compared or hashed. */
+  void add(long moreBytes) throws Rejection {
+    bytes += moreBytes;
+    if (limited && bytes > MAX_BYTES) {
+      throw new Rejection(Rejection.Reason.TOO_MUCH_DATA, MAX_BYTES);
+    }
+  }
+
+  /** Counts keys that the transaction has deleted, and that a later scan steps over. */
+  void skip(long keys) throws Rejection {
+    add(Math.max(0, keys) * SKIPPED_KEY_BYTES);
+  }
+
+  /** Counts a sort by value, in which each of n values is compared about log2(n) times. */
+  void sortByValue(EntrySource source, KeyRange range) throws Rejection {
+    LongSummaryStatistics sizes = new LongSummaryStatistics();
+    source.scan(
+        range,
+        false,
+        entry -> {
+          sizes.accept(entry.valueArray().length);
+          return true;
+        });
+    add(sizes.getSum() * (Long.SIZE - Long.numberOfLeadingZeros(sizes.getCount())));
+  }
+}
