@@ -253,12 +253,16 @@ public final class Inbox implements LogStore.Listener {
     private final ArrayDeque<Item<T>> items = new ArrayDeque<>();
     private final Budget budget;
 
+    /** Items up to this size are limited by count only, so large ones cannot crowd them out. */
+    private final int smallBytes;
+
     Lane(int maxItems, int maxBytes) {
       this.budget = new Budget(maxItems, maxBytes);
+      this.smallBytes = maxBytes / maxItems / 4;
     }
 
     synchronized boolean offer(T content, int sizeBytes) {
-      boolean fits = budget.begin(sizeBytes);
+      boolean fits = budget.begin(counted(sizeBytes));
       if (fits) {
         items.add(new Item<>(content, sizeBytes));
       }
@@ -269,9 +273,13 @@ public final class Inbox implements LogStore.Listener {
     synchronized @Nullable Item<T> take() {
       Item<T> item = items.poll();
       if (item != null) {
-        budget.end(item.sizeBytes());
+        budget.end(counted(item.sizeBytes()));
       }
       return item;
+    }
+
+    private int counted(int sizeBytes) {
+      return sizeBytes <= smallBytes ? 0 : sizeBytes;
     }
 
     synchronized int size() {

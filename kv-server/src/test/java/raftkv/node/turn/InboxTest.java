@@ -210,4 +210,13 @@ class InboxTest {
     assertThat(large.runRequests()).isTrue();
     assertThat(ran).containsExactly(0, 1);
   }
+
+  @Test
+  void largeRequestsDoNotCrowdOutSmallOnes() {
+    Inbox inbox = inbox(1, 1, 10, 10);
+    inbox.offerRequest(1_000, () -> {});
+
+    assertThat(inbox.offerRequest(26, () -> {})).isFalse();
+    assertThat(inbox.offerRequest(25, () -> {})).isTrue();
+  }
 }
