@@ -13,8 +13,9 @@ import raftkv.raft.NodeId;
  * The addresses of the members, as clients reach them.
  *
  * @param addresses host and port of every member, including this node
+ * @param requireTls whether clients must connect with TLS
  */
-public record Endpoints(SortedMap<NodeId, String> addresses) {
+public record Endpoints(SortedMap<NodeId, String> addresses, boolean requireTls) {
   /** Copies the addresses. */
   public Endpoints {
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));

@@ -35,7 +35,8 @@ final class NodeSettings {
     SortedMap<NodeId, String> addresses = new TreeMap<>();
     config.peers().forEach((id, address) -> addresses.put(id, address.toString()));
     addresses.put(config.self(), config.advertise().toString());
-    return new Endpoints(addresses);
+    ServerConfig.Tls tls = config.tls();
+    return new Endpoints(addresses, tls != null && !tls.isOptional());
   }
 
   static RaftConfig raftConfig(ServerConfig config) {

@@ -64,7 +64,7 @@ final class DocumentedErrors {
 
   /** Methods of etcd that are not offered. */
   private static final Set<String> NOT_OFFERED =
-      Set.of("MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote", "Hash", "Downgrade");
+      Set.of("MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote", "Downgrade");
 
   /** The codes of each reason. */
   private final Map<String, Set<String>> reasons = new HashMap<>();

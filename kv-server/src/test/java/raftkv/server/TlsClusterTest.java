@@ -34,6 +34,10 @@ import raftkv.client.TlsConfig;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.Identity;
 import raftkv.ports.Identity.Role;
+import raftkv.proto.etcd.ClusterGrpc;
+import raftkv.proto.etcd.Member;
+import raftkv.proto.etcd.MemberListRequest;
+import raftkv.proto.etcd.MemberListResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.StatusRequest;
 import raftkv.proto.kv.v1.TransferLeadershipRequest;
@@ -105,6 +109,19 @@ class TlsClusterTest {
     CHANNELS.add(plain);
 
     assertThat(failure(() -> status(plain))).isEqualTo(Status.Code.UNAVAILABLE);
+  }
+
+  /** etcdctl --cluster connects to these URLs, and takes the scheme literally. */
+  @Test
+  void etcdsMemberListNamesHttpsUrls() {
+    MemberListResponse list =
+        ClusterGrpc.newBlockingStub(channel(1, "node2"))
+            .memberList(MemberListRequest.getDefaultInstance());
+
+    assertThat(list.getMembersList())
+        .flatMap(Member::getClientURLsList)
+        .hasSize(3)
+        .allMatch(url -> url.startsWith("https://"));
   }
 
   @Test

@@ -34,7 +34,7 @@ final class ClusterCalls extends ClusterGrpc.ClusterImplBase {
   private MemberListResponse members() {
     MemberListResponse.Builder response = MemberListResponse.newBuilder().setHeader(node.header());
     for (Map.Entry<NodeId, String> member : endpoints.addresses().entrySet()) {
-      String url = "http://" + member.getValue();
+      String url = (endpoints.requireTls() ? "https://" : "http://") + member.getValue();
       response.addMembers(
           Member.newBuilder()
               .setID(member.getKey().value())

@@ -174,7 +174,9 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> observer) {
     Caller<CompactionResponse> caller = node.caller(observer);
     node.write(
-        new Compact(null, request.getRevision()),
+        // etcd accepts a first compaction at 0. Our history begins after index 1, so this drops
+        // nothing either.
+        new Compact(null, request.getRevision() == 0 ? 1 : request.getRevision()),
         Call.answerBy(node.requests.nowNanos()),
         caller,
         done -> CompactionResponse.newBuilder().setHeader(node.header()).build());

@@ -7,6 +7,7 @@ import raftkv.api.Caller;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.TransferRequest;
 import raftkv.ports.EventLoop;
+import raftkv.ports.StateHash;
 import raftkv.proto.etcd.AlarmMember;
 import raftkv.proto.etcd.AlarmRequest;
 import raftkv.proto.etcd.AlarmResponse;
@@ -15,6 +16,8 @@ import raftkv.proto.etcd.DefragmentRequest;
 import raftkv.proto.etcd.DefragmentResponse;
 import raftkv.proto.etcd.HashKVRequest;
 import raftkv.proto.etcd.HashKVResponse;
+import raftkv.proto.etcd.HashRequest;
+import raftkv.proto.etcd.HashResponse;
 import raftkv.proto.etcd.MaintenanceGrpc;
 import raftkv.proto.etcd.MoveLeaderRequest;
 import raftkv.proto.etcd.MoveLeaderResponse;
@@ -103,6 +106,22 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> observer) {
     node.status(
         observer, status -> DefragmentResponse.newBuilder().setHeader(node.header()).build());
+  }
+
+  /** Returns the hash of this node's whole state, which is maintained incrementally. */
+  @Override
+  public void hash(HashRequest request, StreamObserver<HashResponse> observer) {
+    node.read(
+        true,
+        Call.answerBy(node.requests.nowNanos()),
+        node.caller(observer),
+        machine -> {
+          StateHash hash = machine.hash();
+          return HashResponse.newBuilder()
+              .setHeader(node.header())
+              .setHash(Long.hashCode(hash.high() ^ hash.low()))
+              .build();
+        });
   }
 
   @Override

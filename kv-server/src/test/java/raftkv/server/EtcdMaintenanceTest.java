@@ -1,0 +1,82 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.proto.etcd.CompactionRequest;
+import raftkv.proto.etcd.HashRequest;
+import raftkv.proto.etcd.KVGrpc;
+import raftkv.proto.etcd.MaintenanceGrpc;
+import raftkv.proto.etcd.PutRequest;
+import raftkv.proto.etcd.RangeRequest;
+
+/** Maintenance calls of etcd's API that need a store of their own. */
+@Timeout(120)
+class EtcdMaintenanceTest {
+  @TempDir static Path directory;
+  private static LocalCluster cluster;
+  private static ManagedChannel channel;
+
+  @BeforeAll
+  static void start() {
+    cluster = new LocalCluster(directory, 1).start();
+    channel =
+        ManagedChannelBuilder.forAddress("127.0.0.1", cluster.ports.get(0)).usePlaintext().build();
+    put("first");
+  }
+
+  @AfterAll
+  static void stop() {
+    channel.shutdownNow();
+    cluster.close();
+    assertThat(cluster.failures).isEmpty();
+  }
+
+  @Test
+  void theHashChangesOnlyWithTheState() {
+    int before = hash();
+    assertThat(hash()).isEqualTo(before);
+
+    put("other");
+
+    assertThat(hash()).isNotEqualTo(before);
+  }
+
+  @Test
+  void onlyTheFirstCompactionAtZeroSucceedsAndItDropsNothing() {
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+    long revision = put("key");
+    put("key");
+
+    kv.compact(CompactionRequest.getDefaultInstance());
+
+    RangeRequest past =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("key"))
+            .setRevision(revision)
+            .build();
+    assertThat(kv.range(past).getKvs(0).getVersion()).isEqualTo(1);
+    assertThatThrownBy(() -> kv.compact(CompactionRequest.getDefaultInstance()))
+        .hasMessageEndingWith("required revision has been compacted");
+  }
+
+  private static int hash() {
+    return MaintenanceGrpc.newBlockingStub(channel)
+        .hash(HashRequest.getDefaultInstance())
+        .getHash();
+  }
+
+  private static long put(String key) {
+    PutRequest request = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+    return KVGrpc.newBlockingStub(channel).put(request).getHeader().getRevision();
+  }
+}
