@@ -32,8 +32,6 @@ import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvLimits;
-import raftkv.state.model.KvPage;
-import raftkv.state.model.ListQuery;
 import raftkv.state.model.MalformedInput;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.OutcomeQuery;
@@ -258,11 +256,6 @@ public final class KvStateMachine implements StateMachine {
   /** The entry of a key, or null. */
   public @Nullable KvEntry get(Bytes key) {
     return now().get(key);
-  }
-
-  /** Returns a page of entries. */
-  public KvPage list(ListQuery query) {
-    return now().list(query, limits);
   }
 
   /** The number of keys with a prefix, in logarithmic time. */

@@ -19,15 +19,17 @@ import raftkv.state.model.CommandCodec;
 import raftkv.state.model.CompareAndSet;
 import raftkv.state.model.Condition;
 import raftkv.state.model.Delete;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvLimits;
-import raftkv.state.model.KvPage;
 import raftkv.state.model.KvValue;
-import raftkv.state.model.ListQuery;
 import raftkv.state.model.Put;
+import raftkv.state.model.RangeQuery;
+import raftkv.state.model.RangeResult;
 import raftkv.state.store.KvView;
+import raftkv.state.store.RangeScan;
 
 /** The effect of each kind of entry, and the entries that stop the node. */
 final class KvStateMachineTest {
@@ -255,9 +257,9 @@ final class KvStateMachineTest {
     }
     log.put("b", "v");
 
-    KvPage first = list("a", null, 10);
-    KvPage second = list("a", first.lastKey(), 10);
-    KvPage third = list("a", second.lastKey(), 10);
+    RangeResult first = list("a", null, 10);
+    RangeResult second = list("a", first.entries().get(9).key(), 10);
+    RangeResult third = list("a", second.entries().get(9).key(), 10);
 
     assertThat(first.entries()).hasSize(10);
     assertThat(first.hasMore()).isTrue();
@@ -291,17 +293,8 @@ final class KvStateMachineTest {
 
     assertThat(list("", null, 10).entries()).hasSize(1);
     assertThat(list("", bytes("b"), 10).entries()).hasSize(1);
-    ListQuery keys = new ListQuery(Bytes.EMPTY, null, 10, ListQuery.Counted.KEYS);
-    assertThat(log.machine.list(keys).entries()).hasSize(3);
-  }
-
-  @Test
-  void aPageHasNoMoreEntriesThanTheClusterAllows() {
-    for (int i = 0; i < 1_100; i++) {
-      log.unchecked().put("k" + i, "v");
-    }
-
-    assertThat(list("", null, 5_000).entries()).hasSize(1_000);
+    RangeQuery keys = RangeQuery.page(KeyRange.prefix(Bytes.EMPTY), 10, false, true);
+    assertThat(page(keys).entries()).hasSize(3);
   }
 
   @Test
@@ -314,9 +307,13 @@ final class KvStateMachineTest {
     assertThat(view.count()).isEqualTo(1);
   }
 
-  private KvPage list(String prefix, Bytes after, int max) {
-    ListQuery.Counted counted = ListQuery.Counted.KEYS_AND_VALUES;
-    return log.machine.list(new ListQuery(bytes(prefix), after, max, counted));
+  private RangeResult list(String prefix, Bytes after, int max) {
+    RangeQuery first = RangeQuery.page(KeyRange.prefix(bytes(prefix)), max, false, false);
+    return page(after == null ? first : first.after(after));
+  }
+
+  private RangeResult page(RangeQuery query) {
+    return new RangeScan(query, log.machine.limits().maxPageBytes()).read(log.machine.now());
   }
 
   private boolean succeeds(Condition condition) {

@@ -15,6 +15,7 @@ import raftkv.simulation.client.LockHolder;
 import raftkv.simulation.client.SimClient;
 import raftkv.simulation.client.Watcher;
 import raftkv.simulation.client.WriteProbe;
+import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.TraceEvent;
 import raftkv.state.model.GrantLease;
@@ -128,6 +129,13 @@ final class LevelTwo {
         SILENT_NANOS,
         "a watcher does not hear of the last changes",
         () -> watchers.stream().allMatch(Watcher::isComplete));
+    await(SILENT_NANOS, "outbound memory is not released", this::areBudgetsEmpty);
+  }
+
+  private boolean areBudgetsEmpty() {
+    return world.nodes().stream()
+        .map(SimNode::budget)
+        .allMatch(budget -> budget == null || budget.usedBytes() == 0);
   }
 
   private boolean hasNoLease() {

@@ -2,9 +2,12 @@ package raftkv.simulation.client;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import raftkv.client.session.CopyFailure;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.NodeHeader;
@@ -12,27 +15,35 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
-import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
+import raftkv.service.Allowance;
+import raftkv.service.KvService;
+import raftkv.service.OutboundBudget;
+import raftkv.service.Responder;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.Timeline;
-import raftkv.state.KvStateMachine;
+import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.CommandCodec;
+import raftkv.state.model.KvAnswer;
+import raftkv.state.model.KvCommand;
 
 /**
- * The network between clients and nodes: delivers calls and answers, or loses them. Endpoint 0 is
- * node 1, and so on.
+ * The network between clients and nodes: delivers calls and answers, or loses them. Requests enter
+ * a node through the production {@link KvService}. Endpoint 0 is node 1, and so on.
  */
 public final class ClientNetwork {
   private static final int WHOLE = 1_000;
+  private static final int CONNECTIONS_PER_NODE = 3;
 
   private final Timeline timeline;
   private final RandomGenerator random;
   private final List<SimNode> nodes;
   private final List<Call> open = new ArrayList<>();
+  private final Map<Integer, Connection> connections = new TreeMap<>();
+  private int calls;
   private int lossRate;
 
   /** A network to those nodes that loses nothing. */
@@ -58,70 +69,79 @@ public final class ClientNetwork {
   /** Handles the end of a process: its open calls fail. */
   public void processEnded(SimNode node) {
     for (Call call : List.copyOf(open)) {
-      if (call.node == node && call.arrived) {
+      if (call.node == node && call.served != null) {
         timeline.after(travelNanos(), () -> call.end(lost()));
       }
     }
   }
 
   private static Reply lost() {
-    return Replies.failed(null, CopyFailure.lost("no answer"));
+    return new Reply.Failed(null, CopyFailure.lost("no answer"));
   }
 
-  /** Sends a write. There is exactly one reply, at the latest at the timeout. */
-  void write(
-      int endpoint, Bytes command, WriteRequest request, long timeoutNanos, Consumer<Reply> to) {
+  /**
+   * Sends a write. There is exactly one reply, at the latest at the timeout. From level 3 on, a
+   * write without an identity is acknowledged as in etcd's API.
+   */
+  void write(int endpoint, Bytes encoded, long timeoutNanos, Consumer<Reply> to) {
+    KvCommand command = CommandCodec.decode(encoded);
     Call call = new Call(nodes.get(endpoint), to, timeoutNanos);
+    boolean likeEtcd = command.identity() == null && call.node.level() >= 3;
     call.deliver(
-        requests -> {
-          long answerBy = call.answerBy(requests);
-          requests.write(
-              new WriteRequest(command, request.identified(), request.routing(), answerBy),
-              outcome -> call.answer(written(outcome, requests.header())));
-        });
+        served ->
+            served.service.write(
+                command,
+                WriteRequest.Routing.ANY,
+                likeEtcd ? KvService.Acknowledge.APPLIED_HERE : KvService.Acknowledge.COMMITTED,
+                served.answerBy(),
+                served,
+                served::answered));
   }
 
-  private Reply written(Outcome<Written> outcome, NodeHeader header) {
-    Refusal refusal = outcome.refusal();
-    return refusal == null
-        ? Replies.written(outcome.get(), header, timeline.baseNanos())
-        : Replies.refused(refusal, header);
-  }
-
-  /** Sends a read, whose result is what {@code view} returns for the node's state. */
+  /** Sends a point read. */
   void read(
       int endpoint,
       ReadRequest.Consistency consistency,
-      Function<KvStateMachine, Object> view,
+      KvService.Lookup<Object> lookup,
       long timeoutNanos,
       Consumer<Reply> to) {
-    Call call = new Call(nodes.get(endpoint), to, timeoutNanos);
-    call.deliver(
-        requests ->
-            requests.read(
-                new ReadRequest(consistency, call.answerBy(requests)),
-                answer -> call.answer(read(call, requests, answer, view))));
+    new Call(nodes.get(endpoint), to, timeoutNanos)
+        .deliver(
+            served ->
+                served.service.read(
+                    new ReadRequest(consistency, served.answerBy()),
+                    KvService.ANY_LEVEL,
+                    served,
+                    machine -> served.answered(lookup.read(machine))));
   }
 
-  private Reply read(
-      Call call, Requests requests, Outcome<Long> answer, Function<KvStateMachine, Object> view) {
-    Refusal refusal = answer.refusal();
-    if (refusal != null) {
-      return Replies.refused(refusal, requests.header());
-    }
-    Object seen = view.apply(call.node.machine());
-    return new Reply.Answered(
-        Replies.sighting(requests.header()), seen, answer.get(), timeline.baseNanos());
+  /** Sends a read of keys, which may run on the read worker. Its header is the number of leases. */
+  void scan(
+      int endpoint,
+      ReadRequest.Consistency consistency,
+      int level,
+      KvService.Scan<Integer, ?> scan,
+      long timeoutNanos,
+      Consumer<Reply> to) {
+    SimNode node = nodes.get(endpoint);
+    new Call(node, to, timeoutNanos)
+        .deliver(
+            served ->
+                served.service.scan(
+                    new ReadRequest(consistency, served.answerBy()),
+                    level,
+                    served,
+                    () -> served.answered(node.machine().leases().count()),
+                    (view, header) -> header.with(scan.read(view, (Integer) header.result()))));
   }
 
   /** Renews a lease. The result is its time. */
   void renew(int endpoint, long lease, long timeoutNanos, Consumer<Reply> to) {
-    Call call = new Call(nodes.get(endpoint), to, timeoutNanos);
-    call.deliver(
-        requests ->
-            requests.lease(
-                new LeaseRequest(lease, true, call.answerBy(requests)),
-                outcome -> call.answer(renewed(outcome, requests.header()))));
+    new Call(nodes.get(endpoint), to, timeoutNanos)
+        .deliver(
+            served ->
+                served.service.lease(
+                    new LeaseRequest(lease, true, served.answerBy()), served, served::answered));
   }
 
   /** Renews a lease through one node until that succeeds. Gives up if the lease has ended. */
@@ -139,27 +159,11 @@ public final class ClientNetwork {
         });
   }
 
-  private Reply renewed(Outcome<LeaseRequest.LeaseTime> outcome, NodeHeader header) {
-    Refusal refusal = outcome.refusal();
-    return refusal == null
-        ? new Reply.Answered(
-            Replies.sighting(header), outcome.get(), header.appliedIndex(), timeline.baseNanos())
-        : Replies.refused(refusal, header);
-  }
-
   /** Asks for the node's status: its leader and its applied index. */
   void status(int endpoint, long timeoutNanos, Consumer<Reply> to) {
     Call call = new Call(nodes.get(endpoint), to, timeoutNanos);
     call.deliver(
-        requests ->
-            requests.status(
-                status ->
-                    call.answer(
-                        new Reply.Answered(
-                            Replies.sighting(requests.header()),
-                            status,
-                            requests.header().appliedIndex(),
-                            timeline.baseNanos()))));
+        served -> served.requests.status(status -> served.succeed(served.answered(status))));
   }
 
   private long travelNanos() {
@@ -170,13 +174,86 @@ public final class ClientNetwork {
     return lossRate > 0 && Long.remainderUnsigned(random.nextLong(), WHOLE) < lossRate;
   }
 
+  /** A connection to the process that has this budget. */
+  private record Connection(OutboundBudget budget, OutboundBudget.Share share) {}
+
+  /** Calls take turns on a few connections, so they compete both for a share and for the budget. */
+  private OutboundBudget.Share nextConnection(SimNode node) {
+    OutboundBudget budget = Objects.requireNonNull(node.budget());
+    int slot = node.id().value() * CONNECTIONS_PER_NODE + calls++ % CONNECTIONS_PER_NODE;
+    Connection connection = connections.get(slot);
+    if (connection == null || connection.budget != budget) {
+      connection = new Connection(budget, budget.connect());
+      connections.put(slot, connection);
+    }
+    return connection.share;
+  }
+
+  /**
+   * The node's side of a call. Its response holds outbound memory until the call ends, so a lost
+   * response acts like a client that does not read.
+   */
+  private final class Served implements Responder<Reply.Answered> {
+    final Requests requests;
+    final KvService service;
+    private final Call call;
+    private final Allowance allowance;
+
+    Served(Call call, Requests requests) {
+      this.call = call;
+      this.requests = requests;
+      this.service = Objects.requireNonNull(call.node.service());
+      this.allowance = nextConnection(call.node).open(() -> call.answer(lost()));
+    }
+
+    long answerBy() {
+      return RequestDeadline.answerBy(
+          requests.nowNanos(), call.deadlineNanos - timeline.nowNanos());
+    }
+
+    Reply.Answered answered(Object result) {
+      NodeHeader header = requests.header();
+      long index = result instanceof KvAnswer.Result write ? write.index() : header.appliedIndex();
+      return new Reply.Answered(Reply.sighting(header), result, index, timeline.baseNanos());
+    }
+
+    @Override
+    public long sizeOf(Reply.Answered response) {
+      if (response.result() instanceof KvAnswer answer) {
+        return AnswerCodec.encode(answer).length();
+      }
+      return response.result() instanceof Reply.Sized sized ? sized.sizeBytes() : 0;
+    }
+
+    @Override
+    public Allowance allowance() {
+      return allowance;
+    }
+
+    @Override
+    public void succeed(Reply.Answered response) {
+      call.answer(response);
+    }
+
+    @Override
+    public void refuse(Refusal refusal) {
+      call.answer(Reply.refused(refusal, requests.header()));
+    }
+
+    /** Production contains such a failure; here it fails the seed. */
+    @Override
+    public void fail(RuntimeException failure) {
+      throw failure;
+    }
+  }
+
   /** A call that has no reply yet. */
   private final class Call {
     final SimNode node;
     private final Consumer<Reply> to;
     private final long deadlineNanos;
     private final Timeline.Event deadline;
-    private boolean arrived;
+    private @Nullable Served served;
     private boolean ended;
 
     Call(SimNode node, Consumer<Reply> to, long timeoutNanos) {
@@ -187,29 +264,24 @@ public final class ClientNetwork {
       open.add(this);
     }
 
-    void deliver(Consumer<Requests> task) {
+    void deliver(Consumer<Served> task) {
       if (!loses()) {
         timeline.after(travelNanos(), () -> arrive(task));
       }
     }
 
-    private void arrive(Consumer<Requests> task) {
+    private void arrive(Consumer<Served> task) {
       Requests requests = node.requests();
       if (ended) {
         return;
       }
       if (requests == null) {
-        Reply refused = Replies.failed(null, CopyFailure.notSent("connection refused"));
+        Reply refused = new Reply.Failed(null, CopyFailure.notSent("connection refused"));
         timeline.after(travelNanos(), () -> end(refused));
         return;
       }
-      arrived = true;
-      task.accept(requests);
-    }
-
-    long answerBy(Requests requests) {
-      long remaining = deadlineNanos - timeline.nowNanos();
-      return RequestDeadline.answerBy(requests.nowNanos(), remaining);
+      served = new Served(this, requests);
+      task.accept(served);
     }
 
     /** Sends the answer back. Called on the node's loop. */
@@ -229,6 +301,9 @@ public final class ClientNetwork {
         ended = true;
         deadline.cancel();
         open.remove(this);
+        if (served != null) {
+          served.allowance.close();
+        }
         to.accept(reply);
       }
     }

@@ -1,25 +1,31 @@
 package raftkv.simulation.client;
 
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.Step;
 import raftkv.node.contract.ReadRequest;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
+import raftkv.service.KvService;
 import raftkv.simulation.check.EventCounts;
 import raftkv.simulation.history.Call;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.TraceEvent;
-import raftkv.state.KvStateMachine;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
-import raftkv.state.model.ListQuery;
+import raftkv.state.model.RangeQuery;
+import raftkv.state.model.RangeResult;
 
 /** The reads of one client. */
 final class ClientReads {
   private static final long MAX_STALENESS_NANOS = 2 * Timeline.SECOND;
   private static final Call LOOK = new Call.Get();
+  private static final KeyRange ALL = KeyRange.prefix(Bytes.EMPTY);
+  private static final RangeQuery FIRST_PAGE = RangeQuery.page(ALL, 16, false, false);
+  private static final RangeQuery COUNT =
+      new RangeQuery(
+          ALL, 0, RangeQuery.Order.BY_KEY, RangeQuery.Filter.NONE, RangeQuery.Content.COUNT);
 
   private final SimClient client;
 
@@ -30,22 +36,25 @@ final class ClientReads {
   void begin() {
     long draw = client.draw(1, 100);
     String key = client.drawKey();
-    if (draw <= 60) {
-      Bytes bytes = PlannedWrite.bytes(key);
-      new Read(key, Kind.GET, machine -> new Seen(machine.get(bytes))).begin();
-    } else if (draw <= 80) {
-      Bytes bytes = PlannedWrite.bytes(key);
-      new Read(key, Kind.STALE, machine -> new Seen(machine.get(bytes))).begin();
-    } else if (draw <= 90) {
-      ListQuery all = new ListQuery(Bytes.EMPTY, null, 16, ListQuery.Counted.KEYS);
-      new Read(key, Kind.LOOK, machine -> machine.list(all)).begin();
+    RangeQuery one = RangeQuery.all(KeyRange.only(PlannedWrite.bytes(key)));
+    if (draw <= 80) {
+      new Read(key, draw <= 60 ? Kind.GET : Kind.STALE, one).begin();
     } else {
-      new Read(key, Kind.LOOK, machine -> machine.count(Bytes.EMPTY)).begin();
+      new Read(key, Kind.LOOK, draw <= 90 ? FIRST_PAGE : COUNT).begin();
     }
   }
 
-  /** The entry of a key, or null. */
-  private record Seen(@Nullable KvEntry entry) {}
+  private record Seen(RangeResult range) implements Reply.Sized {
+    /** The entry that a get found, or null. */
+    @Nullable KvEntry entry() {
+      return range.entries().isEmpty() ? null : range.entries().get(0);
+    }
+
+    @Override
+    public long sizeBytes() {
+      return Reply.sizeOf(range.entries());
+    }
+  }
 
   private enum Kind {
     GET,
@@ -56,7 +65,7 @@ final class ClientReads {
   /** A read that has not ended. */
   private final class Read implements PendingRequest.Completion {
     private final Kind kind;
-    private final Function<KvStateMachine, Object> view;
+    private final RangeQuery query;
     private final AnswerChecker.SentRequest asked;
     private final long request = client.nextRequest();
 
@@ -66,9 +75,9 @@ final class ClientReads {
     /** Half of the stale reads require the state after the last known write. */
     private final long minIndex;
 
-    Read(String key, Kind kind, Function<KvStateMachine, Object> view) {
+    Read(String key, Kind kind, RangeQuery query) {
       this.kind = kind;
-      this.view = view;
+      this.query = query;
       this.asked = client.asked(key, LOOK);
       this.minIndex = client.draw(0, 1) * client.shared().answers().acknowledgedIndex();
     }
@@ -83,7 +92,13 @@ final class ClientReads {
       client
           .shared()
           .network()
-          .read(to, consistency(), view, timeoutNanos, answer -> reply.accept(to, answer));
+          .scan(
+              to,
+              consistency(),
+              KvService.ANY_LEVEL,
+              (view, leases) -> new Seen(view.range(query, 0)),
+              timeoutNanos,
+              answer -> reply.accept(to, answer));
     }
 
     private ReadRequest.Consistency consistency() {
@@ -97,7 +112,10 @@ final class ClientReads {
       client.traced(TraceEvent.ANSWERED, request, 0, answer.index());
       boolean follower = answer.sighting().leaderId() != answer.sighting().nodeId();
       AnswerChecker answers = client.shared().answers();
-      if (answer.result() instanceof Seen seen) {
+      Seen seen = (Seen) answer.result();
+      if (kind == Kind.LOOK) {
+        answers.saw(asked, model -> model.seen(query, answer.index(), seen.range()));
+      } else {
         answers.saw(asked, seen.entry(), answer.index());
       }
       if (kind == Kind.STALE) {
@@ -109,7 +127,7 @@ final class ClientReads {
         return;
       }
       client.shared().eventCounts().count(EventCounts.Kind.READ_ON_FOLLOWER, follower ? 1 : 0);
-      if (answer.result() instanceof Seen seen) {
+      if (kind == Kind.GET) {
         answers.read(asked, PlannedWrite.valueOf(seen.entry()), answer.index());
       } else {
         answers.readAnswered(asked, answer.index());

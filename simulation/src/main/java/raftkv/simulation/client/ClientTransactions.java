@@ -4,15 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.Step;
 import raftkv.node.contract.ReadRequest;
 import raftkv.raft.Bytes;
+import raftkv.service.KvService;
 import raftkv.simulation.check.EventCounts;
 import raftkv.simulation.check.ReferenceModel;
 import raftkv.simulation.history.Call;
-import raftkv.state.KvStateMachine;
+import raftkv.state.ReadView;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.Compact;
 import raftkv.state.model.Compare;
@@ -193,7 +193,8 @@ final class ClientTransactions {
   private void read(long draw) {
     if (draw <= 10) {
       TxnBranches branches = random.reads();
-      new Read(new Question(NOW, machine -> Branch.read(machine, branches)), entries -> {}).begin();
+      new Read(new Question(NOW, (view, leases) -> Branch.read(view, branches)), entries -> {})
+          .begin();
     } else if (draw <= 15) {
       new Read(now(random.query()), entries -> {}).begin();
     } else {
@@ -201,18 +202,19 @@ final class ClientTransactions {
       RangeQuery query = draw <= 20 ? ACCOUNTS : draw <= 22 ? COUNTERS : random.query();
       client.shared().eventCounts().count(EventCounts.Kind.PAST_READ);
       ReadRequest.Consistency reached = new ReadRequest.Stale(index, 0);
-      new Read(new Question(reached, machine -> Seen.past(machine, query, index)), entries -> {})
+      new Read(
+              new Question(reached, (view, leases) -> Seen.past(view, query, index, leases)),
+              entries -> {})
           .begin();
     }
   }
 
   /** What a node is asked: how new its state has to be, and how to read it. */
   private record Question(
-      ReadRequest.Consistency consistency, Function<KvStateMachine, View> view) {}
+      ReadRequest.Consistency consistency, KvService.Scan<Integer, View> view) {}
 
   private static Question now(RangeQuery query) {
-    return new Question(
-        NOW, machine -> new Seen(query, 0, machine.now().range(query), machine.leases().count()));
+    return new Question(NOW, (view, leases) -> new Seen(query, 0, view.range(query, 0), leases));
   }
 
   /** What a read saw. */
@@ -223,15 +225,15 @@ final class ClientTransactions {
 
   /** A range at an earlier index, or at that of the state if it is 0. */
   private record Seen(RangeQuery query, long atIndex, RangeResult range, long leases)
-      implements View {
+      implements View, Reply.Sized {
+    @Override
+    public long sizeBytes() {
+      return Reply.sizeOf(range.entries());
+    }
 
-    static View past(KvStateMachine machine, RangeQuery query, long index) {
+    static View past(ReadView view, RangeQuery query, long index, long leases) {
       try {
-        return new Seen(
-            query,
-            index,
-            machine.view(Long.MAX_VALUE).range(query, index),
-            machine.leases().count());
+        return new Seen(query, index, view.range(query, index), leases);
       } catch (Rejection rejection) {
         return new Compacted(index, rejection.number());
       }
@@ -257,9 +259,9 @@ final class ClientTransactions {
 
   /** The result of a transaction that only reads. */
   private record Branch(TxnBranches branches, TxnResult result) implements View {
-    static View read(KvStateMachine machine, TxnBranches branches) {
+    static View read(ReadView view, TxnBranches branches) {
       try {
-        return new Branch(branches, machine.view(Long.MAX_VALUE).transaction(branches));
+        return new Branch(branches, view.transaction(branches));
       } catch (Rejection rejection) {
         throw new IllegalStateException("a read was refused: " + rejection.reason(), rejection);
       }
@@ -276,14 +278,6 @@ final class ClientTransactions {
     @Override
     public void check(ReferenceModel model, long stateIndex) {
       model.readPast(wanted, stateIndex, oldest);
-    }
-  }
-
-  /** The state of the node has level 1. */
-  private record TooEarly() implements View {
-    @Override
-    public void check(ReferenceModel model, long stateIndex) {
-      // Nothing was seen.
     }
   }
 
@@ -313,10 +307,11 @@ final class ClientTransactions {
       client
           .shared()
           .network()
-          .read(
+          .scan(
               to,
               question.consistency,
-              machine -> machine.history() == null ? new TooEarly() : question.view.apply(machine),
+              KvService.HISTORY_LEVEL,
+              question.view,
               timeoutNanos,
               answer -> reply.accept(to, answer));
     }

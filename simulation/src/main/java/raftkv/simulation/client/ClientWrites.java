@@ -6,7 +6,6 @@ import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.Step;
-import raftkv.node.contract.WriteRequest;
 import raftkv.raft.Bytes;
 import raftkv.simulation.check.EventCounts;
 import raftkv.simulation.history.Call;
@@ -98,12 +97,7 @@ final class ClientWrites {
       client
           .shared()
           .network()
-          .write(
-              endpoint,
-              command,
-              new WriteRequest(command, stamp != null, WriteRequest.Routing.ANY, 0),
-              timeoutNanos,
-              answer -> reply.accept(endpoint, answer));
+          .write(endpoint, command, timeoutNanos, answer -> reply.accept(endpoint, answer));
     }
 
     @Override
@@ -193,12 +187,7 @@ final class ClientWrites {
       client
           .shared()
           .network()
-          .write(
-              endpoint,
-              command,
-              new WriteRequest(command, true, WriteRequest.Routing.ANY, 0),
-              timeoutNanos,
-              answer -> reply.accept(endpoint, answer));
+          .write(endpoint, command, timeoutNanos, answer -> reply.accept(endpoint, answer));
     }
 
     @Override

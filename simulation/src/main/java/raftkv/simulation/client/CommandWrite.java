@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Step;
-import raftkv.node.contract.WriteRequest;
 import raftkv.raft.Bytes;
 import raftkv.simulation.check.EventCounts;
 import raftkv.simulation.history.Call;
@@ -72,16 +71,11 @@ final class CommandWrite implements PendingRequest.Completion {
   private void send(int copy, int endpoint, long timeoutNanos, BiConsumer<Integer, Reply> reply) {
     client.traced(TraceEvent.ASKED, copy, request, endpoint + 1);
     Bytes encoded = encoded();
-    boolean identified = identity.requestIdentity() != null;
+
     client
         .shared()
         .network()
-        .write(
-            endpoint,
-            encoded,
-            new WriteRequest(encoded, identified, WriteRequest.Routing.ANY, 0),
-            timeoutNanos,
-            answer -> reply.accept(endpoint, answer));
+        .write(endpoint, encoded, timeoutNanos, answer -> reply.accept(endpoint, answer));
   }
 
   @Override

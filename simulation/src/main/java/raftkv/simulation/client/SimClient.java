@@ -10,7 +10,6 @@ import raftkv.client.session.Questions;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.RetryPolicy;
 import raftkv.client.session.Sighting;
-import raftkv.node.contract.WriteRequest;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.check.EventCounts;
@@ -105,11 +104,7 @@ public final class SimClient {
   /** Sends a copy of a write and ignores its result. */
   void sendCopy(Bytes command, int endpoint) {
     shared.network.write(
-        endpoint,
-        command,
-        new WriteRequest(command, true, WriteRequest.Routing.ANY, 0),
-        behavior.timeoutNanos(),
-        reply -> learn(endpoint, reply.sighting()));
+        endpoint, command, behavior.timeoutNanos(), reply -> learn(endpoint, reply.sighting()));
   }
 
   /** Whether a write can begin now. Opens the first session if there is none. */

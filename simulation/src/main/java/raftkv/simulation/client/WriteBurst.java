@@ -1,7 +1,6 @@
 package raftkv.simulation.client;
 
 import raftkv.client.session.Outcome;
-import raftkv.node.contract.WriteRequest;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.simulation.history.Answer;
@@ -45,7 +44,6 @@ public final class WriteBurst {
     network.write(
         node.value() - 1,
         command,
-        new WriteRequest(command, false, WriteRequest.Routing.ANY, 0),
         TIMEOUT_NANOS,
         reply -> {
           if (reply instanceof Reply.Answered answer) {

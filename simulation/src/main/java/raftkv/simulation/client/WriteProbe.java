@@ -1,6 +1,5 @@
 package raftkv.simulation.client;
 
-import raftkv.node.contract.WriteRequest;
 import raftkv.raft.Bytes;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.CommandCodec;
@@ -41,12 +40,7 @@ public final class WriteProbe {
 
   /** Sends the write. */
   public void begin() {
-    network.write(
-        node - 1,
-        command,
-        new WriteRequest(command, false, WriteRequest.Routing.ANY, 0),
-        TIMEOUT_NANOS,
-        this::onReply);
+    network.write(node - 1, command, TIMEOUT_NANOS, this::onReply);
   }
 
   /** Whether the write was applied. */

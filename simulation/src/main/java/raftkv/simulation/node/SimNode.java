@@ -1,13 +1,19 @@
 package raftkv.simulation.node;
 
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.raft.NodeId;
+import raftkv.service.KvService;
+import raftkv.service.OutboundBudget;
 import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
+import raftkv.simulation.time.SimThread;
+import raftkv.simulation.time.SimWorker;
+import raftkv.simulation.time.Timeline;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.wal.RecoveredLog;
 
@@ -29,6 +35,8 @@ public final class SimNode {
   private @Nullable ProcessLifetime lifetime;
   private @Nullable SimEventLoop loop;
   private @Nullable Requests requests;
+  private @Nullable KvService service;
+  private @Nullable OutboundBudget budget;
   private int starts;
   private int newestLevel = 1;
 
@@ -118,13 +126,23 @@ public final class SimNode {
 
     @Override
     public void answers(Requests instead) {
-      requests = instead;
+      serve(instead, new KvStateMachine());
     }
 
     @Override
     public void runs(NodeRun run) {
       process = run;
-      requests = run.requests();
+      serve(run.requests(), run.machine());
+    }
+
+    private void serve(Requests node, KvStateMachine machine) {
+      Pressure pressure = environment.tuning().pressure();
+      SimEventLoop running = Objects.requireNonNull(loop);
+      SimThread reader = new SimThread(environment.timeline(), of, 2 * Timeline.MILLI);
+      requests = node;
+      budget = new OutboundBudget(running, pressure.outbound());
+      service =
+          new KvService(node, machine, running, budget, new SimWorker(reader), pressure.readWork());
     }
 
     @Override
@@ -156,6 +174,8 @@ public final class SimNode {
     process = null;
     loop = null;
     requests = null;
+    service = null;
+    budget = null;
     environment.network().processEnded(id(), how == End.KILLED);
     if (how == End.KILLED) {
       disk().kill();
@@ -220,6 +240,16 @@ public final class SimNode {
   /** The interface for requests; null while no process takes requests. */
   public @Nullable Requests requests() {
     return requests;
+  }
+
+  /** The request layer that both APIs use in production; null exactly when {@link #requests} is. */
+  public @Nullable KvService service() {
+    return service;
+  }
+
+  /** The memory for responses and watch events; null exactly when {@link #requests} is. */
+  public @Nullable OutboundBudget budget() {
+    return budget;
   }
 
   /** The event loop of the running process, or null. */
