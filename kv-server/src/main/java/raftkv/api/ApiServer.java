@@ -15,6 +15,8 @@ import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.EventLoop;
 import raftkv.service.KvService;
+import raftkv.service.watch.WatchLimits;
+import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvLimits;
 
@@ -57,7 +59,7 @@ public final class ApiServer {
       LongSupplier certificateEndMillis) {}
 
   /** What all APIs of a node have in common. */
-  public record Shared(KvService service, Errors errors, WatchTurns turns) {}
+  public record Shared(KvService service, Errors errors, WatchRegistry watches) {}
 
   /**
    * One API of the node.
@@ -89,8 +91,12 @@ public final class ApiServer {
     Errors errors = new Errors(node.endpoints(), node.electionNanos(), log);
     this.loop = node.loop();
     this.health = new HealthReporter(node.loop(), node.requests());
+    WatchLimits watchLimits = WatchLimits.forHeap(Runtime.getRuntime().maxMemory());
     this.shared =
-        new Shared(service, errors, new WatchTurns(node.requests(), node.machine(), loop));
+        new Shared(
+            service,
+            errors,
+            new WatchRegistry(service, node.requests(), node.machine(), loop, watchLimits));
     this.apis = factories.stream().map(factory -> factory.create(node, shared)).toList();
     MessageGuard guard = new MessageGuard(errors, log);
     OutboundGuard outbound = new OutboundGuard(service.budget(), node.connections(), loop);
@@ -126,7 +132,7 @@ public final class ApiServer {
 
   /** The number of open watches, of both APIs. Called on the loop. */
   public int watchCount() {
-    return shared.turns().watches.count();
+    return shared.watches().count();
   }
 
   /**
@@ -135,12 +141,17 @@ public final class ApiServer {
    */
   public void announceStop() {
     loop.execute(health::stop);
+    endStreams();
+  }
+
+  private void endStreams() {
     apis.forEach(api -> loop.execute(api.stop()));
+    loop.execute(shared.watches()::stop);
   }
 
   /** Stops the server. Calls that are still open after a short wait are cancelled. */
   public void stop() {
-    apis.forEach(api -> loop.execute(api.stop()));
+    endStreams();
     server.shutdown();
     try {
       if (!server.awaitTermination(SHUTDOWN_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {

@@ -57,7 +57,7 @@ public final class Errors {
   }
 
   /** The error of a call whose handler has thrown. */
-  StatusRuntimeException ofFailure(RuntimeException thrown) {
+  public StatusRuntimeException ofFailure(RuntimeException thrown) {
     if (thrown instanceof InvalidRequest invalid) {
       return invalid(invalid);
     }

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import raftkv.api.etcd.EtcdServices;
 import raftkv.api.kv.KvServices;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.Outcome;
@@ -29,6 +30,8 @@ import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
+import raftkv.service.watch.WatchLimits;
+import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.KvAnswer;
@@ -45,6 +48,7 @@ final class ServiceFixture implements AutoCloseable {
   final KvStateMachine machine = new KvStateMachine();
   final OutboundBudget budget = new OutboundBudget(loop, OutboundBudget.Limits.of(32 << 20));
   final ApiServer.Api api;
+  final WatchRegistry watches;
   final KvServiceGrpc.KvServiceBlockingStub kv;
   final ClusterServiceGrpc.ClusterServiceBlockingStub cluster;
 
@@ -67,9 +71,9 @@ final class ServiceFixture implements AutoCloseable {
     KvService service =
         new KvService(requests, machine, loop, budget, Runnable::run, KvService.READ_WORK_PER_TURN);
     ApiServer.Node node = node(endpoints);
-    api =
-        KvServices.of(
-            node, new ApiServer.Shared(service, errors, new WatchTurns(requests, machine, loop)));
+    watches = new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(64 << 20));
+    ApiServer.Shared shared = new ApiServer.Shared(service, errors, watches);
+    api = KvServices.of(node, shared);
     MessageGuard guard = new MessageGuard(errors, log);
     OutboundGuard outbound = new OutboundGuard(budget, node.connections(), loop);
     String name = InProcessServerBuilder.generateName();
@@ -81,6 +85,7 @@ final class ServiceFixture implements AutoCloseable {
               .addTransportFilter(outbound)
               .fallbackHandlerRegistry(new UnknownMethods(errors))
               .addServices(api.services().stream().map(guard::before).toList())
+              .addServices(EtcdServices.of(node, shared).services())
               .build()
               .start();
     } catch (IOException e) {

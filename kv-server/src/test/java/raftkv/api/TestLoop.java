@@ -6,8 +6,8 @@ import java.util.List;
 import raftkv.ports.EventLoop;
 
 /**
- * Runs tasks at once, in order, or holds them back until the test releases them. Timers run when
- * the test says so.
+ * Runs tasks at once, in order, or holds them back until the test releases them. Timers with a
+ * delay run when the test says so.
  */
 final class TestLoop implements EventLoop {
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
@@ -48,8 +48,16 @@ final class TestLoop implements EventLoop {
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
+    if (delayNanos == 0) {
+      execute(task);
+      return () -> tasks.remove(task);
+    }
     timers.add(task);
     return () -> timers.remove(task);
+  }
+
+  int timerCount() {
+    return timers.size();
   }
 
   /** Runs the timers that are set now. */

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
+import raftkv.proto.kv.v1.DeleteRangeRequest;
 import raftkv.proto.kv.v1.DeleteRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PutRequest;
@@ -173,12 +174,14 @@ class WatchStreamTest {
   @Test
   void largeReportsAreCutAndWaitForTheClient() {
     String value = "x".repeat(600 << 10);
-    long before = service.machine.appliedIndex();
     for (String key : List.of("a", "b", "c")) {
       put(key, value);
     }
+    long before = service.machine.appliedIndex();
+    service.kv.deleteRange(DeleteRangeRequest.newBuilder().setFrom("a").setTo("d").build());
 
-    Client client = new Client(WatchRequest.newBuilder().setFromIndex(before + 1), 2);
+    Client client =
+        new Client(WatchRequest.newBuilder().setFromIndex(before + 1).setWithPrevious(true), 2);
     assertThat(client.messages).hasSize(2);
     put("d", "1");
     client.call.request(10);
@@ -187,7 +190,7 @@ class WatchStreamTest {
     assertThat(client.messages)
         .extracting(WatchResponse::getMore)
         .startsWith(false, true, true, false);
-    assertThat(client.messages.get(3).getIndex()).isEqualTo(before + 3);
+    assertThat(client.messages.get(3).getIndex()).isEqualTo(before + 1);
   }
 
   @Test
@@ -235,7 +238,7 @@ class WatchStreamTest {
     assertThat(doubtful.end().reason()).isEqualTo("STATE_DIVERGED");
     assertThat(open.end().reason()).isEqualTo("STATE_DIVERGED");
 
-    service.loop.execute(service.api.stop());
+    service.loop.execute(service.watches::stop);
 
     assertThat(new Client(WatchRequest.newBuilder()).end().reason()).isEqualTo("NOT_READY");
   }

@@ -120,6 +120,7 @@ final class LevelTwo {
 
   /** Checks what is left when all clients have stopped. Nothing is broken any more. */
   void finish() {
+    watchers.forEach(Watcher::hurry);
     holders.forEach(LockHolder::stop);
     await(SILENT_NANOS, "a silent lease does not end", this::hasNoLease);
     if (draw(0, 1) == 0) {

@@ -8,10 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
 import raftkv.api.Caller;
-import raftkv.api.WatchTurns;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.EventLoop;
+import raftkv.ports.Refusal;
 import raftkv.proto.etcd.election.CampaignRequest;
 import raftkv.proto.etcd.election.CampaignResponse;
 import raftkv.proto.etcd.election.ElectionGrpc;
@@ -23,6 +23,8 @@ import raftkv.proto.etcd.election.ProclaimResponse;
 import raftkv.proto.etcd.election.ResignRequest;
 import raftkv.proto.etcd.election.ResignResponse;
 import raftkv.raft.Bytes;
+import raftkv.service.watch.ChangeFeed;
+import raftkv.service.watch.WatchRegistry;
 import raftkv.state.model.Compare;
 import raftkv.state.model.Compare.Property;
 import raftkv.state.model.Compare.Relation;
@@ -38,7 +40,6 @@ import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 import raftkv.state.model.TxnStep.LeaseChange;
 import raftkv.state.store.History;
-import raftkv.state.watch.Watch;
 
 /** etcd's service Election: the leader has the first place in a {@link WaitingLine}. */
 final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
@@ -47,13 +48,13 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
 
   private final EtcdNode node;
   private final EventLoop loop;
-  private final WatchTurns turns;
+  private final WatchRegistry watches;
   private final WaitingLine line;
 
-  ElectionCalls(EtcdNode node, EventLoop loop, WatchTurns turns, WaitingLine line) {
+  ElectionCalls(EtcdNode node, EventLoop loop, WatchRegistry watches, WaitingLine line) {
     this.node = node;
     this.loop = loop;
-    this.turns = turns;
+    this.watches = watches;
     this.line = line;
   }
 
@@ -163,10 +164,10 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
   }
 
   /** Tells a client of each new leader, and of each new value of the leader. */
-  private final class Observer implements Watch.Receiver {
+  private final class Observer implements ChangeFeed.Listener {
     private final LeaderRequest request;
     private final ServerCallStreamObserver<LeaderResponse> call;
-    private @Nullable Watch watch;
+    private @Nullable ChangeFeed watch;
     private long toldIndex;
     private boolean closed;
 
@@ -189,9 +190,8 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
               return;
             }
             KeyRange all = WaitingLine.below(Bytes.wrap(request.getName().toByteArray()));
-            watch = turns.watches.open(all, node.revision() + 1, this);
+            watch = watches.follow(all, node.revision() + 1, this);
             tell();
-            turns.serve();
           });
     }
 
@@ -206,24 +206,22 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
     void close() {
       closed = true;
       if (watch != null) {
-        turns.watches.close(watch);
+        watch.close();
       }
     }
 
     /** Only the newest state is told, so nothing waits for a slow client. */
     @Override
-    public boolean isReady() {
+    public boolean changes(List<History.Change> changes) {
+      tell();
       return true;
     }
 
     @Override
-    public void changes(long through, List<History.Change> changes) {
-      tell();
-    }
-
-    @Override
-    public void compacted(long oldest) {
-      begin();
+    public void ended(Refusal refusal) {
+      if (refusal.reason() == Refusal.Reason.COMPACTED) {
+        begin();
+      }
     }
   }
 }

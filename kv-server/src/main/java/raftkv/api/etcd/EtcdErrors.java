@@ -23,6 +23,7 @@ enum EtcdErrors {
   TTL_TOO_LARGE(Code.OUT_OF_RANGE, "too large lease TTL"),
   TOO_MANY_REQUESTS(Code.RESOURCE_EXHAUSTED, "too many requests"),
   NO_LEADER(Code.UNAVAILABLE, "no leader"),
+  STOPPED(Code.UNAVAILABLE, "server stopped"),
   LEADER_CHANGED(Code.UNAVAILABLE, "leader changed"),
   TIMED_OUT(Code.UNAVAILABLE, "request timed out"),
   CORRUPT(Code.DATA_LOSS, "corrupt cluster"),

@@ -5,7 +5,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.stream.Stream;
 import raftkv.api.ApiServer;
-import raftkv.api.WatchTurns;
+import raftkv.service.watch.WatchRegistry;
 
 /** All services of etcd's API on one node. */
 public final class EtcdServices {
@@ -14,19 +14,19 @@ public final class EtcdServices {
   /** Creates the services. */
   public static ApiServer.Api of(ApiServer.Node server, ApiServer.Shared shared) {
     EtcdNode node = new EtcdNode(server, shared);
-    WatchTurns turns = shared.turns();
-    WaitingLine line = new WaitingLine(node, turns, server.loop());
+    WatchRegistry watches = shared.watches();
+    WaitingLine line = new WaitingLine(node, watches, server.loop());
     List<ServerServiceDefinition> services =
         guarded(
             server,
             new KvCalls(node, server.limits()).bindService(),
-            new WatchCalls(node, server.loop(), turns).service(),
+            new WatchCalls(node, shared).bindService(),
             new LeaseCalls(node).bindService(),
             new ClusterCalls(node, server.endpoints()).bindService(),
             new MaintenanceCalls(node, server.loop()).bindService(),
             new AuthCalls(node).bindService(),
             new LockCalls(node, line).bindService(),
-            new ElectionCalls(node, server.loop(), turns, line).bindService());
+            new ElectionCalls(node, server.loop(), watches, line).bindService());
     return new ApiServer.Api(services, () -> {});
   }
 

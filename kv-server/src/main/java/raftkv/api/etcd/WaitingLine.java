@@ -7,9 +7,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Caller;
 import raftkv.api.LeaseIds;
-import raftkv.api.WatchTurns;
 import raftkv.ports.EventLoop;
+import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
+import raftkv.service.watch.ChangeFeed;
+import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Compare;
 import raftkv.state.model.Compare.Property;
@@ -28,7 +30,6 @@ import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 import raftkv.state.model.TxnStep.LeaseChange;
 import raftkv.state.store.History;
-import raftkv.state.watch.Watch;
 
 /**
  * Clients in line under a name, for locks and elections. Each has a key below the name, which ends
@@ -39,12 +40,12 @@ final class WaitingLine {
   private static final long SESSION_MILLIS = 60_000;
 
   private final EtcdNode node;
-  private final WatchTurns turns;
+  private final WatchRegistry watches;
   private final EventLoop loop;
 
-  WaitingLine(EtcdNode node, WatchTurns turns, EventLoop loop) {
+  WaitingLine(EtcdNode node, WatchRegistry watches, EventLoop loop) {
     this.node = node;
-    this.turns = turns;
+    this.watches = watches;
     this.loop = loop;
   }
 
@@ -154,9 +155,9 @@ final class WaitingLine {
   }
 
   /** Watches keys until one of them changes. */
-  private final class FirstChange implements Watch.Receiver {
+  private final class FirstChange implements ChangeFeed.Listener {
     private final Runnable next;
-    private final java.util.ArrayList<Watch> open = new java.util.ArrayList<>();
+    private final java.util.ArrayList<ChangeFeed> open = new java.util.ArrayList<>();
     private boolean done;
 
     FirstChange(Runnable next) {
@@ -165,29 +166,26 @@ final class WaitingLine {
 
     void watch(List<Bytes> keys) {
       long from = node.revision() + 1;
-      keys.forEach(key -> open.add(turns.watches.open(KeyRange.only(key), from, this)));
-      turns.serve();
+      keys.forEach(key -> open.add(watches.follow(KeyRange.only(key), from, this)));
     }
 
     @Override
-    public boolean isReady() {
+    public boolean changes(List<History.Change> changes) {
+      end();
       return true;
     }
 
     @Override
-    public void changes(long through, List<History.Change> changes) {
-      end();
-    }
-
-    @Override
-    public void compacted(long oldest) {
-      end();
+    public void ended(Refusal refusal) {
+      if (refusal.reason() == Refusal.Reason.COMPACTED) {
+        end();
+      }
     }
 
     private void end() {
       if (!done) {
         done = true;
-        open.forEach(turns.watches::close);
+        open.forEach(ChangeFeed::close);
         node.requests.whenTurnEnds(next);
       }
     }

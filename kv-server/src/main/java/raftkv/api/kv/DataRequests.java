@@ -3,7 +3,6 @@ package raftkv.api.kv;
 import com.google.protobuf.MessageLite;
 import io.grpc.StatusRuntimeException;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import raftkv.api.ApiServer;
 import raftkv.api.Caller;
@@ -127,22 +126,5 @@ final class DataRequests {
   <A> void scan(
       ReadRequest request, int level, Caller<A> caller, KvService.Scan<ResponseHeader, A> scan) {
     service.scan(request, level, responder(caller), this::header, scan);
-  }
-
-  /** Runs the action once a state with history may be read, or fails the call. */
-  void whenRaised(ReadRequest request, Consumer<StatusRuntimeException> failure, Runnable action) {
-    Caller<Runnable> caller =
-        new Caller<>() {
-          @Override
-          public void succeed(Runnable next) {
-            next.run();
-          }
-
-          @Override
-          public void fail(StatusRuntimeException status) {
-            failure.accept(status);
-          }
-        };
-    service.read(request, KvService.HISTORY_LEVEL, responder(caller), machine -> action);
   }
 }

@@ -11,15 +11,11 @@ public final class KvServices {
   public static ApiServer.Api of(ApiServer.Node node, ApiServer.Shared shared) {
     DataRequests data = new DataRequests(node, shared);
     Pipelines pipelines = new Pipelines(node.loop(), node.requests(), data, shared.errors());
-    WatchStreams watches =
-        new WatchStreams(node.requests(), node.machine(), node.loop(), data, shared.turns());
+    WatchStreams watches = new WatchStreams(node.requests(), data, shared.watches());
     return new ApiServer.Api(
         List.of(
             new KvCalls(node.requests(), data, pipelines, watches).bindService(),
             new ClusterCalls(node, shared.errors()).bindService()),
-        () -> {
-          pipelines.stop();
-          watches.stop();
-        });
+        pipelines::stop);
   }
 }

@@ -1,81 +1,161 @@
 package raftkv.api.kv;
 
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
 import raftkv.api.Call;
-import raftkv.api.WatchTurns;
+import raftkv.api.InvalidRequest;
+import raftkv.api.OutboundCall;
 import raftkv.node.contract.Requests;
-import raftkv.ports.EventLoop;
 import raftkv.ports.Refusal;
+import raftkv.proto.kv.v1.Entry;
+import raftkv.proto.kv.v1.WatchEvent;
 import raftkv.proto.kv.v1.WatchRequest;
 import raftkv.proto.kv.v1.WatchResponse;
-import raftkv.state.KvStateMachine;
+import raftkv.raft.Bytes;
+import raftkv.service.watch.ClientWatch;
+import raftkv.service.watch.EventCache;
+import raftkv.service.watch.Subscription;
+import raftkv.service.watch.WatchRegistry;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.Rejection;
+import raftkv.state.store.History;
+import raftkv.state.watch.Batch;
+import raftkv.state.watch.Selection;
 
-/** The open calls of {@code Watch}. A node that stops ends them. */
+/** The method {@code Watch}: each call is a {@link Subscription} with one watch. */
 final class WatchStreams {
-  final Requests requests;
-  final KvStateMachine machine;
-  final EventLoop loop;
-  final DataRequests data;
-  final WatchTurns turns;
+  private final Requests requests;
+  private final DataRequests data;
+  private final WatchRegistry registry;
+  private final EventCache<WatchEvent> events = new EventCache<>(WatchStreams::event);
 
-  /** Owned by the loop, like the flag below. */
-  private final Set<WatchStream> open = new LinkedHashSet<>();
-
-  private boolean stopped;
-
-  WatchStreams(
-      Requests requests,
-      KvStateMachine machine,
-      EventLoop loop,
-      DataRequests data,
-      WatchTurns turns) {
+  WatchStreams(Requests requests, DataRequests data, WatchRegistry registry) {
     this.requests = requests;
-    this.machine = machine;
-    this.loop = loop;
     this.data = data;
-    this.turns = turns;
+    this.registry = registry;
   }
 
-  /** Begins a watch. Runs on gRPC's thread, inside the handler. */
+  /** Starts a watch, inside the call's handler. */
   void open(WatchRequest request, ServerCallStreamObserver<WatchResponse> responses) {
-    data.errors()
-        .answer(
-            responses::onError,
-            () -> {
-              WatchStream stream = new WatchStream(this, request, responses);
-              responses.setOnReadyHandler(() -> loop.execute(stream::onReady));
-              responses.setOnCancelHandler(() -> loop.execute(stream::close));
-              long answerBy = Call.answerBy(requests.nowNanos());
-              loop.execute(() -> opened(stream, answerBy));
-            });
+    data.errors().answer(responses::onError, () -> subscribe(request, responses));
   }
 
-  private void opened(WatchStream stream, long answerBy) {
-    if (stopped) {
-      stream.fail(stopping());
-    } else {
-      open.add(stream);
-      stream.begin(answerBy);
+  private void subscribe(WatchRequest request, ServerCallStreamObserver<WatchResponse> responses) {
+    ClientWatch.Request watch = parse(request);
+    Stream stream = new Stream(request, responses);
+    Subscription subscription = registry.subscribe(OutboundCall.current().allowance(), stream);
+    responses.setOnCancelHandler(subscription::close);
+    responses.setOnCloseHandler(subscription::close);
+    Refusal refusal =
+        subscription.create(watch, Call.answerBy(requests.nowNanos()), stream).refusal();
+    if (refusal != null) {
+      stream.ended(refusal);
     }
   }
 
-  void closed(WatchStream stream) {
-    open.remove(stream);
+  private ClientWatch.Request parse(WatchRequest request) {
+    KeyRange keys =
+        new KeySelection(
+                request.getKeysCase() == WatchRequest.KeysCase.KEY ? request.getKey() : null,
+                request.getKeysCase() == WatchRequest.KeysCase.PREFIX ? request.getPrefix() : null,
+                request.getFrom(),
+                request.getTo())
+            .orAll(data.fields());
+    InvalidRequest.unlessNumber(request.getFromIndex(), "from_index");
+    Selection selection = new Selection(keys, true, true, request.getWithPrevious(), true);
+    return new ClientWatch.Request(selection, request.getFromIndex(), true);
   }
 
-  /** Ends all watches. Their clients go on at another node. Runs on the loop. */
-  void stop() {
-    if (!stopped) {
-      stopped = true;
-      List.copyOf(open).forEach(stream -> stream.fail(stopping()));
+  private static WatchEvent event(History.Change change, boolean withPrevious) {
+    WatchEvent.Builder event = WatchEvent.newBuilder();
+    KvEntry before = change.before();
+    if (before != null && withPrevious) {
+      event.setPrevious(EntryMessages.entry(before));
     }
+    KvEntry after = change.after();
+    if (after != null) {
+      return event.setEntry(EntryMessages.entry(after)).build();
+    }
+    Entry.Builder deleted = EntryMessages.key(Bytes.wrap(change.key()));
+    return event.setDeleted(true).setEntry(deleted.setModIndex(change.index())).build();
   }
 
-  private StatusRuntimeException stopping() {
-    return data.errors().of(Refusal.notReady("stopping"), requests::header);
+  /** One call. Each message names the index at which the one before it ended. */
+  private final class Stream implements Subscription.Listener, ClientWatch.Receiver {
+    private final String clusterId;
+    private final boolean withPrevious;
+    private final ServerCallStreamObserver<WatchResponse> responses;
+    private long sentThrough;
+    private boolean closed;
+
+    Stream(WatchRequest request, ServerCallStreamObserver<WatchResponse> responses) {
+      this.clusterId = request.getClusterId();
+      this.withPrevious = request.getWithPrevious();
+      this.responses = responses;
+    }
+
+    @Override
+    public void started(long from, boolean available) {
+      // The indexes of another cluster mean something else.
+      InvalidRequest.unless(
+          clusterId.isEmpty() || clusterId.equals(String.valueOf(requests.header().clusterId())),
+          "CLUSTER_MISMATCH",
+          "cluster_id",
+          "this node belongs to another cluster: list the keys again");
+      sentThrough = from - 1;
+      if (available) {
+        progress(sentThrough);
+      }
+    }
+
+    @Override
+    public void events(Batch batch) {
+      send(
+          WatchResponse.newBuilder()
+              .setIndex(batch.through())
+              .setMore(batch.more())
+              .addAllEvents(events.eventsOf(batch.changes(), withPrevious)));
+    }
+
+    @Override
+    public void progress(long through) {
+      send(WatchResponse.newBuilder().setIndex(through));
+    }
+
+    private void send(WatchResponse.Builder message) {
+      responses.onNext(message.setHeader(data.header()).setPrevIndex(sentThrough).build());
+      if (!message.getMore()) {
+        sentThrough = message.getIndex();
+      }
+    }
+
+    @Override
+    public void compacted(long oldest) {
+      ended(new Rejection(Rejection.Reason.COMPACTED, oldest).answer(0).refusal());
+    }
+
+    @Override
+    public void tooLarge(Refusal refusal) {
+      ended(refusal);
+    }
+
+    /** The client continues at another node. */
+    @Override
+    public boolean waitsForNode() {
+      return false;
+    }
+
+    @Override
+    public void ended(Refusal refusal) {
+      failed(data.errors().of(refusal, requests::header));
+    }
+
+    @Override
+    public void failed(RuntimeException failure) {
+      if (!closed) {
+        closed = true;
+        responses.onError(data.errors().ofFailure(failure));
+      }
+    }
   }
 }

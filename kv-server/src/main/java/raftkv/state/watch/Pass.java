@@ -1,95 +1,122 @@
 package raftkv.state.watch;
 
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import raftkv.state.store.History;
 
 /**
- * Watches that look at the same changes together. Each change is looked at once for all of them.
+ * One walk through the history for a group of watches. It looks each change up once, and notes it
+ * in the watches that it concerns. It never waits for them, and can stop after any change.
  */
 final class Pass {
-  final WatchIndex watches = new WatchIndex();
+  /** Bounds the updates of the index that one change causes. */
+  private static final int MAX_SET_ASIDE = 64;
 
-  /** The index of the next change to look at. */
-  long next;
+  private final WatchIndex index = new WatchIndex();
 
-  Pass(long next) {
-    this.next = next;
+  /** Set aside until they catch up, so that stalled watches do not slow the pass down. */
+  private final Set<Watch> searching = new LinkedHashSet<>();
+
+  private final List<Watch> toSetAside = new ArrayList<>();
+
+  /** The number of the next change to match. */
+  long number;
+
+  /** The number of the first change of its revision. Watches read only the changes before this. */
+  long revisionStart;
+
+  /** Every change up to this index has been matched. */
+  long through;
+
+  /** Whether the history no longer has the change at {@link #number}. */
+  boolean abandoned;
+
+  /** The watches to notify when the current revision is complete. */
+  private final List<Watch> concerned = new ArrayList<>();
+
+  /** Places the pass at the start of a revision. */
+  void moveTo(long start, long indexBefore) {
+    number = start;
+    revisionStart = start;
+    through = indexBefore;
+    concerned.clear();
+  }
+
+  boolean isEmpty() {
+    return index.isEmpty() && searching.isEmpty();
+  }
+
+  /** Returns one of the watches. */
+  Watch any() {
+    return index.isEmpty() ? searching.iterator().next() : index.any();
   }
 
   void add(Watch watch) {
     watch.pass = this;
-    watches.add(watch);
+    index.add(watch);
   }
 
-  /** Removes a watch, which remembers how far it has come. */
   void remove(Watch watch) {
-    watch.next = Math.max(watch.next, next);
     watch.pass = null;
-    watches.remove(watch);
-  }
-
-  /**
-   * Removes the watches that need changes which the history does not have any more. The others go
-   * on.
-   */
-  List<Watch> takeThoseCompacted(History.View history) {
-    if (next >= history.oldest) {
-      return List.of();
+    if (!searching.remove(watch)) {
+      index.remove(watch);
     }
-    List<Watch> compacted = watches.all();
-    compacted.removeIf(watch -> watch.next >= history.oldest);
-    compacted.forEach(this::remove);
-    next = history.oldest;
-    return compacted;
+  }
+
+  void resumeMatching(Watch watch) {
+    if (searching.remove(watch)) {
+      index.add(watch);
+    }
+  }
+
+  void notifyAfterRevision(Watch watch) {
+    concerned.add(watch);
   }
 
   /**
-   * Looks at the next changes and reports them. The changes of one index stay together.
+   * Matches changes until the quota is spent.
    *
-   * @param newest the index of the state
-   * @param maxChanges the number of changes after which the pass stops
-   * @return the watches that have got a report
+   * @param end the number at which to stop, between two revisions
+   * @param appliedIndex the index of the state
    */
-  Set<Watch> run(History.View history, long newest, int maxChanges) {
-    Set<Watch> touched = new LinkedHashSet<>();
-    if (watches.size() == 0) {
-      next = Math.max(next, newest + 1);
-      return touched;
-    }
-    long number = history.numberOf(next);
-    int looked = 0;
-    while (number < history.end) {
+  void run(History.View history, long end, long appliedIndex, Quota quota) {
+    while (number < end && !quota.isSpent()) {
       History.Change change = history.at(number);
-      if (looked >= maxChanges && change.index() >= next) {
-        break;
-      }
-      watches.find(
-          change.key(),
-          watch -> {
-            if (change.index() >= watch.next) {
-              watch.found.add(change);
-              touched.add(watch);
-            }
-          });
-      next = change.index() + 1;
+      quota.spend(1 + index.find(change.key(), watch -> note(watch, change)));
+      setAside(quota);
       number++;
-      looked++;
+      if (number == end || history.indexOf(number) != change.index()) {
+        concerned.forEach(this::notifyOwner);
+        moveTo(number, change.index());
+      }
     }
-    if (number == history.end) {
-      next = Math.max(next, newest + 1);
-    }
-    touched.forEach(this::report);
-    return touched;
+    through = number == history.end ? appliedIndex : history.indexOf(number) - 1;
   }
 
-  private void report(Watch watch) {
-    List<History.Change> changes = List.copyOf(watch.found);
-    watch.found.clear();
-    if (!watch.closed) {
-      watch.next = next;
-      watch.receiver.changes(next - 1, changes);
+  private void note(Watch watch, History.Change change) {
+    if (watch.isSearching()) {
+      if (toSetAside.size() < MAX_SET_ASIDE) {
+        toSetAside.add(watch);
+      }
+    } else if (watch.note(change, number, revisionStart)) {
+      notifyAfterRevision(watch);
+    }
+  }
+
+  private void setAside(Quota quota) {
+    for (Watch watch : toSetAside) {
+      index.remove(watch);
+      searching.add(watch);
+      quota.spendOperation();
+    }
+    toSetAside.clear();
+  }
+
+  private void notifyOwner(Watch watch) {
+    if (watch.pass == this) {
+      watch.onDue.run();
     }
   }
 }

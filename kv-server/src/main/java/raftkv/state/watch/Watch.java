@@ -2,55 +2,198 @@ package raftkv.state.watch;
 
 import java.util.ArrayList;
 import java.util.List;
-import raftkv.state.model.KeyRange;
+import org.jspecify.annotations.Nullable;
+import raftkv.raft.Check;
 import raftkv.state.store.History;
 
-/** One watch: a range, and the first index that its receiver has not seen. Owned by the loop. */
+/**
+ * A cursor over the history (safety rule 9.3). A {@link Pass} notes where its changes are. Its
+ * owner calls {@link #peek} and, if it can send the batch, {@link #advance}. It refers to no
+ * entries in between, so it can pause anywhere at no cost. Owned by the loop.
+ */
 public final class Watch {
-  /** Receives what a watch reports. Methods must neither block nor throw. */
-  public interface Receiver {
-    /**
-     * Whether the receiver takes more at present. If not, {@link Watches#isReady} has to follow.
-     */
-    boolean isReady();
+  final long id;
+  final Selection selection;
+  final Runnable onDue;
 
-    /**
-     * Reports changes in log order. The changes of one index are never split.
-     *
-     * @param through every change of the range up to this index has been reported now
-     */
-    void changes(long through, List<History.Change> changes);
+  /** Null once the watch is closed, or if its start was compacted. */
+  @Nullable Pass pass;
 
-    /** Ends the watch: changes that it has not reported are gone. */
-    void compacted(long oldest);
+  private final Watches watches;
+  private final Backlog backlog = new Backlog();
+
+  /** Every change before this index has been reported. */
+  private long next;
+
+  /** How many changes at index {@link #next} have been reported in fragments. */
+  private int fragmented;
+
+  /** How many of those a new pass has yet to skip. */
+  private int toSkip;
+
+  private boolean closed;
+
+  Watch(Watches watches, long id, Selection selection, long from, Runnable onDue) {
+    this.watches = watches;
+    this.id = id;
+    this.selection = selection;
+    this.next = from;
+    this.onDue = onDue;
   }
 
-  final KeyRange range;
-  final Receiver receiver;
+  /** Whether changes that the watch has not reported are gone. Its owner must then close it. */
+  public boolean isCompacted() {
+    if (pass == null) {
+      return !closed;
+    }
+    return !pass.abandoned && backlog.first() < watches.history().firstHeld;
+  }
 
-  /** The changes found in the present pass. */
-  final List<History.Change> found = new ArrayList<>();
-
-  /** The lowest index to report. Exact while the watch is in no pass. */
-  long next;
-
-  /** The pass that the watch belongs to, or null. */
-  @org.jspecify.annotations.Nullable Pass pass;
-
-  boolean closed;
-
-  Watch(KeyRange range, long from, Receiver receiver) {
-    this.range = range;
-    this.next = from;
-    this.receiver = receiver;
+  /** Whether there is something to {@link #peek} at, unless the watch is compacted. */
+  public boolean hasUnread() {
+    return pass != null && !pass.abandoned && backlog.first() < pass.revisionStart;
   }
 
   /**
-   * The index up to which every change of the range has been reported. Negative if the watch has
-   * not begun, or waits for its receiver.
+   * Whether the watch has reported exactly the changes up to {@link Watches#matchedThrough}. False
+   * until this node reaches its start.
    */
-  public long reportedThrough() {
-    Pass present = pass;
-    return present == null || next > present.next ? -1 : present.next - 1;
+  public boolean isSynced() {
+    return watches.isLive(pass)
+        && !hasUnread()
+        && !isInRevision()
+        && next - 1 <= watches.matchedThrough();
+  }
+
+  /** Whether some fragments of a revision have been reported, but not the last. */
+  public boolean isInRevision() {
+    return fragmented > 0;
+  }
+
+  /**
+   * Returns the next changes without moving the cursor.
+   *
+   * @param maxBytes exceeded only by a single event, or a single revision that may not be split
+   */
+  public Batch peek(long maxBytes, Quota quota) {
+    Pass matched = Check.present(pass, "a watch with unread changes is in a pass");
+    History.View history = watches.history();
+    Batch first = revisionAt(history, backlog.first(), fragmentBytes(maxBytes), quota);
+    if (first.more() || isInRevision()) {
+      return first;
+    }
+    List<History.Change> changes = new ArrayList<>(first.changes());
+    long bytes = first.bytes();
+    long number = first.resumeAt();
+    while (number < matched.revisionStart && !quota.isSpent()) {
+      Batch revision = revisionAt(history, number, maxBytes - bytes, quota);
+      if (revision.more() || bytes + revision.bytes() > maxBytes) {
+        break;
+      }
+      changes.addAll(revision.changes());
+      bytes += revision.bytes();
+      number = revision.resumeAt();
+    }
+    long through = number < matched.revisionStart ? history.indexOf(number) - 1 : matched.through;
+    return new Batch(changes, bytes, through, false, number);
+  }
+
+  private long fragmentBytes(long maxBytes) {
+    return selection.fragments() ? maxBytes : Long.MAX_VALUE;
+  }
+
+  /** Reads the rest of one revision, or as much of it as fits, but at least one event. */
+  private Batch revisionAt(History.View history, long start, long maxBytes, Quota quota) {
+    long index = history.indexOf(start);
+    List<History.Change> changes = new ArrayList<>();
+    long bytes = 0;
+    long number = start;
+    while (number < history.end && history.indexOf(number) == index) {
+      quota.spend(1);
+      History.Change change = history.at(number);
+      if (selection.includes(change)) {
+        long size = selection.eventBytes(change);
+        if (bytes > 0 && bytes + size > maxBytes) {
+          return new Batch(changes, bytes, index, true, number);
+        }
+        changes.add(change);
+        bytes += size;
+      }
+      number = backlog.ceiling(number + 1);
+    }
+    return new Batch(changes, bytes, index, false, number);
+  }
+
+  /** Moves the cursor past the batch that {@link #peek} has just returned. */
+  public void advance(Batch batch) {
+    next = batch.more() ? batch.through() : batch.through() + 1;
+    fragmented = batch.more() ? fragmented + batch.changes().size() : 0;
+    Pass matched = Check.present(pass, "a watch with unread changes is in a pass");
+    if (batch.resumeAt() >= matched.number) {
+      clearBacklog();
+      matched.resumeMatching(this);
+    } else {
+      backlog.startAt(batch.resumeAt());
+      if (!hasUnread()) {
+        matched.notifyAfterRevision(this);
+      }
+    }
+  }
+
+  /** Ends the watch. May be called more than once. */
+  public void close() {
+    if (!closed) {
+      closed = true;
+      rewind();
+      watches.onClosed();
+    }
+  }
+
+  /** Whether the watch is so far behind that it searches the history by itself. */
+  boolean isSearching() {
+    return backlog.hasOverflowed();
+  }
+
+  /**
+   * Notes a change of a key in the range.
+   *
+   * @return whether it is the first one that the watch has to report of its revision
+   */
+  boolean note(History.Change change, long number, long revisionStart) {
+    if (change.index() < next || !selection.includesKindOf(change)) {
+      return false;
+    }
+    if (toSkip > 0) {
+      toSkip--;
+      return false;
+    }
+    if (backlog.isEmpty()) {
+      next = change.index();
+      watches.backlogs++;
+    }
+    boolean isFirst = backlog.ceiling(revisionStart) == Backlog.NONE;
+    backlog.add(number);
+    return isFirst;
+  }
+
+  /** Leaves the pass and forgets what it noted. Returns the index at which another has to start. */
+  long rewind() {
+    Pass left = pass;
+    if (left != null) {
+      if (backlog.isEmpty()) {
+        next = Math.max(next, left.through + 1);
+      }
+      left.remove(this);
+    }
+    clearBacklog();
+    toSkip = fragmented;
+    return next;
+  }
+
+  private void clearBacklog() {
+    if (!backlog.isEmpty()) {
+      backlog.clear();
+      watches.backlogs--;
+    }
   }
 }

@@ -1,118 +1,174 @@
 package raftkv.state.watch;
 
-import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
-import raftkv.state.model.KeyRange;
+import raftkv.raft.Check;
+import raftkv.state.KvStateMachine;
 import raftkv.state.store.History;
+import raftkv.state.store.Hold;
 
 /**
- * All watches of a node. Those that are up to date look at each change together. Those that are
- * behind, because they began in the past or their receiver is slow, catch up in a second pass over
- * the history. Owned by the loop.
+ * Matches the changes of a state with its watches. Each watch is in one {@link Pass}:
+ *
+ * <pre>
+ *   starts in the past ──► waiting ──► catching up ──► live ◄── starts now or later
+ * </pre>
+ *
+ * <p>A pass is abandoned if the history outruns it, or a snapshot replaces the state. Its watches
+ * then start again where they were, or are compacted. Owned by the loop.
  */
 public final class Watches {
-  /** The maximum number of changes that one turn looks at for the watches that are behind. */
-  private static final int CHANGES_A_TURN = 2_000;
+  private final KvStateMachine machine;
+  private final Queue<Pass> abandoned = new ArrayDeque<>();
+  private Pass live = new Pass();
+  private Pass catchingUp = new Pass();
+  private Pass waiting = new Pass();
 
-  private final Pass live = new Pass(0);
-  private @Nullable Pass behind;
+  /** The hold of the history that the passes refer to. */
+  private @Nullable Hold hold;
 
-  /** Watches that are behind and join the next pass. */
-  private final Set<Watch> waiting = new LinkedHashSet<>();
+  private long nextId;
+  private int count;
 
-  /** Watches whose receiver takes nothing at present. */
-  private final Set<Watch> paused = new LinkedHashSet<>();
+  /** The number of watches with unread changes. */
+  int backlogs;
+
+  /** The state must have a history by the time a watch is opened. */
+  public Watches(KvStateMachine machine) {
+    this.machine = machine;
+  }
 
   /**
-   * Begins a watch.
+   * Opens a watch.
    *
    * @param from the first index to report. It may be in the past or not reached yet
+   * @param onDue called when the watch gains unread changes or is compacted, possibly before this
+   *     method returns. It must only take note, and not use any watch
    */
-  public Watch open(KeyRange range, long from, Watch.Receiver receiver) {
-    Watch watch = new Watch(range, from, receiver);
-    waiting.add(watch);
+  public Watch open(Selection selection, long from, Runnable onDue) {
+    Watch watch = new Watch(this, nextId++, selection, from, onDue);
+    count++;
+    History.View history = history();
+    checkPasses(history);
+    place(watch, from, history);
     return watch;
-  }
-
-  /** Ends a watch. Its receiver is not called any more. */
-  public void close(Watch watch) {
-    watch.closed = true;
-    waiting.remove(watch);
-    paused.remove(watch);
-    if (watch.pass != null) {
-      watch.pass.remove(watch);
-    }
-  }
-
-  /** Continues a watch whose receiver was not ready. Returns whether it was waiting for that. */
-  public boolean isReady(Watch watch) {
-    boolean waited = paused.remove(watch);
-    if (waited) {
-      waiting.add(watch);
-    }
-    return waited;
   }
 
   /** The number of open watches. */
   public int count() {
-    Pass catchingUp = behind;
-    int inPasses = live.watches.size() + (catchingUp == null ? 0 : catchingUp.watches.size());
-    return inPasses + waiting.size() + paused.size();
+    return count;
+  }
+
+  /** The index up to which the changes have been matched with the live watches. */
+  public long matchedThrough() {
+    return live.through;
+  }
+
+  private boolean hasStragglers() {
+    return !abandoned.isEmpty() || !waiting.isEmpty() || !catchingUp.isEmpty();
   }
 
   /**
-   * Reports what has changed. Called on the loop after the state has changed, and again as long as
-   * it returns true.
+   * Matches new changes. After the state has changed, this must be called before a watch is read.
    *
-   * @param newest the index of the state; every change up to it is in the history
-   * @return whether watches are still behind
+   * @param steps the {@link Quota} of the live watches, and again of all others
    */
-  public boolean report(History.View history, long newest) {
-    run(live, history, newest, Integer.MAX_VALUE);
-    Pass pass = behind == null ? begin(newest) : behind;
-    behind = pass;
-    if (pass != null) {
-      run(pass, history, newest, CHANGES_A_TURN);
-      if (pass.next > newest) {
-        behind = null;
-        for (Watch watch : pass.watches.all()) {
-          pass.remove(watch);
-          live.add(watch);
-        }
+  public void match(long steps) {
+    History.View history = history();
+    checkPasses(history);
+    if (backlogs == 0 && !hasStragglers() && !live.isEmpty()) {
+      history.hold.clear();
+      history.hold.extendTo(live.number);
+    }
+    live.run(history, history.end, machine.appliedIndex(), new Quota(steps));
+    Quota quota = new Quota(steps);
+    restartAbandoned(history, quota);
+    catchUp(history, quota);
+  }
+
+  /** Whether {@link #match} has work left. */
+  public boolean isBehind() {
+    return live.number < history().end || hasStragglers();
+  }
+
+  private void checkPasses(History.View history) {
+    live = keepOrReplace(live, history);
+    catchingUp = keepOrReplace(catchingUp, history);
+    waiting = keepOrReplace(waiting, history);
+    hold = history.hold;
+    if (live.isEmpty()) {
+      live.moveTo(history.end, machine.appliedIndex());
+    }
+  }
+
+  private Pass keepOrReplace(Pass pass, History.View history) {
+    if (pass.isEmpty() || (hold == history.hold && pass.number >= history.firstHeld)) {
+      return pass;
+    }
+    pass.abandoned = true;
+    abandoned.add(pass);
+    return new Pass();
+  }
+
+  private void restartAbandoned(History.View history, Quota quota) {
+    while (!abandoned.isEmpty() && !quota.isSpent()) {
+      if (abandoned.element().isEmpty()) {
+        abandoned.remove();
+      } else {
+        Watch watch = abandoned.element().any();
+        place(watch, watch.rewind(), history);
+        quota.spendOperation();
       }
     }
-    return behind != null || !waiting.isEmpty();
   }
 
-  private void run(Pass pass, History.View history, long newest, int maxChanges) {
-    pass.takeThoseCompacted(history).forEach(watch -> end(watch, history));
-    for (Watch watch : pass.run(history, newest, maxChanges)) {
-      // A slow receiver waits apart. It is served from the history later.
-      if (!watch.closed && !watch.receiver.isReady()) {
-        pass.remove(watch);
-        paused.add(watch);
+  private void place(Watch watch, long from, History.View history) {
+    if (from < history.completeFrom) {
+      watch.onDue.run();
+      return;
+    }
+    long start = history.numberOf(from);
+    history.hold.extendTo(start);
+    if (start >= live.number) {
+      live.add(watch);
+      return;
+    }
+    if (waiting.isEmpty() || start < waiting.number) {
+      waiting.moveTo(start, from - 1);
+    }
+    waiting.add(watch);
+  }
+
+  private void catchUp(History.View history, Quota quota) {
+    if (catchingUp.isEmpty()) {
+      if (waiting.isEmpty()) {
+        return;
       }
+      catchingUp = waiting;
+      waiting = new Pass();
+    }
+    catchingUp.run(history, live.revisionStart, machine.appliedIndex(), quota);
+    while (catchingUp.number == live.number && !catchingUp.isEmpty() && !quota.isSpent()) {
+      Watch watch = catchingUp.any();
+      catchingUp.remove(watch);
+      live.add(watch);
+      quota.spendOperation();
     }
   }
 
-  /** Begins a pass for all that wait, at the lowest index that one of them needs. */
-  private @Nullable Pass begin(long newest) {
-    if (waiting.isEmpty()) {
-      return null;
-    }
-    long lowest = newest + 1;
-    for (Watch watch : waiting) {
-      lowest = Math.min(lowest, watch.next);
-    }
-    Pass pass = new Pass(lowest);
-    waiting.forEach(pass::add);
-    waiting.clear();
-    return pass;
+  boolean isLive(@Nullable Pass pass) {
+    return pass == live;
   }
 
-  private static void end(Watch watch, History.View history) {
-    watch.closed = true;
-    watch.receiver.compacted(history.oldest);
+  void onClosed() {
+    count--;
+    if (count == 0 && hold != null) {
+      hold.clear();
+    }
+  }
+
+  History.View history() {
+    return Check.present(machine.history(), "watches need the history");
   }
 }

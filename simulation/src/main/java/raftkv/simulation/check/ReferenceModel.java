@@ -177,6 +177,14 @@ public final class ReferenceModel {
     return words;
   }
 
+  /** Checks that the messages which a node's watchers have not read fit its outbound budget. */
+  public void buffered(long unreadBytes, long budgetBytes) {
+    if (unreadBytes > budgetBytes) {
+      throw violations.violated(
+          WATCHES, "a node buffers " + unreadBytes + " bytes, but its budget is " + budgetBytes);
+    }
+  }
+
   /** Checks that a watch ended only because changes after its position are gone. */
   public void ended(long next, long oldestIndex) {
     if (next >= oldestIndex) {

@@ -1,38 +1,41 @@
 package raftkv.simulation.client;
 
-import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
+import raftkv.ports.Refusal;
 import raftkv.raft.Xoshiro256;
+import raftkv.service.Allowance;
+import raftkv.service.KvService;
+import raftkv.service.OutboundBudget;
+import raftkv.service.watch.ClientWatch;
+import raftkv.service.watch.Subscription;
+import raftkv.service.watch.WatchLimits;
+import raftkv.service.watch.WatchRegistry;
+import raftkv.simulation.check.ReferenceModel;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.Timeline;
-import raftkv.state.KvStateMachine;
-import raftkv.state.model.KeyRange;
-import raftkv.state.store.History;
-import raftkv.state.watch.Watch;
-import raftkv.state.watch.Watches;
 
 /**
- * Serves the watches of one process, like the server's services do, and carries their reports to
- * the clients in order. Each report takes time, so a slow client makes its stream wait.
+ * The transport between the real {@link WatchRegistry} of one process and its clients. Messages
+ * take time, and their memory is released only once the client has read them. The limits are so low
+ * that tiny data reaches them, and the unread bytes are checked against the budget.
  */
 final class NodeWatches {
-  private static final long RETRY_NANOS = 200 * Timeline.MILLI;
-  private static final long MARK_NANOS = Timeline.SECOND;
+  final WatchRegistry registry;
 
-  /** The number of reports under way to a client that does not take them. */
-  private static final int MAX_UNREAD = 2;
-
-  private final Watches watches = new Watches();
   private final SimNode node;
   private final SimEventLoop loop;
-  private final Requests requests;
   private final Timeline timeline;
   private final RandomGenerator random;
-  private boolean serving;
+  private final OutboundBudget budget;
+
+  /** Counted here, independently of the budget. */
+  private long unreadBytes;
 
   NodeWatches(
       SimNode node,
@@ -42,10 +45,22 @@ final class NodeWatches {
       RandomGenerator random) {
     this.node = node;
     this.loop = loop;
-    this.requests = requests;
     this.timeline = timeline;
     this.random = random;
-    requests.onChange(this::report);
+    long capacity = powerOfTwo(13, 17);
+    this.budget =
+        new OutboundBudget(
+            loop,
+            new OutboundBudget.Limits(
+                capacity, 0, 1 << 10, powerOfTwo(10, 14), capacity, 2 * Timeline.SECOND));
+    KvService service = new KvService(requests, node.machine(), loop, budget, loop::execute, 0);
+    WatchLimits limits =
+        new WatchLimits(1 << 20, powerOfTwo(8, 15), powerOfTwo(4, 14), Timeline.SECOND);
+    this.registry = new WatchRegistry(service, requests, node.machine(), loop, limits);
+  }
+
+  private long powerOfTwo(int minExponent, int maxExponent) {
+    return 1L << Xoshiro256.between(random, minExponent, maxExponent);
   }
 
   /** Whether the process still runs. */
@@ -53,154 +68,108 @@ final class NodeWatches {
     return node.loop() == loop;
   }
 
-  private boolean report() {
-    KvStateMachine machine = node.machine();
-    History.View history = machine.history();
-    return history != null && watches.report(history, machine.appliedIndex());
-  }
-
-  /** Serves the watches that are behind, also if the state does not change. */
-  private void serve() {
-    if (!serving) {
-      serving = true;
-      requests.read(
-          new ReadRequest(new ReadRequest.Stale(0, 0), requests.nowNanos() + Timeline.SECOND),
-          outcome -> {
-            serving = false;
-            if (outcome.refusal() != null) {
-              loop.schedule(this::serve, RETRY_NANOS);
-            } else if (report()) {
-              serve();
-            }
-          });
-    }
-  }
-
-  /** What a client receives. Each call comes when the client takes it. */
-  interface Client {
-    /** The watch reports all changes from that index on. */
-    void begun(long from);
-
-    /** All changes of the range up to an index, behind those of the last report. */
-    void changed(long through, List<History.Change> changes);
-
-    /** The watch ended, because changes that it has not reported are gone. */
-    void compacted(long oldest);
-
-    /** How long the client takes for the next report. */
-    long readNanos();
-  }
-
-  /** A watch of one client at this node. */
-  final class Stream implements Watch.Receiver {
-    private final KeyRange range;
-    private final Client client;
-    private @Nullable Watch watch;
+  /** One client's stream, on a connection of its own. */
+  final class Stream implements Subscription.Listener {
+    private final ReferenceModel reference;
+    private final LongSupplier readNanos;
+    private final Runnable onEnd;
+    private final boolean waitsForNode = Xoshiro256.between(random, 0, 1) == 0;
+    private final Allowance allowance = budget.connect().open(this::reset);
+    private @Nullable Subscription subscription;
+    private long ownUnreadBytes;
     private long lastNanos;
-    private int unread;
     private boolean closed;
 
-    Stream(KeyRange range, Client client) {
-      this.range = range;
-      this.client = client;
+    /**
+     * Creates a stream without watches.
+     *
+     * @param readNanos how long the client takes for the next message
+     * @param onEnd runs at the client if the node ends the stream
+     */
+    Stream(ReferenceModel reference, LongSupplier readNanos, Runnable onEnd) {
+      this.reference = reference;
+      this.readNanos = readNanos;
+      this.onEnd = onEnd;
+      loop.execute(() -> subscription = registry.subscribe(allowance, this));
     }
 
-    /** Begins at an index, or behind everything that is known if it is 0. */
-    void open(long from) {
-      loop.execute(() -> begin(from));
+    void create(ClientWatch.Request request, ClientWatch.Receiver receiver) {
+      onNode(open -> open.create(request, loop.nowNanos() + Timeline.SECOND, receiver));
     }
 
-    private void begin(long from) {
-      ReadRequest.Consistency consistency =
-          from == 0 ? new ReadRequest.Linearizable() : new ReadRequest.Stale(0, 0);
-      requests.read(
-          new ReadRequest(consistency, requests.nowNanos() + Timeline.SECOND),
-          outcome -> {
-            if (closed) {
-              return;
-            }
-            if (outcome.refusal() != null || node.machine().history() == null) {
-              loop.schedule(() -> begin(from), RETRY_NANOS);
-              return;
-            }
-            long first = from == 0 ? node.machine().appliedIndex() + 1 : from;
-            send(() -> client.begun(first));
-            watch = watches.open(range, first, this);
-            serve();
-            loop.schedule(this::mark, MARK_NANOS);
-          });
-    }
-
-    /** Says how far a quiet watch has come. */
-    private void mark() {
-      Watch open = watch;
-      if (open != null && !closed) {
-        long through = open.reportedThrough();
-        if (through >= 0) {
-          send(() -> client.changed(through, List.of()));
-        }
-        loop.schedule(this::mark, MARK_NANOS);
-      }
-    }
-
-    /** Ends the watch. Nothing more arrives. */
-    void close() {
-      closed = true;
+    /** Runs a request of the client on the node's loop. */
+    void onNode(Consumer<Subscription> request) {
       if (isAlive()) {
-        loop.execute(
-            () -> {
-              Watch open = watch;
-              if (open != null) {
-                watches.close(open);
-              }
-            });
+        loop.execute(() -> request.accept(Objects.requireNonNull(subscription)));
       }
     }
 
-    private void send(Runnable report) {
+    /** Sends a message with events of that size. The action runs when the client reads it. */
+    void send(long eventBytes, Runnable arrival) {
       loop.onOutwardCall();
       if (!loop.isAlive()) {
         return;
       }
-      unread++;
+      long bytes = Subscription.MESSAGE_OVERHEAD_BYTES + eventBytes;
+      countUnread(bytes);
+      reference.buffered(unreadBytes, budget.limits().capacityBytes());
       long travel = Xoshiro256.between(random, 100, 600) * Timeline.MICRO;
-      lastNanos = Math.max(lastNanos, timeline.nowNanos() + travel) + client.readNanos();
+      lastNanos = Math.max(lastNanos, timeline.nowNanos() + travel) + readNanos.getAsLong();
       timeline.at(
           lastNanos,
           () -> {
             if (!closed) {
-              report.run();
-              taken();
+              arrival.run();
+              onNode(open -> onRead(bytes));
             }
           });
     }
 
-    private void taken() {
-      unread--;
-      Watch open = watch;
-      if (unread < MAX_UNREAD && open != null && isAlive()) {
-        loop.execute(
-            () -> {
-              if (watches.isReady(open)) {
-                serve();
-              }
-            });
+    private void onRead(long bytes) {
+      if (!allowance.isClosed()) {
+        countUnread(-bytes);
+        allowance.progress();
+        if (ownUnreadBytes == 0) {
+          allowance.release();
+        }
       }
     }
 
-    @Override
-    public boolean isReady() {
-      return unread < MAX_UNREAD;
+    private void countUnread(long bytes) {
+      ownUnreadBytes += bytes;
+      unreadBytes += bytes;
+    }
+
+    /** Cancels the stream from the client's side. Nothing more arrives. */
+    void close() {
+      closed = true;
+      onNode(Subscription::close);
+      onNode(open -> discardUnread());
+    }
+
+    private void discardUnread() {
+      countUnread(-ownUnreadBytes);
+      allowance.close();
+    }
+
+    private void reset() {
+      discardUnread();
+      timeline.after(Timeline.MILLI, onEnd);
     }
 
     @Override
-    public void changes(long through, List<History.Change> changes) {
-      send(() -> client.changed(through, changes));
+    public boolean waitsForNode() {
+      return waitsForNode;
     }
 
     @Override
-    public void compacted(long oldest) {
-      send(() -> client.compacted(oldest));
+    public void ended(Refusal refusal) {
+      reset();
+    }
+
+    @Override
+    public void failed(RuntimeException failure) {
+      throw failure;
     }
   }
 }

@@ -1,17 +1,23 @@
 package raftkv.simulation.client;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.Requests;
+import raftkv.ports.Refusal;
 import raftkv.raft.Xoshiro256;
+import raftkv.service.watch.ClientWatch;
 import raftkv.simulation.check.ClusterChecker;
 import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.check.ReferenceModel;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.KeyRange;
 import raftkv.state.store.History;
+import raftkv.state.watch.Batch;
+import raftkv.state.watch.Selection;
 
 /**
  * A client that watches a range. Its connection breaks again and again, and it resumes at another
@@ -28,6 +34,7 @@ public final class Watcher {
   private long next;
 
   private @Nullable Connection connection;
+  private boolean mayBeSlow = true;
 
   /** The watches of all processes. */
   public static final class Servers {
@@ -46,7 +53,11 @@ public final class Watcher {
 
     /** The watches of a random node, or null if it does not serve. */
     @Nullable NodeWatches any() {
-      int place = (int) Xoshiro256.between(random, 0, nodes.size() - 1L);
+      return of((int) Xoshiro256.between(random, 0, nodes.size() - 1L));
+    }
+
+    /** The watches of the node at that place in the list, or null if it does not serve. */
+    @Nullable NodeWatches of(int place) {
       SimNode node = nodes.get(place);
       NodeWatches known = served[place];
       if (known != null && known.isAlive()) {
@@ -88,8 +99,13 @@ public final class Watcher {
     }
     Connection opened = new Connection(node);
     connection = opened;
-    opened.stream.open(next);
+    opened.open();
     servers.timeline.after(draw(300, 8_000) * Timeline.MILLI, opened::breakOff);
+  }
+
+  /** Reads promptly from now on. */
+  public void hurry() {
+    mayBeSlow = false;
   }
 
   /** Whether this client has heard of all changes. */
@@ -101,15 +117,56 @@ public final class Watcher {
     return Xoshiro256.between(random, from, to);
   }
 
-  /** A connection to one node. */
-  private final class Connection implements NodeWatches.Client {
+  private ReferenceModel reference() {
+    return checker.committed().reference();
+  }
+
+  /** A stream at one node. Some carry the watch twice, and some request progress. */
+  private final class Connection {
     private final NodeWatches.Stream stream;
+    private final List<Cursor> cursors = new ArrayList<>();
     private final long known = checker.committed().lastIndex();
     private final long sinceNanos = servers.timeline.nowNanos();
     private final boolean slow = draw(1, 5) == 1;
 
     Connection(NodeWatches node) {
-      this.stream = node.new Stream(range, this);
+      this.stream = node.new Stream(reference(), this::readNanos, this::breakOff);
+    }
+
+    void open() {
+      for (int left = draw(1, 4) == 1 ? 2 : 1; left > 0; left--) {
+        Selection selection = new Selection(range, true, true, draw(0, 1) == 0, draw(0, 1) == 0);
+        Cursor cursor = new Cursor(this, selection);
+        cursors.add(cursor);
+        stream.create(new ClientWatch.Request(selection, next, true), cursor);
+      }
+      servers.timeline.after(
+          draw(0, 1) * draw(0, 3_000) * Timeline.MILLI,
+          () -> stream.onNode(open -> open.requestProgress(this::sendProgress)));
+    }
+
+    private void sendProgress(long through) {
+      send(0, () -> cursors.forEach(cursor -> cursor.reached(through)));
+    }
+
+    void send(long eventBytes, Runnable arrival) {
+      stream.send(
+          eventBytes,
+          () -> {
+            if (isJudged()) {
+              arrival.run();
+            }
+          });
+    }
+
+    private long readNanos() {
+      return slow && mayBeSlow ? draw(10, 3_000) * Timeline.MILLI : 0;
+    }
+
+    /** Continues at the present, as a client does after it has listed the keys again. */
+    void startOver() {
+      next = 0;
+      breakOff();
     }
 
     void breakOff() {
@@ -124,41 +181,76 @@ public final class Watcher {
     private boolean isJudged() {
       boolean judged = checker.areAllRightSince(sinceNanos);
       if (!judged) {
-        next = 0;
-        breakOff();
+        startOver();
       }
       return judged;
     }
+  }
 
-    @Override
-    public void begun(long from) {
-      if (isJudged()) {
-        checker.committed().reference().begun(next, from, known);
-        next = from;
-      }
+  /** One watch. Its methods run at the node; what they send is checked at the client. */
+  private final class Cursor implements ClientWatch.Receiver {
+    private final Connection via;
+    private final Selection selection;
+    private final List<History.Change> received = new ArrayList<>();
+    private long position = next;
+
+    Cursor(Connection via, Selection selection) {
+      this.via = via;
+      this.selection = selection;
     }
 
     @Override
-    public void changed(long through, List<History.Change> changes) {
-      if (isJudged()) {
-        checker.committed().reference().reported(range, next, through, changes);
-        next = through + 1;
-      }
+    public void started(long from, boolean available) {
+      via.send(
+          0,
+          () -> {
+            reference().begun(position, from, via.known);
+            moveTo(from);
+          });
+    }
+
+    @Override
+    public void events(Batch batch) {
+      via.send(
+          batch.changes().stream().mapToLong(selection::eventBytes).sum(),
+          () -> {
+            received.addAll(batch.changes());
+            if (!batch.more()) {
+              reached(batch.through());
+            }
+          });
+    }
+
+    @Override
+    public void progress(long through) {
+      via.send(0, () -> reached(through));
+    }
+
+    void reached(long through) {
+      reference().reported(range, position, through, received);
+      received.clear();
+      moveTo(through + 1);
+    }
+
+    private void moveTo(long index) {
+      position = index;
+      next = Math.max(next, index);
     }
 
     @Override
     public void compacted(long oldest) {
-      if (isJudged()) {
-        eventCounts.count(EventCounts.Kind.WATCH_COMPACTED);
-        checker.committed().reference().ended(next, oldest);
-        next = 0;
-        breakOff();
-      }
+      via.send(
+          0,
+          () -> {
+            eventCounts.count(EventCounts.Kind.WATCH_COMPACTED);
+            reference().ended(position, oldest);
+            via.startOver();
+          });
     }
 
     @Override
-    public long readNanos() {
-      return slow ? draw(10, 1_500) * Timeline.MILLI : 0;
+    public void tooLarge(Refusal refusal) {
+      via.send(0, via::startOver);
     }
   }
 }

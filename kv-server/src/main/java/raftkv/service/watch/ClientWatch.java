@@ -1,0 +1,166 @@
+package raftkv.service.watch;
+
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.EventLoop;
+import raftkv.ports.Refusal;
+import raftkv.raft.Check;
+import raftkv.state.watch.Batch;
+import raftkv.state.watch.Quota;
+import raftkv.state.watch.Selection;
+import raftkv.state.watch.Watch;
+
+/** One watch of a {@link Subscription}. Owned by the loop. */
+public final class ClientWatch {
+  /**
+   * What the client asked for.
+   *
+   * @param from the first index to report; 0 to start after every write acknowledged so far
+   * @param withProgress whether the watch sends progress notifications while it is quiet
+   */
+  public record Request(Selection selection, long from, boolean withProgress) {}
+
+  /** Frames a watch's messages. Each call may send one message, for which memory is reserved. */
+  public interface Receiver {
+    /**
+     * The first call.
+     *
+     * @param from the first index that the watch reports
+     * @param available false if that index is compacted, or this node has not reached it
+     */
+    void started(long from, boolean available);
+
+    /** Sends at least one event. */
+    void events(Batch batch);
+
+    /** Every change of the watch up to this log index has been sent. */
+    void progress(long through);
+
+    /** The last call: changes that were not sent are gone, and the history begins at that index. */
+    void compacted(long oldest);
+
+    /** The last call: the next message is larger than the outbound budget could ever hold. */
+    void tooLarge(Refusal refusal);
+  }
+
+  final long heapBytes;
+
+  private final WatchRegistry registry;
+  private final Subscription stream;
+  private final Request request;
+  private final Receiver receiver;
+  private @Nullable Watch cursor;
+  private EventLoop.@Nullable Timer progressTimer;
+  private boolean progressDue;
+  private boolean closed;
+
+  /** Whether no event was sent since a progress notification was last due. */
+  private boolean quiet = true;
+
+  ClientWatch(WatchRegistry registry, Subscription stream, Request request, Receiver receiver) {
+    this.registry = registry;
+    this.stream = stream;
+    this.request = request;
+    this.receiver = receiver;
+    this.heapBytes = WatchLimits.heapBytes(request.selection().range());
+  }
+
+  /** Closes the watch. The receiver is not called again. */
+  public void close() {
+    closed = true;
+    if (cursor != null) {
+      cursor.close();
+    }
+    if (progressTimer != null) {
+      progressTimer.cancel();
+    }
+    stream.remove(this);
+  }
+
+  void start() {
+    if (closed) {
+      return;
+    }
+    long next = registry.machine.appliedIndex() + 1;
+    long from = request.from() == 0 ? next : request.from();
+    Watch opened = registry.watches.open(request.selection(), from, () -> stream.onDue(this));
+    cursor = opened;
+    if (request.withProgress()) {
+      scheduleProgress();
+    }
+    receiver.started(from, from <= next && !opened.isCompacted());
+  }
+
+  private void scheduleProgress() {
+    progressTimer = registry.loop.schedule(this::onProgressDue, registry.limits.progressNanos());
+  }
+
+  private void onProgressDue() {
+    if (closed) {
+      return;
+    }
+    scheduleProgress();
+    progressDue = quiet;
+    quiet = true;
+    stream.onDue(this);
+    registry.schedule(stream);
+  }
+
+  boolean isSynced() {
+    return cursor != null && cursor.isSynced();
+  }
+
+  boolean isInRevision() {
+    return cursor != null && cursor.isInRevision();
+  }
+
+  boolean hasUnread() {
+    return cursor != null && cursor.hasUnread();
+  }
+
+  /** Sends the next message, if there is one and the stream can reserve memory for it. */
+  void sendNext(Quota quota) {
+    Watch open = Check.present(cursor, "a watch is due only after its start");
+    if (open.isCompacted()) {
+      if (stream.reserve(0)) {
+        close();
+        receiver.compacted(registry.history().oldest);
+      }
+    } else if (open.hasUnread()) {
+      sendEvents(open, quota);
+    } else if (progressDue && open.isSynced() && stream.reserve(0)) {
+      progressDue = false;
+      receiver.progress(registry.watches.matchedThrough());
+    }
+  }
+
+  private void sendEvents(Watch open, Quota quota) {
+    long maxBytes = stream.maxEventBytes();
+    Batch batch = open.peek(Math.min(registry.limits.messageBytes(), maxBytes), quota);
+    if (batch.changes().isEmpty()) {
+      open.advance(batch);
+    } else if (batch.bytes() > maxBytes) {
+      if (stream.reserve(0)) {
+        close();
+        receiver.tooLarge(tooLarge(batch.bytes(), maxBytes));
+      }
+    } else if (stream.reserve(batch.bytes())) {
+      quota.spendBytes(batch.bytes());
+      quiet = false;
+      progressDue = false;
+      open.advance(batch);
+      receiver.events(batch);
+    }
+  }
+
+  private static Refusal tooLarge(long bytes, long maxBytes) {
+    String sentence =
+        "the events of one revision take "
+            + bytes
+            + " bytes, and this node's limit is "
+            + maxBytes
+            + ": watch with fragments or without previous values, or raise KV_DIRECT";
+    return new Refusal(Refusal.Reason.RESPONSE_TOO_LARGE, Refusal.Fate.NOT_APPLIED, sentence)
+        .with("size_bytes", bytes)
+        .with("max", maxBytes);
+  }
+}

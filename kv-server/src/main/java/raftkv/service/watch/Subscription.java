@@ -1,0 +1,274 @@
+package raftkv.service.watch;
+
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.Queue;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.ReadRequest;
+import raftkv.ports.EventLoop;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.service.Allowance;
+import raftkv.service.KvService;
+import raftkv.service.Responder;
+import raftkv.state.watch.Quota;
+
+/**
+ * One client stream with any number of watches. Its requests are answered in the order of their
+ * arrival, and its watches take turns. It buffers no events: while its allowance refuses, it sends
+ * nothing and its watches stay where they are. Owned by the loop.
+ *
+ * <p>The caller bounds the unanswered requests, by reading more only as responses are sent.
+ */
+public final class Subscription extends Subscriber {
+  /** Reserved for each message in addition to its events: framing, header and control fields. */
+  public static final int MESSAGE_OVERHEAD_BYTES = 512;
+
+  private static final long PROGRESS_RECHECK_NANOS = 50_000_000L;
+
+  /** The API's side of a stream. */
+  public interface Listener {
+    /** Whether the stream waits while this node cannot serve it. Otherwise it ends. */
+    boolean waitsForNode();
+
+    /** The node has ended the stream. */
+    void ended(Refusal refusal);
+
+    /** The stream has ended because one of its callbacks threw. */
+    void failed(RuntimeException failure);
+  }
+
+  /** A response that waits for its turn, and perhaps for a read to be confirmed. */
+  private record Response(BooleanSupplier ready, Runnable send) {}
+
+  private record ProgressRequest(long appliedIndex, LongConsumer respond) {}
+
+  private final WatchRegistry registry;
+  private final Allowance allowance;
+  private final Listener listener;
+  private final Queue<Response> responses = new ArrayDeque<>();
+  private final Set<ClientWatch> watches = new LinkedHashSet<>();
+
+  /** The watches that may have something to send, in the order in which they will. */
+  private final Set<ClientWatch> due = new LinkedHashSet<>();
+
+  private @Nullable ProgressRequest progressRequest;
+  private EventLoop.@Nullable Timer progressRecheck;
+  private long heapBytes;
+  private boolean blocked;
+  private boolean closed;
+
+  Subscription(WatchRegistry registry, Allowance allowance, Listener listener) {
+    this.registry = registry;
+    this.allowance = allowance;
+    this.listener = listener;
+  }
+
+  /**
+   * Creates a watch, unless the stream or the node has too many.
+   *
+   * @param deadlineNanos how long the first attempt to start it may take
+   */
+  public Outcome<ClientWatch> create(
+      ClientWatch.Request request, long deadlineNanos, ClientWatch.Receiver receiver) {
+    ClientWatch watch = new ClientWatch(registry, this, request, receiver);
+    if (closed) {
+      return Outcome.refused(Refusal.notReady("the stream has ended"));
+    }
+    if (heapBytes + watch.heapBytes > registry.limits.streamBytes()) {
+      return Outcome.refused(Refusal.overloaded("watches on this stream"));
+    }
+    if (registry.heapBytes + watch.heapBytes > registry.limits.nodeBytes()) {
+      return Outcome.refused(Refusal.overloaded("watches on this node"));
+    }
+    watches.add(watch);
+    heapBytes += watch.heapBytes;
+    registry.heapBytes += watch.heapBytes;
+    Confirmation confirmation = new Confirmation(request.from());
+    responses.add(new Response(() -> confirmation.confirmed, watch::start));
+    confirmation.attempt(deadlineNanos);
+    return Outcome.of(watch);
+  }
+
+  /** The read that precedes a watch. Without a start index, only a leader knows where "now" is. */
+  private final class Confirmation implements Responder<Boolean> {
+    private final ReadRequest.Consistency consistency;
+    boolean confirmed;
+
+    Confirmation(long from) {
+      this.consistency = from == 0 ? new ReadRequest.Linearizable() : new ReadRequest.Stale(0, 0);
+    }
+
+    void attempt(long deadlineNanos) {
+      ReadRequest read = new ReadRequest(consistency, deadlineNanos);
+      registry.service.read(read, KvService.HISTORY_LEVEL, this, machine -> true);
+    }
+
+    @Override
+    public void succeed(Boolean readable) {
+      confirmed = readable;
+      registry.schedule(Subscription.this);
+    }
+
+    @Override
+    public void refuse(Refusal refusal) {
+      onUnavailable(refusal);
+      if (!closed) {
+        registry.loop.schedule(() -> attempt(registry.readDeadline()), WatchRegistry.RETRY_NANOS);
+      }
+    }
+
+    @Override
+    public void fail(RuntimeException failure) {
+      Subscription.this.fail(failure);
+    }
+  }
+
+  /** Runs the action once all earlier requests are answered. It must send one small message. */
+  public void respondInOrder(Runnable action) {
+    if (!closed) {
+      responses.add(new Response(() -> true, action));
+      registry.schedule(this);
+    }
+  }
+
+  /**
+   * Responds with a log index once all watches have sent everything up to it, and nothing after it.
+   * The index is at least the one applied now. Requests that wait together share one response.
+   */
+  public void requestProgress(LongConsumer respond) {
+    progressRequest = new ProgressRequest(registry.machine.appliedIndex(), respond);
+    registry.schedule(this);
+  }
+
+  /** Closes the stream and its watches. No callback runs afterwards. */
+  public void close() {
+    if (!closed) {
+      closed = true;
+      responses.clear();
+      if (progressRecheck != null) {
+        progressRecheck.cancel();
+      }
+      registry.unregister(this);
+      registry.closeGradually(watches);
+    }
+  }
+
+  @Override
+  boolean serve(Quota quota) {
+    if (blocked) {
+      return false;
+    }
+    if (hasResponse() && !isInRevision()) {
+      if (reserve(0)) {
+        responses.remove().send.run();
+      }
+    } else if (!due.isEmpty()) {
+      serveNextWatch(quota);
+    } else {
+      answerProgressRequest(quota);
+      return false;
+    }
+    return !blocked && (hasResponse() || !due.isEmpty() || progressRequest != null);
+  }
+
+  private boolean hasResponse() {
+    return !responses.isEmpty() && responses.element().ready.getAsBoolean();
+  }
+
+  /** Nothing may come between the fragments of a revision: clients join adjacent messages. */
+  private boolean isInRevision() {
+    return !due.isEmpty() && due.iterator().next().isInRevision();
+  }
+
+  private void serveNextWatch(Quota quota) {
+    ClientWatch watch = due.iterator().next();
+    watch.sendNext(quota);
+    if (!blocked && !watch.isInRevision() && due.remove(watch) && watch.hasUnread()) {
+      due.add(watch);
+    }
+  }
+
+  private void answerProgressRequest(Quota quota) {
+    ProgressRequest request = progressRequest;
+    if (request == null) {
+      return;
+    }
+    long through = registry.watches.matchedThrough();
+    quota.spend(watches.size());
+    if (through < request.appliedIndex || !watches.stream().allMatch(ClientWatch::isSynced)) {
+      if (progressRecheck == null) {
+        progressRecheck = registry.loop.schedule(this::recheckProgress, PROGRESS_RECHECK_NANOS);
+      }
+    } else if (reserve(0)) {
+      progressRequest = null;
+      request.respond.accept(through);
+    }
+  }
+
+  private void recheckProgress() {
+    progressRecheck = null;
+    registry.schedule(this);
+  }
+
+  /** Reserves memory for a message with events of that size, or pauses until there is some. */
+  boolean reserve(long eventBytes) {
+    long bytes = MESSAGE_OVERHEAD_BYTES + eventBytes;
+    if (allowance.tryReserve(bytes)) {
+      return true;
+    }
+    blocked = true;
+    allowance.whenAvailable(bytes, this::unblock);
+    return false;
+  }
+
+  private void unblock() {
+    blocked = false;
+    registry.schedule(this);
+  }
+
+  /** The size of the largest events that {@link #reserve} can ever accept. */
+  long maxEventBytes() {
+    return registry.service.budget().limits().maxResponseBytes() - MESSAGE_OVERHEAD_BYTES;
+  }
+
+  void onDue(ClientWatch watch) {
+    if (due.add(watch) && !blocked) {
+      registry.enqueue(this);
+    }
+  }
+
+  void remove(ClientWatch watch) {
+    if (watches.remove(watch)) {
+      due.remove(watch);
+      heapBytes -= watch.heapBytes;
+      registry.heapBytes -= watch.heapBytes;
+    }
+  }
+
+  @Override
+  void onUnavailable(Refusal refusal) {
+    if (!listener.waitsForNode()) {
+      end(refusal);
+    }
+  }
+
+  @Override
+  void end(Refusal refusal) {
+    if (!closed) {
+      close();
+      listener.ended(refusal);
+    }
+  }
+
+  @Override
+  void fail(RuntimeException failure) {
+    if (!closed) {
+      close();
+      listener.failed(failure);
+    }
+  }
+}
