@@ -5,13 +5,13 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
 import raftkv.api.Caller;
-import raftkv.node.contract.ReadRequest;
-import raftkv.node.contract.RequestDeadline;
-import raftkv.ports.EventLoop;
+import raftkv.api.OutboundCall;
 import raftkv.ports.Refusal;
+import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.election.CampaignRequest;
 import raftkv.proto.etcd.election.CampaignResponse;
 import raftkv.proto.etcd.election.ElectionGrpc;
@@ -23,205 +23,158 @@ import raftkv.proto.etcd.election.ProclaimResponse;
 import raftkv.proto.etcd.election.ResignRequest;
 import raftkv.proto.etcd.election.ResignResponse;
 import raftkv.raft.Bytes;
-import raftkv.service.watch.ChangeFeed;
-import raftkv.service.watch.WatchRegistry;
-import raftkv.state.model.Compare;
-import raftkv.state.model.Compare.Property;
-import raftkv.state.model.Compare.Relation;
-import raftkv.state.model.KeyRange;
+import raftkv.service.Allowance;
+import raftkv.service.Responder;
+import raftkv.service.lock.LockCommands;
+import raftkv.service.lock.LockService;
+import raftkv.service.lock.Place;
+import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvEntry;
-import raftkv.state.model.RangeQuery;
-import raftkv.state.model.RangeQuery.By;
-import raftkv.state.model.RangeQuery.Content;
-import raftkv.state.model.RangeQuery.Filter;
-import raftkv.state.model.RangeQuery.Order;
+import raftkv.state.model.KvLimits;
+import raftkv.state.model.KvValue;
 import raftkv.state.model.Txn;
-import raftkv.state.model.TxnBranches;
-import raftkv.state.model.TxnStep;
-import raftkv.state.model.TxnStep.LeaseChange;
-import raftkv.state.store.History;
 
-/** etcd's service Election: the leader has the first place in a {@link WaitingLine}. */
+/** etcd's Election service, on {@link LockService}: the leader holds a lock and has a value. */
 final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
-  private static final long RETRY_NANOS = 200_000_000L;
   private static final Status NO_LEADER = Status.UNKNOWN.withDescription("election: no leader");
+  private static final Status NOT_LEADER = Status.UNKNOWN.withDescription("election: not leader");
+  private static final Status LEADER_MISSING =
+      Status.UNKNOWN.withDescription("\"leader\" field must be provided");
 
   private final EtcdNode node;
-  private final EventLoop loop;
-  private final WatchRegistry watches;
-  private final WaitingLine line;
+  private final LockService locks;
+  private final KvLimits limits;
 
-  ElectionCalls(EtcdNode node, EventLoop loop, WatchRegistry watches, WaitingLine line) {
+  ElectionCalls(EtcdNode node, LockService locks, KvLimits limits) {
     this.node = node;
-    this.loop = loop;
-    this.watches = watches;
-    this.line = line;
+    this.locks = locks;
+    this.limits = limits;
   }
 
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
-    line.join(
-        Bytes.wrap(request.getName().toByteArray()),
-        request.getLease(),
-        KvMessages.value(request.getValue()),
-        Call.answerBy(node.requests.nowNanos()),
-        LockCalls.waiter(
-            line,
-            observer,
-            place ->
-                CampaignResponse.newBuilder()
-                    .setHeader(node.header())
-                    .setLeader(
-                        LeaderKey.newBuilder()
-                            .setName(request.getName())
-                            .setKey(ByteString.copyFrom(place.key().toByteArray()))
-                            .setRev(place.createIndex())
-                            .setLease(place.lease()))
-                    .build()));
+    ByteString name = request.getName();
+    new AcquireCall<>(node, observer, (place, lease) -> elected(name, place, lease))
+        .start(locks, bytes(name), request.getLease(), KvMessages.value(request.getValue()));
+  }
+
+  private CampaignResponse elected(ByteString name, Place place, long lease) {
+    LeaderKey.Builder leader =
+        LeaderKey.newBuilder()
+            .setName(name)
+            .setKey(ByteString.copyFrom(place.key().toByteArray()))
+            .setRev(place.createIndex())
+            .setLease(lease);
+    return CampaignResponse.newBuilder().setHeader(node.header()).setLeader(leader).build();
   }
 
   @Override
   public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> observer) {
-    Caller<ProclaimResponse> caller = node.caller(observer);
-    Bytes key = Bytes.wrap(request.getLeader().getKey().toByteArray());
-    if (key.length() == 0) {
-      caller.fail(EtcdErrors.EMPTY_KEY.status());
-      return;
-    }
-    TxnStep put =
-        new TxnStep.Store(
-            key, KvMessages.value(request.getValue()), false, LeaseChange.KEEP, 0, false);
-    node.write(
-        ifLeads(request.getLeader(), put),
-        Call.answerBy(node.requests.nowNanos()),
-        caller,
-        done -> ProclaimResponse.newBuilder().setHeader(node.header()).build());
+    KvValue value = KvMessages.value(request.getValue());
+    writeAsLeader(
+        request.hasLeader() ? request.getLeader() : null,
+        place -> LockCommands.proclaim(place, value),
+        node.caller(observer),
+        done -> {
+          if (!((Txn.Done) done).result().succeeded()) {
+            throw NOT_LEADER.asRuntimeException();
+          }
+          return ProclaimResponse.newBuilder().setHeader(node.header()).build();
+        });
   }
 
   @Override
   public void resign(ResignRequest request, StreamObserver<ResignResponse> observer) {
-    Caller<ResignResponse> caller = node.caller(observer);
-    Bytes key = Bytes.wrap(request.getLeader().getKey().toByteArray());
-    if (key.length() == 0) {
-      caller.fail(EtcdErrors.EMPTY_KEY.status());
-      return;
-    }
-    node.write(
-        ifLeads(request.getLeader(), new TxnStep.Remove(KeyRange.only(key), false)),
-        Call.answerBy(node.requests.nowNanos()),
-        caller,
+    writeAsLeader(
+        request.hasLeader() ? request.getLeader() : null,
+        LockCommands::resign,
+        node.caller(observer),
         done -> ResignResponse.newBuilder().setHeader(node.header()).build());
   }
 
-  private static Txn ifLeads(LeaderKey leader, TxnStep step) {
-    KeyRange key = KeyRange.only(Bytes.wrap(leader.getKey().toByteArray()));
-    Compare same = Compare.number(key, Property.CREATE_INDEX, Relation.EQUAL, leader.getRev());
-    return new Txn(null, new TxnBranches(List.of(same), List.of(step), List.of()));
+  private <A> void writeAsLeader(
+      @Nullable LeaderKey leader,
+      Function<Place, Txn> command,
+      Caller<A> caller,
+      Function<KvAnswer.Result, A> response) {
+    if (leader == null) {
+      caller.fail(LEADER_MISSING.asRuntimeException());
+    } else if (leader.getKey().isEmpty()) {
+      caller.fail(LockCalls.error(EtcdErrors.EMPTY_KEY));
+    } else {
+      Txn txn = command.apply(new Place(bytes(leader.getKey()), leader.getRev()));
+      node.write(txn, Call.answerBy(node.requests.nowNanos()), caller, response);
+    }
   }
 
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-    Caller<LeaderResponse> caller = node.caller(observer);
-    node.read(
+    node.scan(
         false,
         Call.answerBy(node.requests.nowNanos()),
-        caller,
-        machine -> {
-          KvEntry leader = leader(request);
-          if (leader == null) {
+        Call.of(request, observer),
+        (view, header) -> {
+          List<KvEntry> first =
+              view.range(LockCommands.holder(bytes(request.getName())), 0).entries();
+          if (first.isEmpty()) {
             throw NO_LEADER.asRuntimeException();
           }
-          return response(leader);
+          return response(header, first.get(0));
         });
-  }
-
-  private @Nullable KvEntry leader(LeaderRequest request) {
-    KeyRange all = WaitingLine.below(Bytes.wrap(request.getName().toByteArray()));
-    Order oldest = new Order(By.CREATE_INDEX, false);
-    List<KvEntry> first =
-        node.machine
-            .now()
-            .range(new RangeQuery(all, 1, oldest, Filter.NONE, Content.ENTRIES))
-            .entries();
-    return first.isEmpty() ? null : first.get(0);
-  }
-
-  private LeaderResponse response(KvEntry leader) {
-    return LeaderResponse.newBuilder()
-        .setHeader(node.header())
-        .setKv(KvMessages.entry(leader))
-        .build();
   }
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
-    ServerCallStreamObserver<LeaderResponse> call =
-        (ServerCallStreamObserver<LeaderResponse>) observer;
-    Observer watching = new Observer(request, call);
-    call.setOnCancelHandler(() -> loop.execute(watching::close));
-    call.setOnReadyHandler(() -> loop.execute(watching::tell));
-    loop.execute(watching::begin);
+    // The stream keeps its name in memory.
+    if (request.getName().size() > limits.maxKeyBytes()) {
+      observer.onError(EtcdErrors.TOO_LARGE.status());
+      return;
+    }
+    Runnable close = locks.observe(bytes(request.getName()), new LeaderStream(observer));
+    ((ServerCallStreamObserver<LeaderResponse>) observer).setOnCancelHandler(close);
   }
 
-  /** Tells a client of each new leader, and of each new value of the leader. */
-  private final class Observer implements ChangeFeed.Listener {
-    private final LeaderRequest request;
-    private final ServerCallStreamObserver<LeaderResponse> call;
-    private @Nullable ChangeFeed watch;
-    private long toldIndex;
-    private boolean closed;
+  private static LeaderResponse response(ResponseHeader header, KvEntry leader) {
+    return LeaderResponse.newBuilder().setHeader(header).setKv(KvMessages.entry(leader)).build();
+  }
 
-    Observer(LeaderRequest request, ServerCallStreamObserver<LeaderResponse> call) {
-      this.request = request;
-      this.call = call;
+  private static Bytes bytes(ByteString bytes) {
+    return Bytes.wrap(bytes.toByteArray());
+  }
+
+  /** Sends each leader once the outbound budget has memory for it. */
+  private final class LeaderStream implements LockService.LeaderSink {
+    /** An upper bound for a response without its key and value. */
+    private static final long FRAMING_BYTES = 128;
+
+    private final Allowance allowance = OutboundCall.current().allowance();
+    private final StreamObserver<LeaderResponse> observer;
+    private final Responder<LeaderResponse> errors;
+
+    LeaderStream(StreamObserver<LeaderResponse> observer) {
+      this.observer = observer;
+      this.errors = node.responder(node.caller(observer));
     }
 
-    /** A node that has just started, or is cut off, does not know who leads now. */
-    void begin() {
-      long answerBy = loop.nowNanos() + RequestDeadline.DEFAULT_NANOS;
-      node.requests.read(
-          new ReadRequest(new ReadRequest.Linearizable(), answerBy),
-          outcome -> {
-            if (closed) {
-              return;
-            }
-            if (outcome.refusal() != null || node.machine.history() == null) {
-              loop.schedule(this::begin, RETRY_NANOS);
-              return;
-            }
-            KeyRange all = WaitingLine.below(Bytes.wrap(request.getName().toByteArray()));
-            watch = watches.follow(all, node.revision() + 1, this);
-            tell();
-          });
-    }
-
-    void tell() {
-      KvEntry leader = watch == null ? null : leader(request);
-      if (leader != null && leader.modIndex() != toldIndex && call.isReady()) {
-        toldIndex = leader.modIndex();
-        call.onNext(response(leader));
-      }
-    }
-
-    void close() {
-      closed = true;
-      if (watch != null) {
-        watch.close();
-      }
-    }
-
-    /** Only the newest state is told, so nothing waits for a slow client. */
     @Override
-    public boolean changes(List<History.Change> changes) {
-      tell();
+    public boolean offer(KvEntry leader, Runnable retry) {
+      long bytes = FRAMING_BYTES + leader.sizeBytes();
+      if (!allowance.tryReserve(bytes)) {
+        allowance.whenAvailable(bytes, retry);
+        return false;
+      }
+      observer.onNext(response(node.header(), leader));
       return true;
     }
 
     @Override
-    public void ended(Refusal refusal) {
-      if (refusal.reason() == Refusal.Reason.COMPACTED) {
-        begin();
-      }
+    public void refuse(Refusal refusal) {
+      errors.refuse(refusal);
+    }
+
+    @Override
+    public void fail(RuntimeException failure) {
+      errors.fail(failure);
     }
   }
 }

@@ -5,7 +5,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.stream.Stream;
 import raftkv.api.ApiServer;
-import raftkv.service.watch.WatchRegistry;
+import raftkv.service.lock.LockService;
 
 /** All services of etcd's API on one node. */
 public final class EtcdServices {
@@ -14,8 +14,13 @@ public final class EtcdServices {
   /** Creates the services. */
   public static ApiServer.Api of(ApiServer.Node server, ApiServer.Shared shared) {
     EtcdNode node = new EtcdNode(server, shared);
-    WatchRegistry watches = shared.watches();
-    WaitingLine line = new WaitingLine(node, watches, server.loop());
+    LockService locks =
+        new LockService(
+            shared.service(),
+            server.machine(),
+            shared.watches(),
+            server.loop(),
+            LockService.MAX_KEYS);
     List<ServerServiceDefinition> services =
         guarded(
             server,
@@ -25,8 +30,8 @@ public final class EtcdServices {
             new ClusterCalls(node, server.endpoints()).bindService(),
             new MaintenanceCalls(node, server.loop()).bindService(),
             new AuthCalls(node).bindService(),
-            new LockCalls(node, line).bindService(),
-            new ElectionCalls(node, server.loop(), watches, line).bindService());
+            new LockCalls(node, locks).bindService(),
+            new ElectionCalls(node, locks, server.limits()).bindService());
     return new ApiServer.Api(services, () -> {});
   }
 

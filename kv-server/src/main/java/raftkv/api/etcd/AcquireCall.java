@@ -1,0 +1,93 @@
+package raftkv.api.etcd;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import org.jspecify.annotations.Nullable;
+import raftkv.api.Call;
+import raftkv.api.Caller;
+import raftkv.api.LeaseIds;
+import raftkv.node.contract.WriteRequest;
+import raftkv.ports.Refusal;
+import raftkv.raft.Bytes;
+import raftkv.service.Callbacks;
+import raftkv.service.KvService;
+import raftkv.service.lock.LockService;
+import raftkv.service.lock.Place;
+import raftkv.state.model.GrantLease;
+import raftkv.state.model.KvValue;
+
+/** One {@code Lock} or {@code Campaign} call. It waits as long as its client does. */
+final class AcquireCall<A extends MessageLite> implements LockService.Candidate {
+  /** The TTL of the lease for a request that names none, as in etcd. Nobody renews it. */
+  private static final long DEFAULT_TTL_MILLIS = 60_000;
+
+  private static final Status KEY_DELETED =
+      Status.UNKNOWN.withDescription("mutex: session is expired");
+
+  private final EtcdNode node;
+  private final ServerCallStreamObserver<A> call;
+  private final Caller<A> caller;
+  private final Response<A> response;
+  private long lease;
+  private Runnable abandon = () -> {};
+
+  /** Builds the response. It should not keep the request, whose value may be large. */
+  interface Response<A> {
+    A of(Place place, long lease);
+  }
+
+  AcquireCall(EtcdNode node, StreamObserver<A> observer, Response<A> response) {
+    this.node = node;
+    this.call = (ServerCallStreamObserver<A>) observer;
+    this.caller = node.caller(observer);
+    this.response = response;
+    call.setOnCancelHandler(() -> abandon.run());
+  }
+
+  /** See {@link LockService#acquire}. A lease of 0 asks for a new one. */
+  void start(LockService locks, Bytes name, long requestedLease, @Nullable KvValue value) {
+    long now = node.requests.nowNanos();
+    long deadline = Call.answerBy(now);
+    lease = requestedLease != 0 ? requestedLease : LeaseIds.next(now);
+    Runnable acquire =
+        () -> {
+          if (!call.isCancelled()) {
+            abandon = locks.acquire(name, lease, value, deadline, this);
+          }
+        };
+    if (requestedLease != 0) {
+      acquire.run();
+      return;
+    }
+    node.service.write(
+        new GrantLease(null, lease, DEFAULT_TTL_MILLIS),
+        WriteRequest.Routing.ANY,
+        KvService.Acknowledge.COMMITTED,
+        deadline,
+        new Callbacks<>(granted -> acquire.run(), this::refuse, this::fail),
+        granted -> granted);
+  }
+
+  @Override
+  public void succeed(Place place) {
+    caller.succeed(response.of(place, lease));
+  }
+
+  @Override
+  public void keyDeleted() {
+    caller.fail(KEY_DELETED.asRuntimeException());
+  }
+
+  @Override
+  public void refuse(Refusal refusal) {
+    boolean noLease = refusal.reason() == Refusal.Reason.LEASE_NOT_FOUND;
+    caller.fail(noLease ? LockCalls.error(EtcdErrors.LEASE_NOT_FOUND) : EtcdErrors.of(refusal));
+  }
+
+  @Override
+  public void fail(RuntimeException failure) {
+    node.responder(caller).fail(failure);
+  }
+}

@@ -1,0 +1,82 @@
+package raftkv.service.lock;
+
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.EventLoop;
+import raftkv.ports.Refusal;
+import raftkv.raft.Bytes;
+import raftkv.service.KvService;
+import raftkv.service.Responder;
+import raftkv.service.watch.WatchRegistry;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.KvValue;
+
+/** The calls of locks and elections that wait. One per node. */
+public final class LockService {
+  /** The number of keys that a node tracks in all lines together, at about 90 bytes each. */
+  public static final int MAX_KEYS = 250_000;
+
+  private final Lines lines;
+
+  /** Receives the outcome of {@link #acquire}: at most one call of any method. */
+  public interface Candidate extends Responder<Place> {
+    /** The key was deleted before the lock was granted, by a client or with its lease. */
+    void keyDeleted();
+  }
+
+  /** Receives the leaders of an election. */
+  public interface LeaderSink {
+    /**
+     * Delivers the entry of a new leader, or a new value of the leader.
+     *
+     * @param retry to run once the sink has capacity again
+     * @return false if the entry was not accepted
+     */
+    boolean offer(KvEntry leader, Runnable retry);
+
+    /** Ends the stream. */
+    void refuse(Refusal refusal);
+
+    /** See {@link Responder#fail}. */
+    void fail(RuntimeException failure);
+  }
+
+  /**
+   * Creates the service.
+   *
+   * @param maxKeys {@link #MAX_KEYS} in production
+   */
+  public LockService(
+      KvService service,
+      KvStateMachine machine,
+      WatchRegistry watches,
+      EventLoop loop,
+      int maxKeys) {
+    this.lines = new Lines(service, machine, watches, loop, maxKeys);
+  }
+
+  /**
+   * Joins a line and waits to be first. Calls with the same lease share one place.
+   *
+   * @param value the value of a campaign; null for a lock
+   * @param deadlineNanos for joining only
+   * @return abandons the call; does nothing after its outcome
+   */
+  public Runnable acquire(
+      Bytes name, long lease, @Nullable KvValue value, long deadlineNanos, Candidate candidate) {
+    Waiter waiter = new Waiter(lines, name, candidate);
+    waiter.enter(lease, value, deadlineNanos);
+    return waiter::abandon;
+  }
+
+  /**
+   * Reports the current leader of an election, and every later leader and value in order.
+   *
+   * @return stops the reports
+   */
+  public Runnable observe(Bytes name, LeaderSink sink) {
+    LeaderObserver observer = new LeaderObserver(lines, name, sink);
+    observer.start();
+    return observer::close;
+  }
+}

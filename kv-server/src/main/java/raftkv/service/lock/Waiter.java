@@ -1,0 +1,155 @@
+package raftkv.service.lock;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.ReadRequest;
+import raftkv.node.contract.RequestDeadline;
+import raftkv.node.contract.WriteRequest;
+import raftkv.ports.Refusal;
+import raftkv.raft.Bytes;
+import raftkv.service.Callbacks;
+import raftkv.service.KvService;
+import raftkv.state.model.KvAnswer;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Txn;
+
+/**
+ * One call that waits for a lock.
+ *
+ * <pre>
+ *   enter ──► wait ── first in line ──► confirm ──► granted
+ *              ├───── key deleted ◄────────┘
+ *              └───── abandoned ──► withdraw the key, unless it is first
+ * </pre>
+ *
+ * <p>A key that is first stays first until it is deleted. So a line that lags is enough to decide
+ * that, and one linearizable read confirms that the key still exists. A call that is refused keeps
+ * its key, and with it the place for a retry through another node.
+ */
+final class Waiter implements Lines.Task {
+  private final Lines lines;
+  private final Bytes name;
+
+  /** Null once the call has its outcome or was abandoned. */
+  private LockService.@Nullable Candidate candidate;
+
+  /** Null before the key exists, and after the waiter has left. */
+  private @Nullable Position position;
+
+  private boolean requestInFlight;
+  private long withdrawByNanos;
+
+  private record Position(WaitingLine line, Place own) {}
+
+  Waiter(Lines lines, Bytes name, LockService.Candidate candidate) {
+    this.lines = lines;
+    this.name = name;
+    this.candidate = candidate;
+  }
+
+  void enter(long lease, @Nullable KvValue value, long deadlineNanos) {
+    Bytes key = LockCommands.key(name, lease);
+    write(
+        LockCommands.enter(key, lease, value),
+        deadlineNanos,
+        result -> onEntered(LockCommands.entered(key, result)),
+        refusal -> finish(caller -> caller.refuse(refusal)));
+  }
+
+  private void onEntered(Place own) {
+    WaitingLine line = lines.open(name);
+    line.addWaiter(own, this);
+    position = new Position(line, own);
+    lines.wake(this);
+  }
+
+  void abandon() {
+    if (candidate != null) {
+      candidate = null;
+      withdrawByNanos = lines.loop.nowNanos() + RequestDeadline.DEFAULT_NANOS;
+      lines.wake(this);
+    }
+  }
+
+  @Override
+  public void advance() {
+    if (position != null) {
+      advance(position.line(), position.own());
+    }
+  }
+
+  private void advance(WaitingLine line, Place own) {
+    if (line.dismiss(this) || requestInFlight || line.index() < own.createIndex()) {
+      return;
+    }
+    if (!line.contains(own)) {
+      finish(LockService.Candidate::keyDeleted);
+    } else if (candidate == null) {
+      withdraw(line, own);
+    } else if (line.predecessor(own) == null) {
+      requestInFlight = true;
+      lines.read(this, new ReadRequest.Linearizable(), () -> confirm(own), this::retry);
+    }
+  }
+
+  private void confirm(Place own) {
+    boolean exists = own.entryIn(lines.machine) != null;
+    finish(exists ? caller -> caller.succeed(own) : LockService.Candidate::keyDeleted);
+  }
+
+  /** Repeats until the line shows the key gone or first. Failing that, it goes with its lease. */
+  private void withdraw(WaitingLine line, Place own) {
+    Place predecessor = line.predecessor(own);
+    if (predecessor == null || line.isShared(own) || lines.loop.nowNanos() - withdrawByNanos >= 0) {
+      leave();
+      return;
+    }
+    requestInFlight = true;
+    write(
+        LockCommands.withdraw(own, line.first(), predecessor),
+        withdrawByNanos,
+        result -> lines.afterPause(this::retry),
+        refusal -> lines.afterPause(this::retry));
+  }
+
+  private void retry() {
+    requestInFlight = false;
+    lines.wake(this);
+  }
+
+  private void write(
+      Txn txn, long deadlineNanos, Consumer<KvAnswer> done, Consumer<Refusal> refused) {
+    lines.service.write(
+        txn,
+        WriteRequest.Routing.ANY,
+        KvService.Acknowledge.APPLIED_HERE,
+        deadlineNanos,
+        new Callbacks<>(done, refused, this::fail),
+        result -> result);
+  }
+
+  @Override
+  public void refuse(Refusal refusal) {
+    finish(caller -> caller.refuse(refusal.withFate(Refusal.Fate.UNKNOWN)));
+  }
+
+  @Override
+  public void fail(RuntimeException failure) {
+    finish(caller -> caller.fail(failure));
+  }
+
+  private void finish(Consumer<LockService.Candidate> outcome) {
+    leave();
+    if (candidate != null) {
+      outcome.accept(candidate);
+      candidate = null;
+    }
+  }
+
+  private void leave() {
+    if (position != null) {
+      position.line().removeWaiter(position.own(), this);
+      position = null;
+    }
+  }
+}

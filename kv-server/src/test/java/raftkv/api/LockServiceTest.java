@@ -1,0 +1,313 @@
+package raftkv.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import raftkv.node.VirtualTime;
+import raftkv.ports.EventLoop;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.raft.Bytes;
+import raftkv.service.KvService;
+import raftkv.service.OutboundBudget;
+import raftkv.service.lock.LockCommands;
+import raftkv.service.lock.LockService;
+import raftkv.service.lock.Place;
+import raftkv.service.watch.WatchLimits;
+import raftkv.service.watch.WatchRegistry;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.Compact;
+import raftkv.state.model.GrantLease;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.ModelLimits;
+import raftkv.state.model.RaiseLevel;
+
+/** Races and limits of the server's locks, on a scripted node in virtual time. */
+class LockServiceTest {
+  private static final int MAX_KEYS = 3_000;
+  private static final Bytes NAME = Bytes.wrap(new byte[] {'a'});
+
+  private final VirtualTime time = new VirtualTime();
+  private final EventLoop loop = time.new Loop();
+  private final KvStateMachine machine = new KvStateMachine();
+  private final ScriptedRequests requests = new ScriptedRequests();
+
+  /** What is applied here directly reaches the service only at the next {@link #settle}. */
+  private final AppliedLog log = new AppliedLog(machine);
+
+  private final KvService service =
+      new KvService(
+          requests,
+          machine,
+          loop,
+          new OutboundBudget(loop, OutboundBudget.Limits.of(1 << 24)),
+          this::scanOnWorker,
+          8);
+  private final WatchRegistry watches =
+      new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(1 << 28));
+  private final LockService locks = new LockService(service, machine, watches, loop, MAX_KEYS);
+  private final Deque<Runnable> inFlight = new ArrayDeque<>();
+  private int longScans;
+
+  LockServiceTest() {
+    requests.log = log;
+    requests.held = inFlight;
+    log.apply(new RaiseLevel(2, ModelLimits.withHistory(1 << 24)));
+  }
+
+  @Test
+  void withdrawalSparesAKeyThatHasBecomeFirstWhenItIsApplied() {
+    join(1);
+    join(2).abandon.run();
+    int writes = requests.writes;
+    time.pass(1);
+    assertThat(requests.writes).isEqualTo(writes + 1);
+
+    release(1);
+    settle();
+
+    assertThat(keys()).isEqualTo(1);
+    assertThat(join(3).outcomes).isEmpty();
+  }
+
+  @Test
+  void withdrawalIsRepeatedIfOnlyOtherOlderKeysRemain() {
+    joinAll(4).get(3).abandon.run();
+    release(1);
+    release(3);
+    step();
+    assertThat(keys()).isEqualTo(2);
+
+    settle();
+
+    assertThat(keys()).isEqualTo(1);
+  }
+
+  @Test
+  void abandonedCallLeavesTheKeyToARetryOnTheSameNode() {
+    Client abandoned = joinAll(2).get(1);
+    Client retry = join(2);
+    abandoned.abandon.run();
+    settle();
+
+    release(1);
+    settle();
+
+    assertThat(retry.outcomes).containsExactly("granted");
+    assertThat(abandoned.outcomes).isEmpty();
+  }
+
+  @Test
+  void lineThatLagsDoesNotGrantADeletedKey() {
+    Client second = joinAll(2).get(1);
+    release(1);
+    requests.changed();
+    release(2);
+
+    step();
+
+    assertThat(second.outcomes).containsExactly("deleted");
+  }
+
+  @Test
+  void nodeThatCannotConfirmAReadGrantsNothingUntilItCan() {
+    Client second = joinAll(2).get(1);
+    release(1);
+    requests.log = null;
+    requests.readAnswer = Outcome.refused(Refusal.noLeader());
+    settle();
+    assertThat(second.outcomes).isEmpty();
+
+    requests.log = log;
+    settle();
+
+    assertThat(second.outcomes).containsExactly("granted");
+  }
+
+  @Test
+  void shutdownEndsWaitersAndKeepsTheirPlaces() {
+    Client second = joinAll(2).get(1);
+
+    watches.stop();
+    settle();
+
+    assertThat(second.outcomes).containsExactly("NOT_READY");
+    assertThat(keys()).isEqualTo(2);
+  }
+
+  @Test
+  void thousandsOfWaitersShareOneFeedAndAReleaseWakesOne() {
+    List<Client> line = joinAll(MAX_KEYS);
+    assertThat(watches.count()).isEqualTo(1);
+    int reads = requests.reads;
+
+    for (int lease = 1; lease < MAX_KEYS; lease++) {
+      assertThat(line.get(lease).outcomes).isEmpty();
+      release(lease);
+      settle();
+      assertThat(line.get(lease).outcomes).containsExactly("granted");
+    }
+
+    assertThat(requests.reads - reads).isEqualTo(MAX_KEYS - 1);
+    assertThat(longScans).isZero();
+    assertThat(watches.count()).isZero();
+  }
+
+  @Test
+  void waitersThatGiveUpTogetherNeedOneWriteEachOverSeveralTurns() {
+    joinAll(1_001).forEach(client -> client.abandon.run());
+    int before = requests.writes;
+    List<Integer> firstTurn = new ArrayList<>();
+    loop.execute(() -> firstTurn.add(requests.writes - before));
+
+    settle();
+
+    assertThat(firstTurn).containsExactly(128);
+    assertThat(requests.writes - before).isEqualTo(1_000);
+    assertThat(keys()).isEqualTo(1);
+    assertThat(watches.count()).isZero();
+  }
+
+  @Test
+  void lineBeyondTheLimitIsRefusedUntilItShrinks() {
+    assertThat(joinAll(MAX_KEYS + 1).get(1).outcomes).containsExactly("OVERLOADED");
+    assertThat(join(2).outcomes).containsExactly("OVERLOADED");
+
+    release(1);
+
+    assertThat(join(2).outcomes).containsExactly("granted");
+    assertThat(longScans).isEqualTo(1);
+  }
+
+  @Test
+  void slowObserverSeesEveryLeaderAndValueButNoCandidate() {
+    Sink sink = new Sink();
+    Runnable close = locks.observe(NAME, sink);
+    settle();
+    campaign(1, "a1");
+    campaign(2, "b1");
+    campaign(2, "b2");
+    campaign(1, "a2");
+    release(1);
+    campaign(2, "b3");
+    release(2);
+    campaign(2, "c1");
+
+    assertThat(sink.readOneByOne()).containsExactly("a1", "a2", "b2", "b3", "c1");
+    close.run();
+    assertThat(watches.count()).isZero();
+  }
+
+  @Test
+  void observerBehindACompactionContinuesWithTheCurrentValue() {
+    campaign(1, "1");
+    Sink sink = new Sink();
+    locks.observe(NAME, sink);
+    settle();
+    campaign(1, "2");
+    campaign(1, "3");
+    log.apply(new Compact(null, machine.appliedIndex()));
+
+    assertThat(sink.readOneByOne()).containsExactly("3");
+  }
+
+  private void scanOnWorker(Runnable scan) {
+    longScans++;
+    loop.execute(scan);
+  }
+
+  private void settle() {
+    requests.changed();
+    for (int round = 0; round < 10; round++) {
+      step();
+    }
+  }
+
+  /** Lets the service send its requests, and responds to them. */
+  private void step() {
+    time.pass(100 * VirtualTime.MILLI);
+    while (!inFlight.isEmpty()) {
+      inFlight.remove().run();
+    }
+  }
+
+  private List<Client> joinAll(int count) {
+    return LongStream.rangeClosed(1, count).mapToObj(this::join).toList();
+  }
+
+  private Client join(long lease) {
+    return campaign(lease, "");
+  }
+
+  private Client campaign(long lease, String value) {
+    log.apply(new GrantLease(null, lease, 60_000));
+    Client client = new Client();
+    client.abandon = locks.acquire(NAME, lease, KvValue.text(value), Long.MAX_VALUE, client);
+    settle();
+    return client;
+  }
+
+  private void release(long lease) {
+    log.apply(LockCommands.unlock(LockCommands.key(NAME, lease)));
+  }
+
+  private long keys() {
+    return machine.now().count(LockCommands.line(NAME));
+  }
+
+  static class Recorder {
+    final List<String> outcomes = new ArrayList<>();
+
+    public void refuse(Refusal refusal) {
+      outcomes.add(refusal.reason().name());
+    }
+
+    public void fail(RuntimeException failure) {
+      throw failure;
+    }
+  }
+
+  private static final class Client extends Recorder implements LockService.Candidate {
+    Runnable abandon = () -> {};
+
+    @Override
+    public void succeed(Place place) {
+      outcomes.add("granted");
+    }
+
+    @Override
+    public void keyDeleted() {
+      outcomes.add("deleted");
+    }
+  }
+
+  private final class Sink extends Recorder implements LockService.LeaderSink {
+    private final Deque<Runnable> retries = new ArrayDeque<>();
+    private int capacity;
+
+    @Override
+    public boolean offer(KvEntry leader, Runnable retry) {
+      if (outcomes.size() == capacity) {
+        retries.add(retry);
+        return false;
+      }
+      return outcomes.add(new String(leader.valueArray(), StandardCharsets.UTF_8));
+    }
+
+    List<String> readOneByOne() {
+      while (!retries.isEmpty()) {
+        capacity++;
+        retries.remove().run();
+        settle();
+      }
+      return outcomes;
+    }
+  }
+}
