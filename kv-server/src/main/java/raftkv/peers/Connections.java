@@ -1,6 +1,5 @@
 package raftkv.peers;
 
-import raftkv.ports.StreamControl;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -11,13 +10,13 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.net.SocketAddress;
 import java.util.ArrayDeque;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import raftkv.peers.inbound.InboundControl;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
+import raftkv.ports.StreamControl;
 
 /**
  * The incoming connections, and the limit for clients. Members use the same port as clients, so a
@@ -82,25 +81,18 @@ final class Connections extends ChannelInboundHandlerAdapter
     CallerIdentity caller(NodeTls tls) {
       CallerIdentity known = caller;
       if (known == null) {
-        SslHandler secured = secured();
+        SslHandler secured = channel.pipeline().get(SslHandler.class);
         CallerIdentity plain = tls.isOptional() ? CallerIdentity.PLAIN : CallerIdentity.UNKNOWN;
         known = secured == null ? plain : NodeTls.caller(secured);
         caller = known;
       }
       return known;
     }
+  }
 
-    @Nullable SslHandler secured() {
-      return channel.pipeline().get(SslHandler.class);
-    }
-
-    /**
-     * Closes the connection without the server's handlers, which would say goodbye and wait for an
-     * answer.
-     */
-    void cutOff() {
-      channel.unsafe().close(channel.voidPromise());
-    }
+  /** Closes a connection at once. gRPC's own close would let its open streams continue. */
+  static void cutOff(Channel channel) {
+    channel.unsafe().close(channel.voidPromise());
   }
 
   void limitClients(int max) {
@@ -139,19 +131,7 @@ final class Connections extends ChannelInboundHandlerAdapter
     if (connection.role == Role.ON_TRIAL && !becomesClient(connection)) {
       trials.remove(connection);
       warn();
-      connection.cutOff();
-    }
-  }
-
-  /** Closes the connections whose certificate has ended since they were made. */
-  void closeEnded() {
-    for (Connection connection : List.copyOf(open.values())) {
-      SslHandler secured = connection.secured();
-      if (secured != null && NodeTls.hasEnded(secured)) {
-        warnings.warn(
-            "closed a connection", "the certificate of " + NodeTls.caller(secured) + " ended");
-        var unused = connection.channel.close();
-      }
+      cutOff(connection.channel);
     }
   }
 
@@ -251,7 +231,10 @@ final class Connections extends ChannelInboundHandlerAdapter
     return inbound.admit(kind, reject);
   }
 
-@Override public @Nullable StreamControl streams(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
- Connection connection = find(local, remote);
- return connection == null ? null : Http2Streams.attach(connection.channel); }
+  @Override
+  public @Nullable StreamControl streams(
+      @Nullable SocketAddress local, @Nullable SocketAddress remote) {
+    Connection connection = find(local, remote);
+    return connection == null ? null : Http2Streams.attach(connection.channel);
+  }
 }

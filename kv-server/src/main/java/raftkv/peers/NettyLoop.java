@@ -45,7 +45,12 @@ public final class NettyLoop implements AutoCloseable {
 
   /** The kind of sockets: epoll on Linux if available, else Java's NIO. */
   private enum Sockets {
-    EPOLL(EpollSocketChannel.class) {
+    EPOLL {
+      @Override
+      Channel client() {
+        return new EpollSocketChannel();
+      }
+
       @Override
       ServerChannel listener() {
         return new EpollServerSocketChannel();
@@ -56,7 +61,12 @@ public final class NettyLoop implements AutoCloseable {
         return EpollIoHandler.newFactory();
       }
     },
-    NIO(NioSocketChannel.class) {
+    NIO {
+      @Override
+      Channel client() {
+        return new NioSocketChannel();
+      }
+
       @Override
       ServerChannel listener() {
         return new NioServerSocketChannel();
@@ -68,11 +78,7 @@ public final class NettyLoop implements AutoCloseable {
       }
     };
 
-    final Class<? extends Channel> client;
-
-    Sockets(Class<? extends Channel> client) {
-      this.client = client;
-    }
+    abstract Channel client();
 
     abstract ServerChannel listener();
 
@@ -170,6 +176,14 @@ public final class NettyLoop implements AutoCloseable {
     return listener;
   }
 
+  private Channel outgoing() {
+    Channel connection = sockets.client();
+    if (tls != null) {
+      tls.monitor(connection);
+    }
+    return connection;
+  }
+
   /** The incoming connections, and their limit. */
   public ConnectionLimit connections() {
     return connections;
@@ -198,9 +212,11 @@ public final class NettyLoop implements AutoCloseable {
     }
   }
 
-  /** Closes incoming connections whose certificate has ended. Called on the loop. */
-  public void closeEnded() {
-    connections.closeEnded();
+  /** Closes connections whose certificate has expired or lost its CA. Not called on the loop. */
+  public void closeUntrusted() {
+    if (tls != null) {
+      tls.closeUntrusted();
+    }
   }
 
   /** Sets the highest number of connected clients. Called before the server starts. */
@@ -250,7 +266,7 @@ public final class NettyLoop implements AutoCloseable {
             new NodeAddress(address.host(), address.port()), NettyChannelBuilder::forTarget);
     return (tls == null || !secured ? builder.usePlaintext() : builder.sslContext(tls.to(node)))
         .eventLoopGroup(group)
-        .channelType(sockets.client)
+        .channelFactory(this::outgoing, InetSocketAddress.class)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) (limits.connectNanos() / 1_000_000))
         .withOption(ChannelOption.TCP_NODELAY, true)
         .directExecutor()

@@ -17,10 +17,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.TrustManager;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
+import raftkv.tls.IdentityCheck;
 import raftkv.tls.NodeCertificate;
 
 /**
@@ -43,6 +43,7 @@ final class NodeTls implements AutoCloseable {
   private final EventExecutor handshakeThread;
   private final HandshakeQueue handshakes;
   private final RateLimitedLog warnings;
+  private final TrustMonitor monitor;
 
   /** Creates it with the name of the thread that exchanges keys. */
   NodeTls(NettyLoop.Security security, String threadName, RateLimitedLog warnings) {
@@ -51,6 +52,7 @@ final class NodeTls implements AutoCloseable {
     this.handshakeThread = new DefaultEventExecutor(new DefaultThreadFactory(threadName, true));
     this.handshakes = new HandshakeQueue(handshakeThread);
     this.warnings = warnings;
+    this.monitor = new TrustMonitor(warnings);
     this.used = used(security.own());
   }
 
@@ -77,11 +79,11 @@ final class NodeTls implements AutoCloseable {
     used = used(own);
   }
 
-  private static SslContext context(SslContextBuilder builder, TrustManager trust) {
+  private static SslContext context(SslContextBuilder builder, IdentityCheck trust) {
     try {
       return GrpcSslContexts.configure(builder, SslProvider.JDK)
           .protocols("TLSv1.3", "TLSv1.2")
-          .trustManager(trust)
+          .trustManager(new ResumptionCheck(trust))
           .build();
     } catch (SSLException impossible) {
       throw new IllegalStateException("this Java has no TLS", impossible);
@@ -107,6 +109,7 @@ final class NodeTls implements AutoCloseable {
 
   /** Puts TLS in front of everything that reads the new connection. */
   void secure(Channel accepted) {
+    monitor(accepted);
     accepted
         .pipeline()
         .addLast(isOptional ? new FirstByte(() -> handler(accepted)) : handler(accepted));
@@ -132,7 +135,7 @@ final class NodeTls implements AutoCloseable {
       warnings.warn(
           "refused plain text",
           refused.remoteAddress() + " does not use TLS, which this port needs");
-    } else if (cause instanceof SSLException) {
+    } else if (cause instanceof SSLException || cause instanceof CertificateException) {
       warnings.warn(
           "refused a TLS connection",
           refused.remoteAddress() + ": " + LinkFailure.innermost(cause).getMessage());
@@ -150,16 +153,13 @@ final class NodeTls implements AutoCloseable {
     return new CallerIdentity(true, identity);
   }
 
-  /** Whether the certificate at the other end has ended since the connection was made. */
-  static boolean hasEnded(SslHandler connection) {
-    try {
-      certificate(connection).checkValidity();
-      return false;
-    } catch (SSLPeerUnverifiedException noCertificate) {
-      return false;
-    } catch (CertificateException ended) {
-      return true;
-    }
+  /** Includes a connection in {@link #closeUntrusted}. */
+  void monitor(Channel connection) {
+    monitor.add(connection);
+  }
+
+  void closeUntrusted() {
+    monitor.closeUntrusted(used.own().callers());
   }
 
   private static X509Certificate certificate(SslHandler connection)

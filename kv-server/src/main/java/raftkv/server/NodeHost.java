@@ -80,8 +80,8 @@ final class NodeHost implements AutoCloseable {
   }
 
   private void checkCertificates(CertificateWatch files) {
-    netty.closeEnded();
     snapshotWorker.execute(files::check);
+    snapshotWorker.execute(netty::closeUntrusted);
     loop.schedule(() -> checkCertificates(files), CERTIFICATE_CHECK_NANOS);
   }
 

@@ -1,7 +1,6 @@
 package raftkv.tls;
 
 import java.io.IOException;
-import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -12,12 +11,9 @@ import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
-import org.jspecify.annotations.Nullable;
 import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
@@ -41,12 +37,12 @@ public record NodeCertificate(
   }
 
   /** Accepts everybody of this cluster who calls this node. */
-  public TrustManager callers() {
+  public IdentityCheck callers() {
     return new IdentityCheck(authority(), identity.cluster(), null);
   }
 
   /** Accepts only that node of this cluster, whatever its address is. */
-  public TrustManager node(NodeId expected) {
+  public IdentityCheck node(NodeId expected) {
     return new IdentityCheck(authority(), identity.cluster(), expected);
   }
 
@@ -97,78 +93,6 @@ public record NodeCertificate(
       return (X509TrustManager) factory.getTrustManagers()[0];
     } catch (GeneralSecurityException | IOException impossible) {
       throw new IllegalStateException("this Java cannot check certificates", impossible);
-    }
-  }
-
-  /**
-   * Checks who somebody is, after the authority's signature. Host names are not compared: a member
-   * may move to another address, and its identity says more.
-   */
-  private static final class IdentityCheck extends X509ExtendedTrustManager {
-    private final X509TrustManager authority;
-    private final String cluster;
-    private final @Nullable NodeId expected;
-
-    IdentityCheck(X509TrustManager authority, String cluster, @Nullable NodeId expected) {
-      this.authority = authority;
-      this.cluster = cluster;
-      this.expected = expected;
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String kind)
-        throws CertificateException {
-      authority.checkClientTrusted(chain, kind);
-      checkIdentity(chain[0]);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String kind)
-        throws CertificateException {
-      authority.checkServerTrusted(chain, kind);
-      checkIdentity(chain[0]);
-    }
-
-    private void checkIdentity(X509Certificate shown) throws CertificateException {
-      Identity who = Identity.of(shown);
-      if (who == null) {
-        throw new CertificateException("the certificate has no raftkv:// identity");
-      }
-      if (!who.cluster().equals(cluster)) {
-        throw new CertificateException(who + " is not of cluster " + cluster);
-      }
-      if (expected != null && !who.isNode(expected)) {
-        throw new CertificateException(who + " answered where node " + expected + " was expected");
-      }
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String kind, Socket socket)
-        throws CertificateException {
-      checkClientTrusted(chain, kind);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String kind, Socket socket)
-        throws CertificateException {
-      checkServerTrusted(chain, kind);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String kind, SSLEngine engine)
-        throws CertificateException {
-      checkClientTrusted(chain, kind);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String kind, SSLEngine engine)
-        throws CertificateException {
-      checkServerTrusted(chain, kind);
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-      return authority.getAcceptedIssuers();
     }
   }
 }

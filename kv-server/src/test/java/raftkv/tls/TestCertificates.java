@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import raftkv.ports.ExitCode;
+import raftkv.raft.NodeId;
 
 /**
  * The certificates of a cluster of three. They are made once for all test processes, because each
@@ -121,5 +122,31 @@ public final class TestCertificates {
         CertTool.run(all.toArray(new String[0]), new PrintStream(out), new PrintStream(err));
     return new Result(
         code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+  }
+
+  /** Reads the files of a node, such as {@code rogue/node2}. */
+  public static NodeCertificate ofNode(String folder, int node) {
+    Path files = DIRECTORY.resolve(folder);
+    try {
+      return new TlsFiles(
+              files.resolve("tls.crt"), files.resolve("tls.key"), files.resolve("ca.crt"))
+          .read(new NodeId(node));
+    } catch (TlsFault fault) {
+      throw new AssertionError(fault);
+    }
+  }
+
+  /** Issues a certificate for node 2 that expires in so many seconds. */
+  public static NodeCertificate expiringIn(int seconds) throws TlsFault {
+    NodeCertificate usual = ofNode("node2", 2);
+    CertificateAuthority ca =
+        CertificateAuthority.of(
+            new CertificateAuthority.Credentials(
+                PemFiles.readKey(DIRECTORY.resolve("authority/ca.key")),
+                usual.authorities().get(0)));
+    var validity = new CertificateAuthority.Validity("-24H+" + seconds + "S", 1);
+    var issued = ca.issue(usual.identity(), List.of("localhost"), validity);
+    return new NodeCertificate(
+        issued.key(), List.of(issued.certificate()), usual.authorities(), usual.identity());
   }
 }

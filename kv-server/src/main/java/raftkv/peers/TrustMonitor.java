@@ -1,0 +1,78 @@
+package raftkv.peers;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.Identity;
+import raftkv.tls.IdentityCheck;
+
+/**
+ * Closes incoming and outgoing connections whose certificate would no longer pass a handshake.
+ * Thread-safe.
+ */
+final class TrustMonitor {
+  private final Set<Channel> open = ConcurrentHashMap.newKeySet();
+  private final RateLimitedLog warnings;
+
+  private record Peer(List<Certificate> chain, boolean isServer) {}
+
+  TrustMonitor(RateLimitedLog warnings) {
+    this.warnings = warnings;
+  }
+
+  void add(Channel connection) {
+    open.add(connection);
+    var unused = connection.closeFuture().addListener(closed -> open.remove(connection));
+  }
+
+  /** Validates each distinct chain once. Too slow for the network thread. */
+  void closeUntrusted(IdentityCheck trust) {
+    Map<Peer, List<Channel>> byPeer = new HashMap<>();
+    for (Channel connection : open) {
+      Peer peer = peerOf(connection);
+      if (peer != null) {
+        byPeer.computeIfAbsent(peer, key -> new ArrayList<>()).add(connection);
+      }
+    }
+    byPeer.forEach(
+        (peer, connections) -> {
+          try {
+            trust.recheck(peer.chain().toArray(new Certificate[0]), peer.isServer());
+          } catch (CertificateException untrusted) {
+            Identity holder = Identity.of((X509Certificate) peer.chain().get(0));
+            warnings.warn(
+                "closed a connection",
+                "the certificate of "
+                    + holder
+                    + " has expired, or its CA was removed: "
+                    + LinkFailure.innermost(untrusted).getMessage());
+            connections.forEach(each -> each.eventLoop().execute(() -> Connections.cutOff(each)));
+          }
+        });
+  }
+
+  /** Returns null if the other end has not presented a certificate. */
+  private static @Nullable Peer peerOf(Channel connection) {
+    SslHandler tls = connection.pipeline().get(SslHandler.class);
+    if (tls == null || !tls.handshakeFuture().isSuccess()) {
+      return null;
+    }
+    try {
+      return new Peer(
+          List.of(tls.engine().getSession().getPeerCertificates()),
+          tls.engine().getUseClientMode());
+    } catch (SSLPeerUnverifiedException anonymous) {
+      return null;
+    }
+  }
+}
