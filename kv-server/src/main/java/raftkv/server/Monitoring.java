@@ -25,7 +25,7 @@ import raftkv.tls.NodeCertificate;
 final class Monitoring implements AutoCloseable {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
 
-  /** Enough for a few monitors while a slow client holds a thread. */
+  /** Enough for a few monitors while each waits for a stalled loop. */
   private static final int THREADS = 4;
 
   final CallMetrics calls;

@@ -63,23 +63,35 @@ final class Layers {
 
   /** Layer rule 4: only the outer packages use generated code and gRPC. */
   static ArchRule grpcStaysAtTheEdges() {
-    return noClasses()
-        .that(
-            resideInAPackage("raftkv..")
-                .and(
-                    resideOutsideOfPackages(
-                            "raftkv.proto..",
-                            "raftkv.address..",
-                            "raftkv.peers..",
-                            "raftkv.api..",
-                            "raftkv.client..",
-                            "raftkv.cli..",
-                            "raftkv.bench..")
-                        .or(resideInAPackage("raftkv.client.session.."))))
-        .should()
-        .dependOnClassesThat(resideInAnyPackage(GENERATED_AND_GRPC))
-        .as("gRPC's types appear only in address, peers, api, client, cli, bench")
-        .allowEmptyShould(true);
+    ArchRule monitoring =
+        noClasses()
+            .that(resideInAPackage("raftkv.admin.http.."))
+            .should()
+            .dependOnClassesThat(
+                resideInAnyPackage(GENERATED_AND_GRPC)
+                    .and(resideOutsideOfPackages("io.grpc.netty.shaded.io.netty..")))
+            .as("admin.http uses the Netty inside gRPC, but not gRPC")
+            .allowEmptyShould(true);
+    ArchRule others =
+        noClasses()
+            .that(
+                resideInAPackage("raftkv..")
+                    .and(
+                        resideOutsideOfPackages(
+                                "raftkv.proto..",
+                                "raftkv.address..",
+                                "raftkv.admin.http..",
+                                "raftkv.peers..",
+                                "raftkv.api..",
+                                "raftkv.client..",
+                                "raftkv.cli..",
+                                "raftkv.bench..")
+                            .or(resideInAPackage("raftkv.client.session.."))))
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(GENERATED_AND_GRPC))
+            .as("gRPC's types appear only in address, peers, api, client, cli, bench")
+            .allowEmptyShould(true);
+    return CompositeArchRule.of(others).and(monitoring);
   }
 
   /** Layer rule 6: packages do not depend on each other in cycles. */

@@ -105,6 +105,9 @@ final class PlantedViolationsTest {
             "package raftkv.node; class Bad { io.grpc.Status status; }"),
         arguments(
             LayerRule.GRPC_STAYS_AT_THE_EDGES,
+            "package raftkv.admin.http; class Bad { io.grpc.Status status; }"),
+        arguments(
+            LayerRule.GRPC_STAYS_AT_THE_EDGES,
             "package raftkv.client.session; class Bad { raftkv.proto.kv.v1.Entry entry; }"),
         arguments(
             LayerRule.PACKAGES_HAVE_NO_CYCLES,

@@ -1,61 +1,95 @@
 package raftkv.admin.http;
 
-import com.sun.net.httpserver.Headers;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsExchange;
-import com.sun.net.httpserver.HttpsParameters;
-import com.sun.net.httpserver.HttpsServer;
+import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObjectAggregator;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import org.apache.logging.log4j.LogManager;
-import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.tls.IdentityCheck;
 import raftkv.tls.NodeCertificate;
 
-/** The port for monitoring, by the HTTP server of the Java runtime. */
+/**
+ * The port for monitoring. It has its own network thread, so that it responds while the node starts
+ * or stalls. A slow client holds no thread, and cannot keep others out (ADR 58).
+ */
 public final class HttpPort implements AutoCloseable {
-  private static final Logger LOG = LogManager.getLogger("raftkv.http");
+  /** A further connection replaces the oldest. */
+  static final int MAX_CONNECTIONS = 256;
 
-  static {
-    // The runtime's server has no limits of its own. It reads these when it is first used.
-    System.setProperty("sun.net.httpserver.maxReqTime", "10");
-    System.setProperty("sun.net.httpserver.maxRspTime", "10");
-    System.setProperty("jdk.httpserver.maxConnections", "256");
-  }
+  private static final int CONNECTION_SECONDS = 10;
+  private static final int MAX_BODY_BYTES = 8 << 10;
 
-  private final HttpServer server;
+  private final EventLoopGroup thread =
+      new MultiThreadIoEventLoopGroup(
+          1, new DefaultThreadFactory("kv-http-port", true), NioIoHandler.newFactory());
 
-  /** Null without TLS. */
-  private final @Nullable RenewedContext context;
+  /** Oldest first. Owned by the port's thread. */
+  private final Set<Channel> connections = new LinkedHashSet<>();
 
   private final RequestCheck check;
-  private final Function<String, Answer> pages;
+  private final Executor executor;
+  private final MonitoringPages pages;
+  private volatile @Nullable Tls tls;
+  private int number;
+
+  private record Tls(SSLContext context, IdentityCheck trust) {
+    Tls(NodeCertificate own) {
+      this(own.context(), own.callers());
+    }
+
+    /** Accepts callers without a certificate, who may read some of the pages. */
+    SSLEngine newEngine() {
+      SSLEngine engine = context.createSSLEngine();
+      engine.setUseClientMode(false);
+      engine.setWantClientAuth(true);
+      return engine;
+    }
+
+    /** The handshake is not proof enough: it skips the check if it resumes a session. */
+    boolean trusts(SSLEngine engine) {
+      try {
+        trust.recheck(engine.getSession().getPeerCertificates(), false);
+        return true;
+      } catch (SSLPeerUnverifiedException | CertificateException untrusted) {
+        return false;
+      }
+    }
+  }
 
   private HttpPort(
-      HttpServer server,
-      @Nullable RenewedContext context,
-      RequestCheck check,
-      Function<String, Answer> pages) {
-    this.server = server;
-    this.context = context;
+      RequestCheck check, Executor executor, MonitoringPages pages, @Nullable Tls tls) {
     this.check = check;
+    this.executor = executor;
     this.pages = pages;
+    this.tls = tls;
   }
 
   /**
    * Opens the port.
    *
    * @param names host names of this machine, besides its addresses and {@code localhost}
-   * @param executor runs the requests; a slow client holds a thread for up to ten seconds
+   * @param executor renders the pages, which may wait for the node's loop
    * @param own the certificate to show; null for a port without TLS
    * @throws IOException if the port cannot be used
    */
@@ -66,100 +100,89 @@ public final class HttpPort implements AutoCloseable {
       MonitoringPages pages,
       @Nullable NodeCertificate own)
       throws IOException {
-    HttpServer server;
-    RenewedContext context = null;
-    if (own == null) {
-      server = HttpServer.create(address, 0);
-    } else {
-      context = new RenewedContext(own.context());
-      HttpsServer secured = HttpsServer.create(address, 0);
-      secured.setHttpsConfigurator(new OptionalCertificates(context));
-      server = secured;
+    if (address.isUnresolved()) {
+      throw new UnknownHostException("unknown host");
     }
-    HttpPort port = new HttpPort(server, context, new RequestCheck(names), pages::answer);
-    server.setExecutor(executor);
-    server.createContext("/", port::answer);
-    server.start();
+    HttpPort port =
+        new HttpPort(new RequestCheck(names), executor, pages, own == null ? null : new Tls(own));
+    port.bind(address);
     return port;
+  }
+
+  private void bind(InetSocketAddress address) throws IOException {
+    ChannelFuture bound =
+        new ServerBootstrap()
+            .group(thread)
+            .channelFactory(NioServerSocketChannel::new)
+            .childHandler(
+                new ChannelInitializer<>() {
+                  @Override
+                  protected void initChannel(Channel connection) {
+                    limit(connection);
+                    serve(connection);
+                  }
+                })
+            .bind(address)
+            .awaitUninterruptibly();
+    if (!bound.isSuccess()) {
+      close();
+      throw new IOException(bound.cause().getMessage(), bound.cause());
+    }
+    number = ((InetSocketAddress) bound.channel().localAddress()).getPort();
+  }
+
+  private void limit(Channel connection) {
+    if (connections.size() >= MAX_CONNECTIONS) {
+      disconnect(connections.iterator().next());
+    }
+    connections.add(connection);
+    Future<?> timeout =
+        thread.schedule(() -> disconnect(connection), CONNECTION_SECONDS, TimeUnit.SECONDS);
+    var unused =
+        connection
+            .closeFuture()
+            .addListener(
+                closed -> {
+                  connections.remove(connection);
+                  timeout.cancel(false);
+                });
+  }
+
+  private void disconnect(Channel connection) {
+    connections.remove(connection);
+    var unused = connection.close();
+  }
+
+  private void serve(Channel connection) {
+    Tls current = tls;
+    BooleanSupplier isTrusted = () -> true;
+    if (current != null) {
+      SSLEngine engine = current.newEngine();
+      connection.pipeline().addLast(new SslHandler(engine));
+      isTrusted = () -> current.trusts(engine);
+    }
+    connection
+        .pipeline()
+        .addLast(
+            new HttpServerCodec(),
+            new HttpObjectAggregator(MAX_BODY_BYTES),
+            new PageExchange(check, pages, executor, isTrusted));
   }
 
   /** The port's number. */
   public int number() {
-    return server.getAddress().getPort();
+    return number;
   }
 
   /** Shows another certificate from now on. Without TLS, this does nothing. */
   public void renew(NodeCertificate own) {
-    if (context != null) {
-      context.renew(own.context());
-    }
-  }
-
-  /** Accepts callers without a certificate, who may read some of the pages. */
-  private static final class OptionalCertificates extends HttpsConfigurator {
-    OptionalCertificates(SSLContext context) {
-      super(context);
-    }
-
-    @Override
-    public void configure(HttpsParameters parameters) {
-      SSLParameters chosen = getSSLContext().getDefaultSSLParameters();
-      chosen.setWantClientAuth(true);
-      parameters.setSSLParameters(chosen);
-    }
-  }
-
-  /** Whether the caller may read that page. */
-  private static boolean isAllowed(HttpExchange exchange) {
-    if (MonitoringPages.isOpen(exchange.getRequestURI().getPath())
-        || !(exchange instanceof HttpsExchange secured)) {
-      return true;
-    }
-    try {
-      return secured.getSSLSession().getPeerCertificates().length > 0;
-    } catch (SSLPeerUnverifiedException noCertificate) {
-      return false;
-    }
-  }
-
-  private void answer(HttpExchange exchange) throws IOException {
-    try (exchange) {
-      Headers asked = exchange.getRequestHeaders();
-      Answer answer =
-          check.refuse(
-              exchange.getRequestMethod(), asked.getFirst("Host"), asked.getFirst("Origin"));
-      if (answer == null && !isAllowed(exchange)) {
-        answer = Answer.plain(403, "this page needs a certificate of the cluster");
-      }
-      if (answer == null) {
-        answer = pages.apply(exchange.getRequestURI().getPath());
-      }
-      send(exchange, answer);
-    } catch (RuntimeException failure) {
-      LOG.error("{} could not be answered", exchange.getRequestURI(), failure);
-      throw failure;
-    }
-  }
-
-  private static void send(HttpExchange exchange, Answer answer) throws IOException {
-    byte[] body = answer.text().getBytes(StandardCharsets.UTF_8);
-    Headers headers = exchange.getResponseHeaders();
-    headers.set("Content-Type", answer.type() + "; charset=utf-8");
-    headers.set("Content-Security-Policy", Html.POLICY);
-    headers.set("X-Content-Type-Options", "nosniff");
-    headers.set("Cache-Control", "no-store");
-    if (answer.status() == 405) {
-      headers.set("Allow", "GET, HEAD");
-    }
-    boolean isHead = exchange.getRequestMethod().equals("HEAD");
-    exchange.sendResponseHeaders(answer.status(), isHead ? -1 : body.length);
-    if (!isHead) {
-      exchange.getResponseBody().write(body);
+    if (tls != null) {
+      tls = new Tls(own);
     }
   }
 
   @Override
   public void close() {
-    server.stop(0);
+    thread.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS).awaitUninterruptibly(500);
   }
 }

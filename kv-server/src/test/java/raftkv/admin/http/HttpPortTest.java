@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.api.CallMetrics;
 import raftkv.ports.DurationHistogram;
 import raftkv.server.runtime.RequestThreads;
@@ -53,6 +54,8 @@ class HttpPortTest {
     "GET,  /metrics, Host: KV1.example:9000,                            200",
     "GET,  /,        Host: localhost,                                   503",
     "GET,  /keys,    Host: localhost,                                   404",
+    "GET,  /%zz,     Host: localhost,                                   400",
+    "GET,  /livez?a, Host: localhost,                                   200",
     "POST, /livez,   Host: localhost,                                   405",
     "PUT,  /livez,   Host: localhost,                                   405",
     "GET,  /livez,   Host: attacker.example,                            421",
@@ -67,7 +70,7 @@ class HttpPortTest {
 
     assertThat(answer.get(0)).startsWith("HTTP/1.1 " + status);
     assertThat(answer)
-        .contains("X-content-type-options: nosniff", "Cache-control: no-store")
+        .contains("X-Content-Type-Options: nosniff", "Cache-Control: no-store")
         .noneMatch(line -> line.toLowerCase(Locale.ROOT).startsWith("access-control"));
   }
 
@@ -89,12 +92,15 @@ class HttpPortTest {
             "raftkv_disk_free_bytes 9");
   }
 
-  @Test
-  void silentClientsDoNotKeepOthersOut() throws IOException {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"", "GET /livez HTTP/1.1\r\n", "GET /livez HTTP/1.1\r\nContent-Length: 9\r\n\r\n"})
+  void unfinishedRequestsDoNotKeepOthersOut(String sent) throws IOException {
     List<Socket> silent = new ArrayList<>();
     try {
-      for (int i = 0; i < 200; i++) {
+      for (int i = 0; i < HttpPort.MAX_CONNECTIONS + 10; i++) {
         silent.add(new Socket(InetAddress.getLoopbackAddress(), port.number()));
+        silent.get(i).getOutputStream().write(sent.getBytes(StandardCharsets.US_ASCII));
       }
       assertThat(ask("GET", "/livez", "Host: localhost")).last().isEqualTo("ok");
     } finally {

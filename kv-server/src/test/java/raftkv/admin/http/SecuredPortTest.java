@@ -10,28 +10,28 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.api.CallMetrics;
 import raftkv.ports.DurationHistogram;
-import raftkv.raft.NodeId;
 import raftkv.server.runtime.RequestThreads;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TestCertificates;
-import raftkv.tls.TlsFault;
-import raftkv.tls.TlsFiles;
 
 /** Who may read what on a port for monitoring that uses TLS. */
 class SecuredPortTest {
-  private final NodeCertificate one = certificate("node1", 1);
+  private final NodeCertificate one = TestCertificates.ofNode("node1", 1);
   private HttpPort port;
 
   @BeforeEach
@@ -63,14 +63,14 @@ class SecuredPortTest {
   void statusPageNeedsOne() throws Exception {
     assertThat(status(stranger(one), "/")).isEqualTo(403);
     // Allowed, but the node is still starting.
-    assertThat(status(certificate("node2", 2).context(), "/")).isEqualTo(503);
+    assertThat(status(TestCertificates.ofNode("node2", 2).context(), "/")).isEqualTo(503);
   }
 
   @Test
   void certificateOfAnotherAuthorityIsRefused() throws Exception {
     SSLContext rogue = SSLContext.getInstance("TLS");
     rogue.init(
-        new KeyManager[] {certificate("rogue/node2", 2).keys()},
+        new KeyManager[] {TestCertificates.ofNode("rogue/node2", 2).keys()},
         new TrustManager[] {one.callers()},
         null);
 
@@ -79,12 +79,27 @@ class SecuredPortTest {
 
   @Test
   void renewedCertificateIsShown() throws Exception {
-    NodeCertificate other = certificate("rogue/node2", 2);
+    NodeCertificate other = TestCertificates.ofNode("rogue/node2", 2);
     assertThatThrownBy(() -> status(stranger(other), "/livez")).isInstanceOf(SSLException.class);
 
     port.renew(other);
 
     assertThat(status(stranger(other), "/livez")).isEqualTo(200);
+  }
+
+  @Test
+  @Tag("long")
+  void resumedSessionOfAnExpiredCertificateGetsNoStatusPage() throws Exception {
+    assertThat(status(one.context(), "/")).isEqualTo(503);
+    NodeCertificate expiring = TestCertificates.expiringIn(12);
+    SSLContext sessions = expiring.context();
+    assertThat(status(sessions, "/")).isEqualTo(503);
+
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> Instant.now().isAfter(expiring.end().plusMillis(1)));
+
+    assertThat(status(sessions, "/")).isEqualTo(403);
   }
 
   /** Somebody without a certificate, who trusts the same authority as this node. */
@@ -100,16 +115,5 @@ class SecuredPortTest {
     return client
         .send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.discarding())
         .statusCode();
-  }
-
-  private static NodeCertificate certificate(String folder, int node) {
-    Path files = TestCertificates.directory().resolve(folder);
-    try {
-      return new TlsFiles(
-              files.resolve("tls.crt"), files.resolve("tls.key"), files.resolve("ca.crt"))
-          .read(new NodeId(node));
-    } catch (TlsFault fault) {
-      throw new AssertionError(fault);
-    }
   }
 }
