@@ -105,6 +105,7 @@ unquote() {
 # Sets boot, seconds and state. The node overwrites the file in place, with the same time before and after the
 # state. If the two times differ, the node was writing at that moment, and the file is read again.
 read_health() {
+  [ ! -d "${1%/*}" ] || [ -x "${1%/*}" ] || not_serving "${1%/*} cannot be read: run this as the user of the node"
   [ -e "$1" ] || not_serving "no node has started in ${1%/*} ($1 is missing)"
   [ -r "$1" ] || not_serving "$1 cannot be read: run this as the user of the node"
   for attempt in 1 2 3; do

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,8 +53,10 @@ final class DiagnoseCommand implements Callable<Integer> {
       nodes.add(texts(cluster, i, timeout));
     }
     int silent = 0;
+    var ownerOnly =
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
     try (ZipOutputStream zip =
-        new ZipOutputStream(Files.newOutputStream(target, StandardOpenOption.CREATE_NEW))) {
+        new ZipOutputStream(Files.newOutputStream(Files.createFile(target, ownerOnly)))) {
       for (int i = 0; i < nodes.size(); i++) {
         String endpoint = cluster.endpoints().get(i);
         Map<String, String> texts;

@@ -3,10 +3,10 @@ package raftkv.cli;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -59,11 +59,14 @@ final class LoadFile implements AutoCloseable {
     }
   }
 
-  private static Path copyOf(InputStream in) throws IOException {
+  static Path copyOf(InputStream in) throws IOException {
     Path copy = Files.createTempFile("kv-load-", ".txt");
     // An interrupted process does not call close.
     copy.toFile().deleteOnExit();
-    Files.copy(in, copy, StandardCopyOption.REPLACE_EXISTING);
+    // Files.copy would replace the private file by one that other users can read.
+    try (OutputStream out = Files.newOutputStream(copy)) {
+      in.transferTo(out);
+    }
     return copy;
   }
 

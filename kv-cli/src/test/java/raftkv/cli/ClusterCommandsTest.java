@@ -5,7 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status.Code;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -294,6 +296,8 @@ class ClusterCommandsTest {
     }
     assertThat(names)
         .containsExactly("status.txt", "threads.txt", "status.txt", "threads.txt", "no-answer.txt");
+    assertThat(Files.getPosixFilePermissions(Path.of(file)))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     assertThat(fixture.call("diagnose", file).err()).contains("exists already");
   }
 

@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.DirectoryNotForced;
@@ -27,6 +30,11 @@ import raftkv.raft.Check;
  * forcing it works when there are no file descriptors left.
  */
 public final class FileDisk implements Disk {
+  /** The files hold keys and values unencrypted, so only their owner may read them. */
+  static final FileAttribute<?> FILE_MODE = mode("rw-------");
+
+  private static final FileAttribute<?> DIRECTORY_MODE = mode("rwx------");
+
   private final Path directory;
   private final FileChannel names;
 
@@ -100,9 +108,9 @@ public final class FileDisk implements Disk {
     return new ChannelFile(
         FileChannel.open(
             path(name),
-            StandardOpenOption.CREATE_NEW,
-            StandardOpenOption.READ,
-            StandardOpenOption.WRITE));
+            EnumSet.of(
+                StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
+            FILE_MODE));
   }
 
   @Override
@@ -174,7 +182,12 @@ public final class FileDisk implements Disk {
         gained.add(missing);
       }
     }
-    Files.createDirectories(directory);
+    // Parents get the default mode: other users' nodes may share them.
+    Path above = directory.getParent();
+    if (above != null && !Files.exists(above)) {
+      Files.createDirectories(above);
+    }
+    Files.createDirectories(directory, DIRECTORY_MODE);
     for (Path parent : gained) {
       try (FileChannel parentNames = openNames(parent)) {
         parentNames.force(true);
@@ -187,5 +200,9 @@ public final class FileDisk implements Disk {
    */
   private static FileChannel openNames(Path directory) throws IOException {
     return FileChannel.open(directory, StandardOpenOption.READ);
+  }
+
+  private static FileAttribute<?> mode(String permissions) {
+    return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
   }
 }

@@ -5,6 +5,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +59,10 @@ final class HeldLock implements Disk.Lock {
 
   private static @Nullable HeldLock lock(Path file) throws IOException {
     FileChannel channel =
-        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel.open(
+            file,
+            EnumSet.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
+            FileDisk.FILE_MODE);
     HeldLock taken = null;
     try {
       FileLock lock = channel.tryLock();

@@ -11,6 +11,7 @@ import java.nio.channels.GatheringByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -42,6 +43,29 @@ final class FileDiskTest implements DiskConformance {
     assertThatThrownBy(() -> disk.exists("loop")).isInstanceOf(IOException.class);
     assertThatThrownBy(() -> disk.list()).isInstanceOf(IOException.class);
     assertThat(disk.exists("nothing")).isFalse();
+  }
+
+  @Test
+  void onlyTheOwnerMayReadWhatIsCreated() throws IOException {
+    disk.create("segment").close();
+    disk.tryLock("lock").release();
+
+    assertThat(modeOf("deep/data")).isEqualTo("rwx------");
+    assertThat(modeOf("deep/data/segment")).isEqualTo("rw-------");
+    assertThat(modeOf("deep/data/lock")).isEqualTo("rw-------");
+  }
+
+  @Test
+  void existingDirectoryKeepsItsMode() throws IOException {
+    Files.setPosixFilePermissions(parent, PosixFilePermissions.fromString("rwxr-x---"));
+
+    FileDisk.open(parent);
+
+    assertThat(modeOf("")).isEqualTo("rwxr-x---");
+  }
+
+  private String modeOf(String path) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(parent.resolve(path)));
   }
 
   @Test
