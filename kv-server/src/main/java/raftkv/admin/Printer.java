@@ -79,7 +79,7 @@ final class Printer implements Consumer<DumpLine> {
     return text.toString();
   }
 
-  private static String printable(String value) {
+  static String printable(String value) {
     StringBuilder text = new StringBuilder();
     value.codePoints().forEach(c -> text.append(Character.isISOControl(c) ? "?" : character(c)));
     return text.toString();

@@ -19,6 +19,7 @@ import raftkv.raft.NodeId;
  * @param members all nodes of the new cluster
  * @param word tells the new cluster from others that are restored from the same source
  * @param directory the data directory to make
+ * @param indexGap how far the new cluster's first index lies above the source's last
  */
 record RestoreRequest(
     Path source,
@@ -26,14 +27,38 @@ record RestoreRequest(
     NodeId self,
     SortedSet<NodeId> members,
     String word,
-    Path directory) {
+    Path directory,
+    long indexGap) {
   static final String USAGE =
       "kv-server restore FILE --id N --members 1,2,3 --cluster WORD --data-dir DIR";
 
   /** Takes the entries of a directory that are not known to be committed. */
   static final String UNCOMMITTED = "--uncommitted";
 
-  private static final List<String> OPTIONS =
+  /**
+   * The default and minimum gap. The old cluster may have issued indexes after the backup, as
+   * fencing tokens for example, and none of them may be issued again.
+   */
+  static final long DEFAULT_GAP = 1_000_000_000L;
+
+  /** Leaves indexes exact in clients that read them as doubles, even after many restores. */
+  private static final long MAX_GAP = 1_000_000_000_000L;
+
+  private static final String INDEX_GAP = "--index-gap";
+
+  static final String OPTIONS_HELP =
+      """
+
+        FILE            a backup, or the data directory of a stopped node
+        --uncommitted   from a data directory, also apply the entries that it does not
+                        know to be committed; they may include acknowledged writes
+        --index-gap N   continue N indexes after the source; default and minimum
+                        1000000000, the same on all members. When you restore a backup
+                        again, raise it so that the new cluster starts above all
+                        indexes and fencing tokens of the previous restore
+      """;
+
+  private static final List<String> REQUIRED =
       List.of("--id", "--members", "--cluster", "--data-dir");
 
   /** The arguments are wrong; the message says what. */
@@ -54,7 +79,7 @@ record RestoreRequest(
       String word = arguments.get(i);
       int equals = word.startsWith("--") ? word.indexOf('=') : -1;
       String name = equals < 0 ? word : word.substring(0, equals);
-      if (OPTIONS.contains(name)) {
+      if (REQUIRED.contains(name) || name.equals(INDEX_GAP)) {
         check(equals >= 0 || i + 1 < arguments.size(), name + " needs a value");
         String value = equals >= 0 ? word.substring(equals + 1) : arguments.get(++i);
         check(options.put(name, value) == null, name + " is given twice");
@@ -67,7 +92,7 @@ record RestoreRequest(
       }
     }
     check(!source.isEmpty(), "the backup is missing");
-    for (String name : OPTIONS) {
+    for (String name : REQUIRED) {
       check(!options.getOrDefault(name, "").isBlank(), name + " is missing");
     }
     NodeId self = node("--id", String.valueOf(options.get("--id")));
@@ -79,7 +104,8 @@ record RestoreRequest(
         self,
         members,
         String.valueOf(options.get("--cluster")),
-        path(String.valueOf(options.get("--data-dir"))));
+        path(String.valueOf(options.get("--data-dir"))),
+        gap(options.getOrDefault(INDEX_GAP, Long.toString(DEFAULT_GAP))));
   }
 
   private static SortedSet<NodeId> members(String list) throws Wrong {
@@ -88,6 +114,14 @@ record RestoreRequest(
       check(members.add(node("--members", each)), "--members names node " + each + " twice");
     }
     return members;
+  }
+
+  private static long gap(String text) throws Wrong {
+    long gap = text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
+    check(
+        gap >= DEFAULT_GAP && gap <= MAX_GAP,
+        INDEX_GAP + ": '" + text + "' is not a number from " + DEFAULT_GAP + " to " + MAX_GAP);
+    return gap;
   }
 
   private static NodeId node(String option, String text) throws Wrong {

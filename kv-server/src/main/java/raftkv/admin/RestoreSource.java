@@ -120,13 +120,13 @@ record RestoreSource(KvStateMachine machine, LogPosition last) {
     }
     if (end > last.index()) {
       notes.accept(
-          "left out: entries "
+          "warning: left out: entries "
               + (last.index() + 1)
               + " to "
               + end
-              + ", which are not known to be committed; "
-              + RestoreRequest.UNCOMMITTED
-              + " takes them too");
+              + ", which are not known to be committed but may include acknowledged writes;"
+              + " to keep them, restore every member with "
+              + RestoreRequest.UNCOMMITTED);
     }
     return last;
   }

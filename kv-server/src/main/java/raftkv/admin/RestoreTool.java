@@ -5,6 +5,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import raftkv.ports.ExitCode;
@@ -13,6 +14,7 @@ import raftkv.raft.HardState;
 import raftkv.raft.LogPosition;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
+import raftkv.state.model.KvEntry;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileDisk;
 import raftkv.storage.IoCause;
@@ -24,12 +26,7 @@ import raftkv.storage.wal.RestoredLog;
  * from the directory of a survivor (safety rule 5.10).
  */
 final class RestoreTool {
-  /**
-   * How far the new cluster's first index lies above the backup's. The old cluster may have used
-   * indexes behind the backup, as fencing tokens for example; none of them may come again.
-   */
-  static final long GAP = 1_000_000_000L;
-
+  private static final int LISTED_KEYS = 20;
   private static final String NAME = "kv-server restore: ";
 
   private final PrintStream out;
@@ -65,9 +62,9 @@ final class RestoreTool {
         RestoreSource.read(
             request.source(), request.uncommitted(), line -> err.println(NAME + line));
     KvStateMachine machine = source.machine();
-    Membership members =
-        RestoredIdentities.of(source.last(), machine.hash(), request.members(), request.word());
-    machine.beginAnew(source.last().index() + GAP, members);
+    Membership members = RestoredIdentities.of(source.last(), machine.hash(), request);
+    reportLeasedKeys(machine);
+    machine.beginAnew(source.last().index() + request.indexGap(), members);
     write(request, machine, new LogPosition(machine.appliedIndex(), source.last().term()));
     out.println(
         "restored the state at index "
@@ -76,6 +73,33 @@ final class RestoreTool {
             + ("; node " + request.self() + " of cluster " + members.clusterId())
             + (" goes on at index " + machine.appliedIndex()));
     return ExitCode.CLEAN;
+  }
+
+  private void reportLeasedKeys(KvStateMachine machine) {
+    List<KvEntry> leased = new ArrayList<>();
+    machine
+        .now()
+        .scan(
+            entry -> {
+              if (entry.lease() != KvEntry.NO_LEASE) {
+                leased.add(entry);
+              }
+              return true;
+            });
+    if (leased.isEmpty()) {
+      return;
+    }
+    err.println(
+        NAME
+            + "warning: keys with a lease or TTL are not restored; dropping "
+            + leased.size()
+            + ":");
+    leased.stream()
+        .limit(LISTED_KEYS)
+        .forEach(entry -> err.println("  " + Printer.printable(entry.keyText())));
+    if (leased.size() > LISTED_KEYS) {
+      err.println("  and " + (leased.size() - LISTED_KEYS) + " more");
+    }
   }
 
   private static void refuseUnlessEmpty(Path directory) throws IOException, RestoreRequest.Wrong {

@@ -22,7 +22,12 @@ import raftkv.raft.NodeId;
 final class RestoredIdentities {
   private RestoredIdentities() {}
 
-  static Membership of(LogPosition last, StateHash hash, Collection<NodeId> members, String word) {
+  static Membership of(LogPosition last, StateHash hash, RestoreRequest request) {
+    Collection<NodeId> members = request.members();
+    // Different gaps give different states, which must not form one cluster. The default is left
+    // out, so that all releases derive the same identities.
+    long gap = request.indexGap();
+    String word = request.word() + (gap == RestoreRequest.DEFAULT_GAP ? "" : "\0" + gap);
     byte[] text = word.getBytes(StandardCharsets.UTF_8);
     ByteBuffer seed = ByteBuffer.allocate(4 * Long.BYTES + members.size() + 1 + text.length);
     seed.putLong(last.index()).putLong(last.term()).putLong(hash.high()).putLong(hash.low());

@@ -35,6 +35,9 @@ public final class Tools {
     List<String> rest = new ArrayList<>(List.of(arguments).subList(1, arguments.length));
     if (rest.contains("--help") || rest.contains("-h")) {
       out.println(usage(name));
+      if (name.equals(RESTORE)) {
+        out.print(RestoreRequest.OPTIONS_HELP);
+      }
       return ExitCode.CLEAN;
     }
     if (name.equals(RESTORE)) {

@@ -9,15 +9,27 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.ports.ExitCode;
+import raftkv.raft.Bytes;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.KeyRange;
+import raftkv.state.store.EntrySource;
 
 /**
  * Data directories that earlier versions have written open unchanged, with all that is in them. The
- * files are never written anew. Each is named by its commit and has a snapshot and newer log.
+ * files are never written anew. Each is named by its commit and has a snapshot and newer log. The
+ * hashes and identities below are those that the releases printed.
+ *
+ * <p>The directory and the backup of 5349f795 contain leases, history, transactions and sessions,
+ * written through both APIs.
  */
 class ReleasedDataTest {
   @TempDir Path directory;
@@ -25,7 +37,8 @@ class ReleasedDataTest {
   @ParameterizedTest
   @CsvSource({
     "fb9f2d8.zip,  applied=9 keys=5 sessions=8 hash=fd9f79bfc38209afbab57e3e1f71fb26",
-    "819cb270.zip, applied=23 keys=9 sessions=8 hash=7964fd1a05fed3337cc0cc340e24b551"
+    "819cb270.zip, applied=23 keys=9 sessions=8 hash=7964fd1a05fed3337cc0cc340e24b551",
+    "5349f795.zip, applied=27 keys=5 sessions=2 hash=8839b5685bf9272f0abb545d51616daa"
   })
   void isWhole(String archive, String state) throws IOException {
     unpack(archive);
@@ -39,6 +52,58 @@ class ReleasedDataTest {
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains(" state " + state + "\n")
         .endsWith(" result faults=0 intact\n");
+  }
+
+  @Test
+  void historyAndLastAcknowledgedWriteAreReadable() throws Exception {
+    unpack("5349f795.zip");
+    List<String> notes = new ArrayList<>();
+
+    KvStateMachine committed = RestoreSource.read(directory, false, notes::add).machine();
+    KvStateMachine whole = RestoreSource.read(directory, true, notes::add).machine();
+
+    // The last put was acknowledged, but no later WAL record says that it is committed.
+    assertThat(notes).singleElement().asString().contains("may include acknowledged writes");
+    assertThat(contents(committed.now())).contains("plain=second");
+    assertThat(contents(whole.now()))
+        .containsExactly(
+            "leased/a=1", "order/17=shipped", "plain=third", "ttl/invoice=new", "ttl/late=x");
+    assertThat(contents(whole.capture().rolledBack(whole.history(), 3)))
+        .containsExactly("plain=first");
+  }
+
+  @Test
+  void backupRestoresToTheSameClusterAndNamesItsLeasedKeys() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/5349f795.backup").toURI());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    PrintStream both = new PrintStream(out, true, StandardCharsets.UTF_8);
+
+    ExitCode code =
+        new RestoreTool(both, both)
+            .run(
+                List.of(
+                    backup.toString(),
+                    "--id=1",
+                    "--members=1,2,3",
+                    "--cluster=word",
+                    "--data-dir=" + directory));
+
+    assertThat(code).isEqualTo(ExitCode.CLEAN);
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains("dropping 3:\n  leased/a\n  leased/b\n  ttl/invoice\n")
+        .contains("index 18: 2 keys, hash 3db8552996dad5ba1f7c4122bd044819")
+        .contains("cluster f3296022e9c092e5decf1c5474583487");
+    assertThat(RestoreSource.read(backup, false, note -> {}).machine().recomputeHash())
+        .hasToString("e46cc5a3cca819077a0867e685007737");
+  }
+
+  private static List<String> contents(EntrySource entries) {
+    List<String> found = new ArrayList<>();
+    entries.scan(
+        KeyRange.prefix(Bytes.EMPTY),
+        false,
+        entry -> found.add(entry.keyText() + "=" + EntryDescription.text(entry.value().bytes())));
+    return found;
   }
 
   private void unpack(String archive) throws IOException {

@@ -43,7 +43,7 @@ import raftkv.storage.wal.WalConfig;
 
 /** A new cluster from a backup, or from the data directory of a survivor. */
 final class RestoreToolTest {
-  private static final long FIRST = RestoreTool.GAP + 33;
+  private static final long FIRST = RestoreRequest.DEFAULT_GAP + 33;
 
   @TempDir Path temporary;
 
@@ -96,6 +96,41 @@ final class RestoreToolTest {
   }
 
   @Test
+  void largerGapMakesAnotherClusterWithHigherIndexes() {
+    restore(backup, 1, "word");
+    restore(backup, 2, "word", "--index-gap", "2000000000");
+
+    assertThat(start(2).commitIndex()).isEqualTo(2_000_000_033L);
+    assertThat(start(1).snapshot().membership().clusterId())
+        .isNotEqualTo(start(2).snapshot().membership().clusterId());
+  }
+
+  @Test
+  void gapIsLimited() {
+    for (String gap : List.of("", "x", "-1", "999999999", "1000000000001", "9".repeat(30))) {
+      Run run = restore(backup, 1, "word", "--index-gap=" + gap);
+      assertThat(run.code).isEqualTo(ExitCode.USAGE);
+      assertThat(run.err).contains("is not a number from 1000000000 to 1000000000000");
+    }
+    assertThat(restore(backup, 1, "word", "--index-gap=1000000000000").code)
+        .isEqualTo(ExitCode.CLEAN);
+  }
+
+  @Test
+  void onlyTheOwnerMayReadTheRestoredFiles() throws IOException {
+    restore(backup, 1, "word");
+
+    try (Stream<Path> files = Files.list(directory(1))) {
+      assertThat(files)
+          .isNotEmpty()
+          .allSatisfy(
+              file ->
+                  assertThat(Files.getPosixFilePermissions(file))
+                      .isEqualTo(PosixFilePermissions.fromString("rw-------")));
+    }
+  }
+
+  @Test
   void everyFlippedByteIsRefused() throws Exception {
     for (Path file : List.of(backup, savedByEtcdctl())) {
       byte[] intact = Files.readAllBytes(file);
@@ -140,8 +175,9 @@ final class RestoreToolTest {
     assertThat(run.out).contains("restored the state at index 40: 7 keys");
     assertThat(run.err)
         .contains("left out: entries 41 to 50, which are not known to be committed")
+        .contains("may include acknowledged writes", "--uncommitted")
         .hasLineCount(1);
-    assertThat(start(1).commitIndex()).isEqualTo(RestoreTool.GAP + 40);
+    assertThat(start(1).commitIndex()).isEqualTo(RestoreRequest.DEFAULT_GAP + 40);
     Run all = restore(survivor, 2, "word", "--uncommitted");
     assertThat(all.err).isEmpty();
     assertThat(all.out).contains("restored the state at index 50: 7 keys");
