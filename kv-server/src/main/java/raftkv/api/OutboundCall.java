@@ -29,7 +29,6 @@ public final class OutboundCall<Q, A>
   private final OutboundGuard.Connection connection;
   private final @Nullable StreamControl control;
   private final EventLoop loop;
-  private final int streamId;
   private final boolean streaming;
   private @Nullable Allowance allowance;
   private boolean ended;
@@ -39,12 +38,15 @@ public final class OutboundCall<Q, A>
 
   private @Nullable Runnable deferredClose;
 
-  OutboundCall(ServerCall<Q, A> call, OutboundGuard.Connection connection, EventLoop loop) {
+  OutboundCall(
+      ServerCall<Q, A> call,
+      OutboundGuard.Connection connection,
+      @Nullable StreamControl control,
+      EventLoop loop) {
     super(call);
     this.streaming = !call.getMethodDescriptor().getType().serverSendsOneMessage();
     this.connection = connection;
-    this.control = connection.control();
-    this.streamId = control == null ? 0 : control.newestStream();
+    this.control = control;
     this.loop = loop;
   }
 
@@ -76,7 +78,7 @@ public final class OutboundCall<Q, A>
   /** Sets what runs when the client has consumed data. */
   public void onProgress(Runnable action) {
     if (control != null) {
-      control.onProgress(streamId, action);
+      control.onProgress(action);
     }
   }
 
@@ -91,7 +93,7 @@ public final class OutboundCall<Q, A>
         getMethodDescriptor().getFullMethodName(),
         getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     if (control != null) {
-      control.reset(streamId);
+      control.reset();
     }
     closeAllowanceIfEnded();
   }

@@ -3,16 +3,13 @@ package raftkv.api;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
-import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.EventLoop;
-import raftkv.ports.StreamControl;
 import raftkv.proto.raft.v1.RaftPeerGrpc;
 import raftkv.raft.Check;
 import raftkv.service.OutboundBudget;
@@ -26,11 +23,8 @@ final class OutboundGuard extends ServerTransportFilter implements ServerInterce
 
   /**
    * A client's connection. Streams have a share of their own, so that they never block its calls.
-   *
-   * @param control null if the transport is not HTTP/2
    */
-  record Connection(
-      OutboundBudget.Share calls, OutboundBudget.Share streams, @Nullable StreamControl control) {}
+  record Connection(OutboundBudget.Share calls, OutboundBudget.Share streams) {}
 
   private final OutboundBudget budget;
   private final ConnectionLimit connections;
@@ -44,12 +38,8 @@ final class OutboundGuard extends ServerTransportFilter implements ServerInterce
 
   @Override
   public Attributes transportReady(Attributes transport) {
-    StreamControl control =
-        connections.streams(
-            transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
-            transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     return transport.toBuilder()
-        .set(CONNECTION, new Connection(budget.connect(), budget.connect(), control))
+        .set(CONNECTION, new Connection(budget.connect(), budget.connect()))
         .build();
   }
 
@@ -61,7 +51,8 @@ final class OutboundGuard extends ServerTransportFilter implements ServerInterce
     }
     Connection connection =
         Check.present(call.getAttributes().get(CONNECTION), "a call's transport is ready");
-    OutboundCall<Q, A> outbound = new OutboundCall<>(call, connection, loop);
+    OutboundCall<Q, A> outbound =
+        new OutboundCall<>(call, connection, connections.startingStream(), loop);
     Context context = Context.current().withValue(OutboundCall.CURRENT, outbound);
     return outbound.observe(Contexts.interceptCall(context, outbound, headers, next));
   }

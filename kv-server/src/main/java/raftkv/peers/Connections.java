@@ -232,9 +232,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   }
 
   @Override
-  public @Nullable StreamControl streams(
-      @Nullable SocketAddress local, @Nullable SocketAddress remote) {
-    Connection connection = find(local, remote);
-    return connection == null ? null : Http2Streams.attach(connection.channel);
+  public @Nullable StreamControl startingStream() {
+    return inbound.startingStream();
   }
 }

@@ -45,6 +45,6 @@ public interface ConnectionLimit {
    */
   @Nullable String admit(CallKind kind, @Nullable Runnable reject);
 
-/** Takes control of a connection's streams, once. Null if it is closed or not HTTP/2. */
- @Nullable StreamControl streams(@Nullable SocketAddress local, @Nullable SocketAddress remote);
+  /** The stream of the call that is being started; null if the transport is not HTTP/2. */
+  @Nullable StreamControl startingStream();
 }

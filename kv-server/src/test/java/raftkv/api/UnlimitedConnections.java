@@ -1,9 +1,9 @@
 package raftkv.api;
 
-import raftkv.ports.StreamControl;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit;
+import raftkv.ports.StreamControl;
 
 /** A connection limit that is never exceeded. */
 final class UnlimitedConnections implements ConnectionLimit {
@@ -32,5 +32,8 @@ final class UnlimitedConnections implements ConnectionLimit {
     return null;
   }
 
-@Override public StreamControl streams(SocketAddress local, SocketAddress remote) { return null; }
+  @Override
+  public StreamControl startingStream() {
+    return null;
+  }
 }

@@ -1,6 +1,7 @@
 package raftkv.api.kv;
 
 import io.grpc.stub.StreamObserver;
+import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
@@ -218,15 +219,21 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   @Override
   public void diagnose(DiagnoseRequest request, StreamObserver<DiagnoseResponse> observer) {
     Call<DiagnoseResponse> call = Call.of(request, observer);
-    diagnostics.collect(
-        texts ->
-            loop.execute(
-                () ->
-                    call.succeed(
-                        DiagnoseResponse.newBuilder()
-                            .setHeader(endpoints.header(requests.header()))
-                            .putAllTexts(texts)
-                            .build())));
+    diagnostics.collect(texts -> loop.execute(() -> onDiagnosis(call, texts)));
+  }
+
+  /** The texts include up to 1 MiB of log, so a response that does not fit is not kept waiting. */
+  private void onDiagnosis(Call<DiagnoseResponse> call, Map<String, String> texts) {
+    DiagnoseResponse response =
+        DiagnoseResponse.newBuilder()
+            .setHeader(endpoints.header(requests.header()))
+            .putAllTexts(texts)
+            .build();
+    if (call.allowance().tryOverdraw(call.sizeOf(response))) {
+      call.succeed(response);
+    } else {
+      call.fail(errors.of(Refusal.overloaded("memory for responses"), requests::header));
+    }
   }
 
   @Override

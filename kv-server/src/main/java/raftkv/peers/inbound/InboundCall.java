@@ -5,6 +5,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.StreamControl;
 import raftkv.raft.Check;
 
 /**
@@ -17,7 +18,7 @@ import raftkv.raft.Check;
  *                                                           └──── of a short call ──► HANDLING
  * </pre>
  */
-final class InboundCall implements InboundBudget.Holder {
+final class InboundCall implements InboundBudget.Holder, StreamControl {
   /** For busy sessions, which the default window would limit to 64 KiB per round trip. */
   static final int WIDE_WINDOW_BYTES = 1 << 20;
 
@@ -44,6 +45,7 @@ final class InboundCall implements InboundBudget.Holder {
   private @Nullable CallKind kind = CallKind.MEMBER;
 
   private @Nullable Runnable reject;
+  private Runnable onProgress = () -> {};
 
   /** The beginning of a message. A copy, because a slice would pin a whole read buffer. */
   private @Nullable ByteBuf partial;
@@ -221,8 +223,23 @@ final class InboundCall implements InboundBudget.Holder {
     if (reject != null) {
       reject.run();
     } else {
-      connection.reset(stream);
+      reset();
     }
+  }
+
+  @Override
+  public void reset() {
+    connection.reset(stream);
+  }
+
+  @Override
+  public void onProgress(Runnable action) {
+    onProgress = action;
+  }
+
+  /** The client has consumed part of the responses. */
+  void progressed() {
+    onProgress.run();
   }
 
   private void release() {

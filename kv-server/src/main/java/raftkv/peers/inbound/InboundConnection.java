@@ -88,6 +88,16 @@ final class InboundConnection extends Http2FrameListenerDecorator {
     return padding;
   }
 
+  @Override
+  public void onWindowUpdateRead(ChannelHandlerContext source, int id, int increment)
+      throws Http2Exception {
+    InboundCall call = http2.stream(id).getProperty(callKey);
+    if (call != null) {
+      call.progressed();
+    }
+    super.onWindowUpdateRead(source, id, increment);
+  }
+
   /** Passes data on to gRPC, which retains the buffer if it needs it. */
   void deliver(Http2Stream stream, ByteBuf data, boolean last) throws Http2Exception {
     listener.onDataRead(context, stream.id(), data, 0, last);
@@ -147,6 +157,9 @@ final class InboundConnection extends Http2FrameListenerDecorator {
 
   /** Cancels a call for both its handler and its client. */
   void reset(Http2Stream stream) {
+    if (stream.state() == Http2Stream.State.CLOSED) {
+      return;
+    }
     try {
       listener.onRstStreamRead(context, stream.id(), Http2Error.CANCEL.code());
     } catch (Http2Exception failure) {
@@ -154,6 +167,8 @@ final class InboundConnection extends Http2FrameListenerDecorator {
     }
     var unused =
         handler.resetStream(context, stream.id(), Http2Error.CANCEL.code(), context.newPromise());
+    // Netty would keep unsent data until the reset is written, which a full socket delays.
+    stream.close();
     flushLater();
   }
 

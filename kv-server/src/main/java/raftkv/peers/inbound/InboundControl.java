@@ -7,6 +7,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.StreamControl;
 import raftkv.raft.Check;
 
 /** Applies a node's {@link InboundLimits} to all its incoming connections. */
@@ -56,6 +57,11 @@ public final class InboundControl {
   /** Implements {@link raftkv.ports.ConnectionLimit#admit}. */
   public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
     return Check.present(starting, "calls start while their headers are read").admit(kind, reject);
+  }
+
+  /** Implements {@link raftkv.ports.ConnectionLimit#startingStream}. */
+  public @Nullable StreamControl startingStream() {
+    return starting;
   }
 
   /** Reclaims memory from stalled calls. */

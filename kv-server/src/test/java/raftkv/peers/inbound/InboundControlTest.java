@@ -129,6 +129,15 @@ class InboundControlTest {
   }
 
   @Test
+  void connectionSurvivesDroppingTheCallThatItIsReceiving() {
+    first.handlersRead = false;
+    int call = first.send(first.open(CallKind.SESSION), message(5 * MIB));
+
+    assertThat(first.cancelled).containsExactly(call);
+    assertThat(first.delivered).containsKey(first.send(first.open(CallKind.SHORT), SMALL));
+  }
+
+  @Test
   void oversizedMessageReachesGrpcWithoutBeingBuffered() {
     send(first, new byte[] {0, -1, -1, -1, -1}, 1);
 
