@@ -11,6 +11,7 @@ import io.grpc.Metadata;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -24,7 +25,7 @@ import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.PutResponse;
 import raftkv.proto.etcd.WatchGrpc;
 
-/** Many calls at once on a few connections to a node with default settings. */
+/** Many calls at once on a few connections to a node with capped memory. */
 @Tag("long")
 class InboundLoadIT {
   /** The test holds them all in its own direct memory; {@code -Dputs=1000} needs 2 GB. */
@@ -36,7 +37,7 @@ class InboundLoadIT {
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
     cluster = Cluster.of(1, directory);
-    cluster.startAll();
+    cluster.node(1).startWith(Map.of("KV_HEAP", "512m", "KV_DIRECT", "256m"));
     cluster.awaitHealthy();
     for (int i = 0; i < 3; i++) {
       channels.add(
