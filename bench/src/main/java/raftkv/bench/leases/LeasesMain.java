@@ -1,0 +1,71 @@
+package raftkv.bench.leases;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import raftkv.client.AsyncKv;
+import raftkv.client.ClientConfig;
+import raftkv.client.KvClient;
+import raftkv.client.KvValue;
+import raftkv.client.Lease;
+import raftkv.client.Lifetime;
+import raftkv.client.WriteOptions;
+
+/** Runs {@code idle ENDPOINTS COUNT TTL_SECONDS} or {@code renewed ENDPOINTS COUNT TTL_SECONDS}. */
+public final class LeasesMain {
+  private static final int IN_FLIGHT = 256;
+  private static final KvValue VALUE = KvValue.of("x");
+
+  private LeasesMain() {}
+
+  /** Stores keys that have one lease each. */
+  public static void main(String[] arguments) throws IOException {
+    int count = Integer.parseInt(arguments[2]);
+    Duration ttl = Duration.ofSeconds(Long.parseLong(arguments[3]));
+    ClientConfig config =
+        ClientConfig.of(List.of(arguments[1].split(",", -1)))
+            .withTimeout(Duration.ofSeconds(30))
+            .withMaxWaiting(count + IN_FLIGHT);
+    try (KvClient client = KvClient.connect(config)) {
+      AsyncKv kv = client.async();
+      switch (arguments[0]) {
+        case "idle" ->
+            runAll(
+                count,
+                i -> kv.put("idle/" + i, VALUE, new Lifetime.Ttl(ttl), WriteOptions.DEFAULT));
+        case "renewed" -> renewUntilEof(kv, count, ttl);
+        default -> throw new IllegalArgumentException("unknown part: " + arguments[0]);
+      }
+    }
+  }
+
+  /** Prints how many leases are alive by the client's clock: at first, and for each input line. */
+  private static void renewUntilEof(AsyncKv kv, int count, Duration ttl) throws IOException {
+    List<Lease> leases = runAll(count, i -> kv.openLease(ttl));
+    runAll(
+        count,
+        i ->
+            kv.put(
+                "renewed/" + i,
+                VALUE,
+                new Lifetime.OfLease(leases.get(i).id()),
+                WriteOptions.DEFAULT));
+    do {
+      System.out.println(leases.stream().filter(Lease::isAlive).count());
+    } while (System.in.read() == '\n');
+  }
+
+  private static <T> List<T> runAll(int count, IntFunction<CompletableFuture<T>> request) {
+    List<CompletableFuture<T>> started = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      if (i >= IN_FLIGHT) {
+        started.get(i - IN_FLIGHT).join();
+      }
+      started.add(request.apply(i));
+    }
+    return started.stream().map(CompletableFuture::join).toList();
+  }
+}
