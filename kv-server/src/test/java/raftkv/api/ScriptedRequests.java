@@ -36,6 +36,8 @@ final class ScriptedRequests implements Requests {
   Outcome<SnapshotFile> snapshotOutcome = Outcome.refused(Refusal.notReady("nothing"));
   Outcome<Backup> backupOutcome = Outcome.refused(Refusal.notReady("nothing"));
   Outcome<LeaseRequest.LeaseTime> leaseTime = Outcome.refused(Refusal.leaseNotFound(7));
+  Consumer<Consumer<Outcome<LeaseRequest.LeaseTime>>> leaseHandler =
+      answer -> give(() -> answer.accept(leaseTime));
 
   /** If set, writes are applied here, and reads wait for what is applied. */
   @Nullable AppliedLog log;
@@ -124,7 +126,7 @@ final class ScriptedRequests implements Requests {
   @Override
   public void lease(LeaseRequest request, Consumer<Outcome<LeaseRequest.LeaseTime>> answer) {
     lease = request;
-    give(() -> answer.accept(leaseTime));
+    leaseHandler.accept(answer);
   }
 
   @Override

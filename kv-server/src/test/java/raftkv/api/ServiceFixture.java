@@ -56,6 +56,9 @@ final class ServiceFixture implements AutoCloseable {
 
   private final Server server;
 
+  /** The number of tasks that the read worker has run. */
+  int workerTasks;
+
   ServiceFixture() {
     this(CallMode.UNARY);
   }
@@ -69,7 +72,8 @@ final class ServiceFixture implements AutoCloseable {
     RefusalLog log = new RefusalLog(loop);
     Errors errors = new Errors(endpoints, ELECTION_NANOS, log);
     KvService service =
-        new KvService(requests, machine, loop, budget, Runnable::run, KvService.READ_WORK_PER_TURN);
+        new KvService(
+            requests, machine, loop, budget, this::runOnWorker, KvService.READ_WORK_PER_TURN);
     ApiServer.Node node = node(endpoints);
     watches = new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(64 << 20));
     ApiServer.Shared shared = new ApiServer.Shared(service, errors, watches);
@@ -95,6 +99,11 @@ final class ServiceFixture implements AutoCloseable {
     KvServiceGrpc.KvServiceBlockingStub stub = KvServiceGrpc.newBlockingStub(channel);
     kv = mode == CallMode.UNARY ? stub : stub.withInterceptors(new PipelineInterceptor());
     cluster = ClusterServiceGrpc.newBlockingStub(channel);
+  }
+
+  private void runOnWorker(Runnable task) {
+    workerTasks++;
+    task.run();
   }
 
   private ApiServer.Node node(Endpoints endpoints) {

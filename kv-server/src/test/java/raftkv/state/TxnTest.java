@@ -279,7 +279,11 @@ final class TxnTest {
       }
     }
     int[] keys = {0};
-    log.machine.leases().forEach(lease -> keys[0] += log.machine.leases().keyCount(lease.id()));
+    log.machine
+        .leases()
+        .capture()
+        .all()
+        .forEach(lease -> keys[0] += log.machine.leases().keyCount(lease.id()));
     assertThat(keys[0]).isEqualTo(leased);
   }
 

@@ -1,18 +1,22 @@
 package raftkv.api.etcd;
 
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.BindableService;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
 import raftkv.api.Caller;
 import raftkv.api.LeaseIds;
+import raftkv.api.ServiceMethods;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.contract.ReadRequest;
-import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.Refusal;
 import raftkv.proto.etcd.LeaseGrantRequest;
 import raftkv.proto.etcd.LeaseGrantResponse;
@@ -26,18 +30,35 @@ import raftkv.proto.etcd.LeaseRevokeResponse;
 import raftkv.proto.etcd.LeaseStatus;
 import raftkv.proto.etcd.LeaseTimeToLiveRequest;
 import raftkv.proto.etcd.LeaseTimeToLiveResponse;
+import raftkv.proto.etcd.ResponseHeader;
+import raftkv.service.KvService;
+import raftkv.state.lease.Lease;
+import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.RevokeLease;
+import raftkv.state.store.CapturedTable;
 
 /** etcd's service Lease. Times are in seconds here. */
-final class LeaseCalls extends LeaseGrpc.LeaseImplBase {
+final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
   private static final long SECOND = 1_000;
   private static final long MIN_TTL = 2;
 
   private final EtcdNode node;
+  private final KeepAliveStream.InFlight keepAlives = new KeepAliveStream.InFlight();
 
   LeaseCalls(EtcdNode node) {
     this.node = node;
+  }
+
+  @Override
+  public ServerServiceDefinition bindService() {
+    var list = LeaseGrpc.getLeaseLeasesMethod();
+    return ServiceMethods.changed(
+        LeaseGrpc.bindService(this),
+        method ->
+            method.getMethodDescriptor().equals(list)
+                ? WireMessage.method(list, ServerCalls.asyncUnaryCall(this::list))
+                : method);
   }
 
   @Override
@@ -80,98 +101,8 @@ final class LeaseCalls extends LeaseGrpc.LeaseImplBase {
   @Override
   public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
       StreamObserver<LeaseKeepAliveResponse> observer) {
-    KeepAlives keepAlives =
-        new KeepAlives((ServerCallStreamObserver<LeaseKeepAliveResponse>) observer);
-    return new StreamObserver<>() {
-      @Override
-      public void onNext(LeaseKeepAliveRequest request) {
-        keepAlives.renew(request.getID());
-      }
-
-      @Override
-      public void onError(Throwable broken) {
-        // The client has gone; answers that follow are ignored by gRPC.
-      }
-
-      @Override
-      public void onCompleted() {
-        keepAlives.complete();
-      }
-    };
-  }
-
-  /**
-   * The stream of a client's keep-alives. They are renewed side by side and answered in the order
-   * of the requests.
-   */
-  private final class KeepAlives {
-    private final ServerCallStreamObserver<LeaseKeepAliveResponse> responses;
-    private final ArrayDeque<KeepAlive> open = new ArrayDeque<>();
-    private boolean completed;
-    private boolean ended;
-
-    /** One request, and its answer once it is known. */
-    private static final class KeepAlive {
-      @Nullable LeaseKeepAliveResponse answer;
-    }
-
-    KeepAlives(ServerCallStreamObserver<LeaseKeepAliveResponse> responses) {
-      this.responses = responses;
-      responses.setOnCancelHandler(() -> {});
-    }
-
-    synchronized void renew(long lease) {
-      KeepAlive request = new KeepAlive();
-      open.add(request);
-      long deadline = node.requests.nowNanos() + RequestDeadline.DEFAULT_NANOS;
-      node.requests.lease(
-          new LeaseRequest(lease, true, deadline),
-          outcome -> {
-            Refusal refusal = outcome.refusal();
-            if (refusal == null) {
-              answer(request, lease, outcome.get().ttlMillis() / SECOND);
-            } else if (refusal.reason() == Refusal.Reason.LEASE_NOT_FOUND) {
-              answer(request, lease, 0);
-            } else {
-              fail(refusal);
-            }
-          });
-    }
-
-    private synchronized void answer(KeepAlive request, long lease, long ttl) {
-      request.answer =
-          LeaseKeepAliveResponse.newBuilder()
-              .setHeader(node.header())
-              .setID(lease)
-              .setTTL(ttl)
-              .build();
-      for (KeepAlive next = open.peek(); next != null && next.answer != null; next = open.peek()) {
-        open.remove();
-        if (!ended) {
-          responses.onNext(next.answer);
-        }
-      }
-      endIfDone();
-    }
-
-    private synchronized void fail(Refusal refusal) {
-      if (!ended) {
-        ended = true;
-        responses.onError(EtcdErrors.of(refusal));
-      }
-    }
-
-    synchronized void complete() {
-      completed = true;
-      endIfDone();
-    }
-
-    private void endIfDone() {
-      if (completed && open.isEmpty() && !ended) {
-        ended = true;
-        responses.onCompleted();
-      }
-    }
+    return new KeepAliveStream(
+        node, keepAlives, (ServerCallStreamObserver<LeaseKeepAliveResponse>) observer);
   }
 
   @Override
@@ -179,67 +110,81 @@ final class LeaseCalls extends LeaseGrpc.LeaseImplBase {
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
     Caller<LeaseTimeToLiveResponse> caller = node.caller(observer);
     long answerBy = Call.answerBy(node.requests.nowNanos());
-    if (!request.getKeys()) {
-      timeToLive(request, answerBy, caller);
-      return;
-    }
-    // The leader knows the time, and this node's state the keys: all that were attached before.
-    node.requests.read(
-        new ReadRequest(new ReadRequest.Linearizable(), answerBy),
-        outcome -> {
-          if (outcome.refusal() == null) {
-            timeToLive(request, answerBy, caller);
-          } else {
-            caller.fail(EtcdErrors.of(outcome.refusal()));
-          }
-        });
-  }
-
-  private void timeToLive(
-      LeaseTimeToLiveRequest request, long answerBy, Caller<LeaseTimeToLiveResponse> caller) {
     node.requests.lease(
         new LeaseRequest(request.getID(), false, answerBy),
-        outcome -> {
-          Refusal refusal = outcome.refusal();
-          if (refusal != null && refusal.reason() != Refusal.Reason.LEASE_NOT_FOUND) {
-            caller.fail(EtcdErrors.of(refusal));
-          } else {
-            caller.succeed(time(request, refusal == null ? outcome.get() : null));
+        node.service.contain(
+            node.responder(caller),
+            outcome -> {
+              Refusal refusal = outcome.refusal();
+              if (outcome.isRefusedFor(Refusal.Reason.LEASE_NOT_FOUND)) {
+                caller.succeed(time(request.getID(), null).build());
+              } else if (refusal != null) {
+                caller.fail(EtcdErrors.of(refusal));
+              } else if (request.getKeys()) {
+                timeWithKeys(request.getID(), outcome.get(), answerBy, caller);
+              } else {
+                caller.succeed(time(request.getID(), outcome.get()).build());
+              }
+            }));
+  }
+
+  private LeaseTimeToLiveResponse.Builder time(long id, @Nullable LeaseTime time) {
+    LeaseTimeToLiveResponse.Builder response =
+        LeaseTimeToLiveResponse.newBuilder().setHeader(node.header()).setID(id);
+    return time == null
+        ? response.setTTL(-1)
+        : response.setTTL(time.leftMillis() / SECOND).setGrantedTTL(time.ttlMillis() / SECOND);
+  }
+
+  /** The leader knows the time, and a linearizable read of this node the keys. */
+  private void timeWithKeys(
+      long id, LeaseTime time, long answerBy, Caller<LeaseTimeToLiveResponse> caller) {
+    record Captured(LeaseTimeToLiveResponse.Builder response, List<byte[]> keys) {}
+    node.service.scan(
+        new ReadRequest(new ReadRequest.Linearizable(), answerBy),
+        KvService.HISTORY_LEVEL,
+        node.responder(caller),
+        () -> {
+          LeaseTable leases = node.machine.leases();
+          return new Captured(time(id, leases.get(id) == null ? null : time), leases.keysOf(id));
+        },
+        (view, captured) -> {
+          view.spend(captured.keys().size());
+          for (byte[] key : captured.keys()) {
+            captured.response().addKeys(UnsafeByteOperations.unsafeWrap(key));
+          }
+          return captured.response().build();
+        });
+  }
+
+  private void list(LeaseLeasesRequest request, StreamObserver<WireMessage> observer) {
+    record Captured(ResponseHeader header, CapturedTable.View<Lease> leases) {}
+    node.service.scan(
+        new ReadRequest(new ReadRequest.Linearizable(), Call.answerBy(node.requests.nowNanos())),
+        KvService.HISTORY_LEVEL,
+        node.responder(new Call<>(request, observer, WireMessage::size)),
+        () -> new Captured(node.header(), node.machine.leases().capture()),
+        (view, captured) -> {
+          view.requireCaptured();
+          long[] ids = captured.leases().all().stream().mapToLong(Lease::id).sorted().toArray();
+          WireMessage header =
+              WireMessage.of(captured.header()).asField(LeaseLeasesResponse.HEADER_FIELD_NUMBER);
+          return WireMessage.concat(List.of(header, statuses(ids)));
+        });
+  }
+
+  private static WireMessage statuses(long[] ids) {
+    int field = LeaseLeasesResponse.LEASES_FIELD_NUMBER;
+    return new WireMessage(
+        Arrays.stream(ids).map(id -> CodedOutputStream.computeMessageSize(field, status(id))).sum(),
+        out -> {
+          for (long id : ids) {
+            out.writeMessage(field, status(id));
           }
         });
   }
 
-  private LeaseTimeToLiveResponse time(LeaseTimeToLiveRequest request, @Nullable LeaseTime time) {
-    LeaseTimeToLiveResponse.Builder response =
-        LeaseTimeToLiveResponse.newBuilder().setHeader(node.header()).setID(request.getID());
-    if (time == null) {
-      return response.setTTL(-1).build();
-    }
-    response.setTTL(time.leftMillis() / SECOND).setGrantedTTL(time.ttlMillis() / SECOND);
-    if (request.getKeys()) {
-      for (byte[] key : node.machine.leases().keysOf(request.getID())) {
-        response.addKeys(com.google.protobuf.UnsafeByteOperations.unsafeWrap(key));
-      }
-    }
-    return response.build();
-  }
-
-  @Override
-  public void leaseLeases(
-      LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> observer) {
-    Caller<LeaseLeasesResponse> caller = node.caller(observer);
-    node.read(
-        false,
-        Call.answerBy(node.requests.nowNanos()),
-        caller,
-        machine -> {
-          List<Long> ids = new ArrayList<>();
-          machine.leases().forEach(lease -> ids.add(lease.id()));
-          ids.sort(null);
-          LeaseLeasesResponse.Builder response =
-              LeaseLeasesResponse.newBuilder().setHeader(node.header());
-          ids.forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
-          return response.build();
-        });
+  private static LeaseStatus status(long id) {
+    return LeaseStatus.newBuilder().setID(id).build();
   }
 }

@@ -2,6 +2,7 @@ package raftkv.api.kv;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.StatusRuntimeException;
+import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import raftkv.api.ApiServer;
@@ -17,6 +18,7 @@ import raftkv.proto.kv.v1.ReadOptions;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.service.KvService;
 import raftkv.service.Responder;
+import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 
@@ -24,6 +26,7 @@ import raftkv.state.model.KvCommand;
 final class DataRequests {
   private final KvService service;
   private final Requests requests;
+  private final KvStateMachine machine;
   private final Headers headers;
   private final Errors errors;
   private final RequestFields fields;
@@ -33,6 +36,7 @@ final class DataRequests {
   DataRequests(ApiServer.Node node, ApiServer.Shared shared) {
     this.service = shared.service();
     this.requests = node.requests();
+    this.machine = node.machine();
     this.headers = new Headers(node.endpoints());
     this.errors = shared.errors();
     this.fields = new RequestFields(node.limits());
@@ -126,5 +130,19 @@ final class DataRequests {
   <A> void scan(
       ReadRequest request, int level, Caller<A> caller, KvService.Scan<ResponseHeader, A> scan) {
     service.scan(request, level, responder(caller), this::header, scan);
+  }
+
+  /** The keys of a lease in the state that the header names. */
+  record LeaseKeys(ResponseHeader header, List<byte[]> keys) {}
+
+  /** Reads the keys of a lease in a linearizable state. */
+  <A> void scanKeysOf(
+      long lease, long answerBy, Caller<A> caller, KvService.Scan<LeaseKeys, A> scan) {
+    service.scan(
+        new ReadRequest(new ReadRequest.Linearizable(), answerBy),
+        KvService.HISTORY_LEVEL,
+        responder(caller),
+        () -> new LeaseKeys(header(), machine.leases().keysOf(lease)),
+        scan);
   }
 }

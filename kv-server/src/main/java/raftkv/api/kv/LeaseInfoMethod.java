@@ -10,11 +10,12 @@ import raftkv.proto.kv.v1.LeaseInfoResponse;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.raft.Bytes;
-import raftkv.state.KvStateMachine;
+import raftkv.state.ReadView;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RangeResult;
+import raftkv.state.model.Rejection;
 import raftkv.state.store.RangeScan;
 
 /** {@code LeaseInfo} of the data service. */
@@ -42,20 +43,23 @@ final class LeaseInfoMethod extends DataMethod<LeaseInfoRequest, LeaseInfoRespon
             new LeaseRequest(lease, false, answerBy),
             data.responder(caller),
             time ->
-                data.read(
+                data.scanKeysOf(
+                    lease,
                     answerBy,
                     caller,
-                    machine ->
-                        response(time, keys(machine, lease, query))
-                            .setHeader(data.header())
-                            .build()));
+                    (view, captured) -> {
+                      long maxBytes = data.fields().limits().maxPageBytes();
+                      RangeResult page = page(view, captured.keys(), query, maxBytes);
+                      return response(time, page).setHeader(captured.header()).build();
+                    }));
   }
 
-  private static RangeResult keys(KvStateMachine machine, long lease, RangeQuery query) {
-    RangeScan page = new RangeScan(query, machine.limits().maxPageBytes());
-    List<byte[]> keys = machine.leases().keysOf(lease);
+  private static RangeResult page(ReadView view, List<byte[]> keys, RangeQuery query, long maxBytes)
+      throws Rejection {
+    view.spend(keys.size());
+    RangeScan page = new RangeScan(query, maxBytes);
     for (byte[] key : keys) {
-      KvEntry entry = query.range().contains(key) ? machine.now().get(key) : null;
+      KvEntry entry = query.range().contains(key) ? view.entriesAt(0).get(key) : null;
       if (entry != null && !page.visit(entry)) {
         break;
       }

@@ -178,13 +178,13 @@ public final class LeaseTable implements Leases {
   private long remove(Slot slot) {
     forget(slot);
     slot.keys().forEach(deletion);
-    return slot.keys().size();
+    return slot.size();
   }
 
   private void forget(Slot slot) {
     byId.remove(slot.lease.id());
     table.remove(slot.place);
-    keys -= slot.keys().size();
+    keys -= slot.size();
     silentCount -= slot.lease.isSilent() ? 1 : 0;
     hash.subtract(slot.lease.hash());
     if (listener != null) {
@@ -226,16 +226,16 @@ public final class LeaseTable implements Leases {
     return slot == null ? null : slot.lease;
   }
 
-  /** The keys of a lease in their order; empty if there is no such lease. */
+  /** The keys of a lease in their order, as an immutable list; empty if there is no such lease. */
   public List<byte[]> keysOf(long id) {
     Slot slot = byId.get(id);
-    return slot == null ? List.of() : new ArrayList<>(slot.keys());
+    return slot == null ? List.of() : slot.keys();
   }
 
   /** The number of keys of a lease. */
   public int keyCount(long id) {
     Slot slot = byId.get(id);
-    return slot == null ? 0 : slot.keys().size();
+    return slot == null ? 0 : slot.size();
   }
 
   /** Up to {@code limit} leases by ascending id, starting at {@code fromId}. */
@@ -246,11 +246,6 @@ public final class LeaseTable implements Leases {
       page.add(slots.next().lease);
     }
     return page;
-  }
-
-  /** Visits all leases by ascending id. */
-  public void forEach(Consumer<Lease> visitor) {
-    byId.values().forEach(slot -> visitor.accept(slot.lease));
   }
 
   public int count() {
@@ -269,7 +264,7 @@ public final class LeaseTable implements Leases {
 
   /** Adds the recomputed hashes of all leases to the sum. */
   public void addTo(HashSum sum) {
-    forEach(lease -> sum.add(lease.hash()));
+    byId.values().forEach(slot -> sum.add(slot.lease.hash()));
     hashOfTicks(tickedMillis).ifPresent(sum::add);
   }
 

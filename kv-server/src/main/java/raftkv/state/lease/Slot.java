@@ -1,7 +1,6 @@
 package raftkv.state.lease;
 
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +18,9 @@ final class Slot {
   /** Replaces {@link #onlyKey} once a second key is added. */
   private @Nullable TreeSet<byte[]> keys;
 
+  /** A copy of {@link #keys}, shared by all reads until the next change. */
+  private @Nullable List<byte[]> copy;
+
   Slot(Lease lease, int place) {
     this.lease = lease;
     this.place = place;
@@ -26,6 +28,7 @@ final class Slot {
 
   /** Returns whether the key is new. */
   boolean add(byte[] key) {
+    copy = null;
     if (keys == null) {
       if (onlyKey == null) {
         onlyKey = key;
@@ -43,6 +46,7 @@ final class Slot {
 
   /** Returns whether the key was there. */
   boolean remove(byte[] key) {
+    copy = null;
     if (Arrays.equals(onlyKey, key)) {
       onlyKey = null;
       return true;
@@ -50,11 +54,18 @@ final class Slot {
     return keys != null && keys.remove(key);
   }
 
-  /** The keys in ascending order. */
-  Collection<byte[]> keys() {
-    if (keys != null) {
-      return keys;
+  int size() {
+    return keys == null ? keys().size() : keys.size();
+  }
+
+  /** The keys in ascending order. Immutable. */
+  List<byte[]> keys() {
+    if (keys == null) {
+      return onlyKey == null ? List.of() : List.of(onlyKey);
     }
-    return onlyKey == null ? List.of() : List.of(onlyKey);
+    if (copy == null) {
+      copy = List.copyOf(keys);
+    }
+    return copy;
   }
 }

@@ -1,0 +1,169 @@
+package raftkv.api.etcd;
+
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
+import raftkv.api.OutboundCall;
+import raftkv.node.contract.LeaseRequest;
+import raftkv.node.contract.RequestDeadline;
+import raftkv.ports.Refusal;
+import raftkv.proto.etcd.LeaseKeepAliveRequest;
+import raftkv.proto.etcd.LeaseKeepAliveResponse;
+import raftkv.service.Allowance;
+import raftkv.service.Responder;
+
+/**
+ * One client's stream of keep-alives. They are renewed concurrently and answered in order. The
+ * stream is read only while its window has space, so a client that does not read its responses
+ * blocks its own requests. Owned by the loop.
+ */
+final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
+  /** The maximum number of requests of a stream whose responses are not sent yet. */
+  private static final int WINDOW = 512;
+
+  /** Above this many renewals in flight on the node, each stream has one at a time. */
+  private static final int NODE_WINDOW = 2_048;
+
+  /** A response, including the transport's objects for it, which outweigh its 50 bytes. */
+  private static final int RESPONSE_BYTES = 256;
+
+  /** Counts the renewals of all streams, so that together they cannot fill the node's inbox. */
+  static final class InFlight {
+    private int count;
+  }
+
+  private final EtcdNode node;
+  private final InFlight inFlight;
+  private final ServerCallStreamObserver<LeaseKeepAliveResponse> responses;
+  private final Responder<LeaseKeepAliveResponse> failures;
+  private final Allowance allowance = OutboundCall.current().allowance();
+  private final ArrayDeque<Renewal> window = new ArrayDeque<>();
+  private boolean requested;
+  private boolean halfClosed;
+  private boolean ended;
+
+  KeepAliveStream(
+      EtcdNode node,
+      InFlight inFlight,
+      ServerCallStreamObserver<LeaseKeepAliveResponse> responses) {
+    this.node = node;
+    this.inFlight = inFlight;
+    this.responses = responses;
+    this.failures = node.responder(node.caller(responses));
+    responses.setOnCancelHandler(this::end);
+    responses.disableAutoRequest();
+    advance();
+  }
+
+  @Override
+  public void onNext(LeaseKeepAliveRequest request) {
+    requested = false;
+    if (ended) {
+      return;
+    }
+    Renewal renewal = new Renewal(request.getID());
+    window.add(renewal);
+    inFlight.count++;
+    long deadline = node.requests.nowNanos() + RequestDeadline.DEFAULT_NANOS;
+    node.service.lease(
+        new LeaseRequest(request.getID(), true, deadline),
+        renewal,
+        time -> TimeUnit.MILLISECONDS.toSeconds(time.ttlMillis()));
+    advance();
+  }
+
+  @Override
+  public void onError(Throwable cancelled) {
+    end();
+  }
+
+  @Override
+  public void onCompleted() {
+    halfClosed = true;
+    advance();
+  }
+
+  private void advance() {
+    sendReady();
+    if (ended) {
+      return;
+    }
+    boolean hasSpace = window.size() < (inFlight.count < NODE_WINDOW ? WINDOW : 1);
+    if (halfClosed && window.isEmpty()) {
+      end();
+      responses.onCompleted();
+    } else if (hasSpace && !requested) {
+      requested = true;
+      responses.request(1);
+    }
+  }
+
+  private void sendReady() {
+    while (!window.isEmpty() && window.element().settled) {
+      if (!allowance.tryReserve(RESPONSE_BYTES)) {
+        allowance.whenAvailable(RESPONSE_BYTES, this::advance);
+        return;
+      }
+      Renewal next = window.remove();
+      responses.onNext(
+          LeaseKeepAliveResponse.newBuilder()
+              .setHeader(node.header())
+              .setID(next.lease)
+              .setTTL(next.ttlSeconds)
+              .build());
+    }
+  }
+
+  private void end() {
+    ended = true;
+    window.clear();
+  }
+
+  /** One request. As in etcd, an unknown lease gets a TTL of 0, and any error ends the stream. */
+  private final class Renewal implements Responder<Long> {
+    final long lease;
+    long ttlSeconds;
+    boolean settled;
+
+    Renewal(long lease) {
+      this.lease = lease;
+    }
+
+    @Override
+    public void succeed(Long seconds) {
+      ttlSeconds = seconds;
+      settle();
+      advance();
+    }
+
+    @Override
+    public void refuse(Refusal refusal) {
+      if (refusal.reason() == Refusal.Reason.LEASE_NOT_FOUND) {
+        succeed(0L);
+      } else {
+        abort(() -> failures.refuse(refusal));
+      }
+    }
+
+    @Override
+    public void fail(RuntimeException failure) {
+      abort(() -> failures.fail(failure));
+    }
+
+    private void abort(Runnable report) {
+      settle();
+      if (!ended) {
+        end();
+        report.run();
+      }
+    }
+
+    private void settle() {
+      if (!settled) {
+        settled = true;
+        inFlight.count--;
+      }
+    }
+  }
+}
