@@ -6,17 +6,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import raftkv.client.AsyncKv;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.KvValue;
 import raftkv.client.Lease;
 import raftkv.client.Lifetime;
+import raftkv.client.Txn;
+import raftkv.client.TxnOperation;
 import raftkv.client.WriteOptions;
 
 /** Runs {@code idle ENDPOINTS COUNT TTL_SECONDS} or {@code renewed ENDPOINTS COUNT TTL_SECONDS}. */
 public final class LeasesMain {
   private static final int IN_FLIGHT = 256;
+  private static final int PUTS_PER_TXN = 125;
   private static final KvValue VALUE = KvValue.of("x");
 
   private LeasesMain() {}
@@ -30,15 +34,21 @@ public final class LeasesMain {
             .withTimeout(Duration.ofSeconds(30))
             .withMaxWaiting(count + IN_FLIGHT);
     try (KvClient client = KvClient.connect(config)) {
-      AsyncKv kv = client.async();
       switch (arguments[0]) {
-        case "idle" ->
-            runAll(
-                count,
-                i -> kv.put("idle/" + i, VALUE, new Lifetime.Ttl(ttl), WriteOptions.DEFAULT));
-        case "renewed" -> renewUntilEof(kv, count, ttl);
+        case "idle" -> storeWithTtl(client, count, ttl);
+        case "renewed" -> renewUntilEof(client.async(), count, ttl);
         default -> throw new IllegalArgumentException("unknown part: " + arguments[0]);
       }
+    }
+  }
+
+  private static void storeWithTtl(KvClient client, int count, Duration ttl) {
+    for (int from = 0; from < count; from += PUTS_PER_TXN) {
+      TxnOperation[] puts =
+          IntStream.range(from, Math.min(count, from + PUTS_PER_TXN))
+              .mapToObj(i -> TxnOperation.put("idle/" + i, VALUE).withTtl(ttl))
+              .toArray(TxnOperation[]::new);
+      client.txn(Txn.of(puts));
     }
   }
 
