@@ -34,11 +34,19 @@ public record RangeQuery(KeyRange range, long limit, Order order, Filter filter,
   /** The query for the page after the one that ended with this key. For key order only. */
   public RangeQuery after(Bytes lastKey) {
     byte[] end = range.end();
+    byte[] key = KvEntry.exact(lastKey);
+    boolean precedesRange =
+        order.descending
+            ? end != null && Arrays.compareUnsigned(key, end) >= 0
+            : Arrays.compareUnsigned(key, range.from()) < 0;
+    if (precedesRange) {
+      return this;
+    }
     KeyRange rest =
         order.descending
             ? KeyRange.between(Bytes.wrap(range.from()), lastKey)
             : KeyRange.between(
-                Bytes.wrap(Arrays.copyOf(lastKey.toByteArray(), lastKey.length() + 1)),
+                Bytes.wrap(Arrays.copyOf(key, key.length + 1)),
                 end == null ? null : Bytes.wrap(end));
     return new RangeQuery(rest, limit, order, filter, content);
   }
