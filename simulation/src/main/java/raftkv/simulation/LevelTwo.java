@@ -10,8 +10,11 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.TransferRequest;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
+import raftkv.simulation.check.LockChecker;
 import raftkv.simulation.client.ClientBehavior;
+import raftkv.simulation.client.LockContender;
 import raftkv.simulation.client.LockHolder;
+import raftkv.simulation.client.LockNodes;
 import raftkv.simulation.client.SimClient;
 import raftkv.simulation.client.Watcher;
 import raftkv.simulation.client.WriteProbe;
@@ -32,6 +35,7 @@ import raftkv.state.model.RequestIdentity;
  */
 final class LevelTwo {
   private static final int HOLDERS = 4;
+  private static final int CONTENDERS = 4;
   private static final String WATCHED_KEY = "x/3";
   private static final List<String> WATCHED =
       List.of("", "x/", "x/", "account/", "lock/", WATCHED_KEY);
@@ -52,6 +56,8 @@ final class LevelTwo {
   private final RandomGenerator random;
   private final List<LockHolder> holders = new ArrayList<>();
   private final List<Watcher> watchers = new ArrayList<>();
+  private final List<LockContender> contenders = new ArrayList<>();
+  private final LockChecker lockChecker;
 
   LevelTwo(SimWorld world, SimClient.Dependencies shared, RandomGenerator random) {
     this.world = world;
@@ -66,6 +72,13 @@ final class LevelTwo {
               world.checker().committed().reference()));
     }
     Watcher.Servers servers = new Watcher.Servers(world.timeline(), random, world.nodes());
+    this.lockChecker = world.checker().committed().lockChecker(LockContender.KEYS);
+    LockNodes lockNodes = new LockNodes(world.timeline(), random, world.nodes(), servers);
+    for (int i = 1; i <= CONTENDERS; i++) {
+      SimClient client = new SimClient(150 + i, shared, behavior());
+      LockContender.Side side = i % 2 == 0 ? LockContender.Side.CLIENT : LockContender.Side.SERVER;
+      contenders.add(new LockContender(client, side, lockNodes, world.checker(), lockChecker));
+    }
     for (String prefix : WATCHED) {
       Bytes bytes = Bytes.wrap(prefix.getBytes(StandardCharsets.UTF_8));
       KeyRange range = prefix.equals(WATCHED_KEY) ? KeyRange.only(bytes) : KeyRange.prefix(bytes);
@@ -92,10 +105,12 @@ final class LevelTwo {
     for (int i = 0; i < 2; i++) {
       // Two leaders may propose it, with different limits.
       long historyBytes = draw(0, 1) == 0 ? draw(20_000, 60_000) : 4 << 20;
-      ModelLimits limits = new ModelLimits(historyBytes, draw(9, 12), 4, 1_000, draw(0, 40_000));
+      ModelLimits limits =
+          new ModelLimits(historyBytes, draw(9, 12) + CONTENDERS, 4, 1_000, draw(0, 40_000));
       probe(new RaiseLevel(level, limits)).begin();
     }
     holders.forEach(LockHolder::start);
+    contenders.forEach(LockContender::start);
     watchers.forEach(Watcher::start);
     world.timeline().after(draw(5, 20) * Timeline.SECOND, this::stopLeader);
   }
@@ -122,6 +137,12 @@ final class LevelTwo {
   void finish() {
     watchers.forEach(Watcher::hurry);
     holders.forEach(LockHolder::stop);
+    contenders.forEach(LockContender::stop);
+    await(
+        SILENT_NANOS,
+        "a lock is neither granted nor lost",
+        () -> contenders.stream().allMatch(LockContender::isIdle));
+    lockChecker.catchUp();
     await(SILENT_NANOS, "a silent lease does not end", this::hasNoLease);
     if (draw(0, 1) == 0) {
       changeLeaders();

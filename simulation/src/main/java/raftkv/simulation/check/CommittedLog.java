@@ -16,6 +16,7 @@ import raftkv.raft.NodeId;
 import raftkv.raft.Settings;
 import raftkv.raft.VoterIdentity;
 import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
 
 /**
@@ -75,6 +76,11 @@ public final class CommittedLog {
   /** The model that has applied the same entries. */
   public ReferenceModel reference() {
     return reference;
+  }
+
+  /** Creates a checker for the lock whose keys are in this range. */
+  public LockChecker lockChecker(KeyRange keys) {
+    return new LockChecker(violations, this, keys);
   }
 
   /** Checks what a read saw in the state at that index. */

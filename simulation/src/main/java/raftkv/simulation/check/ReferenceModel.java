@@ -200,6 +200,10 @@ public final class ReferenceModel {
     }
   }
 
+  List<History.Change> changes(KeyRange range, long from, long through) {
+    return state.changes(range, from, through);
+  }
+
   /** Whether a range has not changed from an index on. */
   public boolean isQuiet(KeyRange range, long from) {
     return state.changes(range, from, Long.MAX_VALUE).isEmpty();
