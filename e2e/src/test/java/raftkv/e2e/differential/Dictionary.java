@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +21,11 @@ final class Dictionary {
   private static final AtomicLong NEXT_RUN = new AtomicLong(System.currentTimeMillis() << 12);
 
   private static final int LEASES_PER_RUN = 16;
+
+  /** The key of a candidate or lock holder ends with its lease, such as {@code e/lease2}. */
+  private static final Pattern KEY_WITH_LEASE_NAME = Pattern.compile("(\\w+/)lease(\\d)");
+
+  private static final Pattern KEY_WITH_LEASE_ID = Pattern.compile("(\\w+/)(\\p{XDigit}{1,15})");
 
   private final long run = NEXT_RUN.getAndIncrement();
   private final boolean isAlone;
@@ -66,7 +73,9 @@ final class Dictionary {
         (field, value) -> {
           if (isKey(field)) {
             ByteString key = (ByteString) value;
-            return key.isEmpty() ? key : prefix.concat(key);
+            return key.isEmpty() ? key : prefix.concat(withLeaseId(key));
+          } else if (value instanceof ByteString bytes) {
+            return LargeValues.expand(bytes);
           }
           return value instanceof Long number ? numberOf(field, number) : value;
         });
@@ -109,12 +118,13 @@ final class Dictionary {
 
   private @Nullable Object nameOf(FieldDescriptor field, Object value) {
     if (isKey(field)) {
-      return withoutPrefix((ByteString) value);
+      return withLeaseName(withoutPrefix((ByteString) value));
     }
     return switch (field.getName()) {
       case "header" -> isAlone ? value : null;
       case "cluster_id", "member_id", "raft_term" -> null;
-      case "revision", "create_revision", "mod_revision", "compact_revision" ->
+      case "value" -> LargeValues.abbreviate((ByteString) value);
+      case "rev", "revision", "create_revision", "mod_revision", "compact_revision" ->
           nameOfRevision((long) value);
       case "lease", "ID" -> nameOfNumber.getOrDefault((long) value, (long) value);
       // Which id the server chose says nothing.
@@ -129,6 +139,23 @@ final class Dictionary {
           field.getJavaType() == FieldDescriptor.JavaType.BYTE_STRING;
       default -> false;
     };
+  }
+
+  private ByteString withLeaseId(ByteString key) {
+    Matcher found = KEY_WITH_LEASE_NAME.matcher(key.toStringUtf8());
+    if (!found.matches()) {
+      return key;
+    }
+    long lease = leaseOf(Integer.parseInt(found.group(2)));
+    return ByteString.copyFromUtf8(found.group(1) + Long.toHexString(lease));
+  }
+
+  private ByteString withLeaseName(ByteString key) {
+    Matcher found = KEY_WITH_LEASE_ID.matcher(key.toStringUtf8());
+    Long name = found.matches() ? nameOfNumber.get(Long.parseLong(found.group(2), 16)) : null;
+    return name == null
+        ? key
+        : ByteString.copyFromUtf8(found.group(1) + Name.show(name.toString()));
   }
 
   private ByteString withoutPrefix(ByteString key) {

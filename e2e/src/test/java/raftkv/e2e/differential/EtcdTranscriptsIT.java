@@ -69,7 +69,8 @@ class EtcdTranscriptsIT {
       if (ASKED.equals(OURS) && NamedDifferences.TRANSCRIPTS.contains(name)) {
         assertThat(now).as("a difference that the manual names").isNotEqualTo(written);
       } else {
-        assertThat(now).isEqualTo(written);
+        Difference difference = new Difference(Transcript.parse(written), Transcript.parse(now));
+        assertThat(now).as("%s (< recorded, > now):%n%s", name, difference).isEqualTo(written);
       }
     }
   }

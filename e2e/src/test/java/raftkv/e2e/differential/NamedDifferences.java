@@ -18,6 +18,7 @@ final class NamedDifferences {
 
   private static final String TOO_LARGE = "INVALID_ARGUMENT: etcdserver: request is too large";
 
+  private static final long MAX_RESULT_BYTES = 1 << 20;
   private static final Comparator<ByteString> BYTES =
       ByteString.unsignedLexicographicalComparator();
 
@@ -54,7 +55,7 @@ final class NamedDifferences {
 
   /**
    * Etcd does not notice each transaction that stores a key and also deletes it, and does not limit
-   * how much a transaction with a change may read of the past.
+   * how much a transaction with a change may read of the past, or the size of its result.
    */
   private static boolean isStricter(Step step, List<String> expected, List<String> actual) {
     if (!(step.request() instanceof TxnRequest txn)) {
@@ -62,7 +63,16 @@ final class NamedDifferences {
     }
     boolean stopsTwoChanges = actual.contains(DUPLICATE) && !expected.contains(DUPLICATE);
     boolean stopsReading = actual.contains(TOO_LARGE) && !expected.contains(TOO_LARGE);
-    return (stopsTwoChanges && changesTwice(txn)) || (stopsReading && readsThePast(txn));
+    return (stopsTwoChanges && changesTwice(txn))
+        || (stopsReading && (readsThePast(txn) || hasLargeResult(txn, expected)));
+  }
+
+  private static boolean hasLargeResult(TxnRequest txn, List<String> result) {
+    List<ByteString> stored = new ArrayList<>();
+    List<DeleteRangeRequest> deleted = new ArrayList<>();
+    collect(txn, stored, deleted);
+    boolean writes = !stored.isEmpty() || !deleted.isEmpty();
+    return writes && LargeValues.bytesIn(result) > MAX_RESULT_BYTES;
   }
 
   private static boolean readsThePast(TxnRequest txn) {

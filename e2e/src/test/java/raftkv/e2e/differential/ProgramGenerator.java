@@ -36,15 +36,23 @@ final class ProgramGenerator {
   /** Percentage of the programs that compact, or use all keys. */
   private static final int ALONE = 3;
 
+  /** Percentage of the programs that use elections and locks. */
+  private static final int ELECTIONS = 2;
+
   private static final int LEASES = 3;
   private static final int UNKNOWN_LEASE = 9;
   private static final int MOST_OPERATIONS = 128;
   private static final int FIRST_CHOSEN_WATCH = 100;
 
   /** The longest time that etcd grants is 9,000,000,000 seconds. */
-  private static final List<Long> SECONDS = List.of(600L, 3_600L, 9_000_000_000L, 9_000_000_001L);
+  private static final List<Long> SECONDS =
+      List.of(600L, 3_600L, 9_000_000_000L, 9_000_000_001L, Long.MAX_VALUE);
 
-  private static final List<Long> ODD_REVISIONS = List.of(-1L, WatchStream.FAR_REVISION);
+  private static final List<Long> ODD_REVISIONS =
+      List.of(-1L, WatchStream.FAR_REVISION, Long.MIN_VALUE, Long.MAX_VALUE);
+  private static final List<Long> EXTREMES =
+      List.of(Long.MIN_VALUE, -1L, (1L << 31) - 1, 1L << 31, (1L << 32) + 1, Long.MAX_VALUE);
+  private static final List<Integer> LARGE_SIZES = List.of(17_000, 70_000, 300_000);
 
   private static final List<ByteString> KEYS =
       bytes("a", "a\0", "aa", "ab", "a\u00ff", "b", "b\0", "\0", "\u00ff");
@@ -78,6 +86,9 @@ final class ProgramGenerator {
   /** Returns the program of a seed, always the same one. */
   static Program generate(long seed) {
     ProgramGenerator generator = new ProgramGenerator(seed);
+    if (generator.chance(ELECTIONS)) {
+      return ElectionGenerator.generate(generator.random);
+    }
     int length = 5 + generator.random.nextInt(26);
     while (generator.steps.size() < length) {
       generator.addStep();
@@ -132,7 +143,7 @@ final class ProgramGenerator {
     } else if (kind < 88) {
       add("LeaseKeepAlive", LeaseKeepAliveRequest.newBuilder().setID(lease()).build());
     } else if (kind < 96) {
-      add("Watch", watch());
+      addWatch();
     } else if (kind < 98) {
       add("Watch", cancel());
     } else if (kind < 100) {
@@ -148,6 +159,21 @@ final class ProgramGenerator {
               .setPhysical(chance(50))
               .build());
     }
+  }
+
+  private void addWatch() {
+    add("Watch", watch());
+    if (chance(10)) {
+      add(Step.HALF_CLOSE, WatchRequest.getDefaultInstance());
+    }
+  }
+
+  private long orExtreme(long usual) {
+    return chance(10) ? any(EXTREMES) : usual;
+  }
+
+  private ByteString value() {
+    return chance(2) ? LargeValues.placeholder(any(LARGE_SIZES)) : any(VALUES);
   }
 
   private ByteString key() {
@@ -198,7 +224,7 @@ final class ProgramGenerator {
     boolean keepsLease = chance(8);
     put.setIgnoreValue(keepsValue).setIgnoreLease(keepsLease);
     if (!keepsValue || chance(10)) {
-      put.setValue(any(VALUES));
+      put.setValue(value());
     }
     if (keepsLease ? chance(10) : chance(20)) {
       put.setLease(lease());
@@ -222,12 +248,12 @@ final class ProgramGenerator {
             .setSerializable(chance(20))
             .setKeysOnly(chance(15))
             .setCountOnly(chance(10))
-            .setMinModRevision(chance(85) ? 0 : lowerBound())
-            .setMaxModRevision(chance(85) ? 0 : revision())
-            .setMinCreateRevision(chance(85) ? 0 : lowerBound())
-            .setMaxCreateRevision(chance(85) ? 0 : revision());
+            .setMinModRevision(chance(85) ? 0 : orExtreme(lowerBound()))
+            .setMaxModRevision(chance(85) ? 0 : orExtreme(revision()))
+            .setMinCreateRevision(chance(85) ? 0 : orExtreme(lowerBound()))
+            .setMaxCreateRevision(chance(85) ? 0 : orExtreme(revision()));
     if (chance(40)) {
-      range.setLimit(random.nextInt(4));
+      range.setLimit(orExtreme(random.nextInt(4)));
     }
     if (chance(30)) {
       range.setRevision(chance(8) ? any(ODD_REVISIONS) : revision());
@@ -301,10 +327,10 @@ final class ProgramGenerator {
       return compare.build();
     }
     switch (target) {
-      case VERSION -> compare.setVersion(random.nextInt(3));
-      case CREATE -> compare.setCreateRevision(chance(40) ? 0 : revision());
-      case MOD -> compare.setModRevision(chance(40) ? 0 : revision());
-      case VALUE -> compare.setValue(any(VALUES));
+      case VERSION -> compare.setVersion(orExtreme(random.nextInt(3)));
+      case CREATE -> compare.setCreateRevision(chance(40) ? 0 : orExtreme(revision()));
+      case MOD -> compare.setModRevision(chance(40) ? 0 : orExtreme(revision()));
+      case VALUE -> compare.setValue(value());
       default ->
           compare.setLease(chance(40) ? 0 : Name.CHOSEN_LEASE.of(1 + random.nextInt(LEASES)));
     }

@@ -19,9 +19,11 @@ import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.LeaseRevokeRequest;
 import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.PutResponse;
+import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.TxnResponse;
 import raftkv.proto.etcd.WatchRequest;
+import raftkv.proto.etcd.election.LeaderRequest;
 
 /**
  * Runs one program on one server and writes down the answers. Lines that begin with {@code !} say
@@ -33,6 +35,7 @@ final class ProgramRun {
   private final Server server;
   private final Program program;
   private final Dictionary names;
+  private final Elections elections;
   private final List<List<String>> answers = new ArrayList<>();
   private final Set<Long> leases = new LinkedHashSet<>();
   private ResponseHeader last = ResponseHeader.getDefaultInstance();
@@ -42,6 +45,7 @@ final class ProgramRun {
     this.server = server;
     this.program = program;
     this.names = new Dictionary(program.isAlone());
+    this.elections = new Elections(server, names);
   }
 
   /** Runs the program. Removes its keys and leases afterwards. */
@@ -57,12 +61,15 @@ final class ProgramRun {
       try {
         if (step.request() instanceof WatchRequest request) {
           watch(step, request, lines);
+        } else if (step.isElectionOrLock()) {
+          elect(step, lines);
         } else {
           call(step, lines);
         }
       } catch (StatusRuntimeException e) {
         lines.add(e.getStatus().getCode() + ": " + e.getStatus().getDescription());
       }
+      elections.awaitObservers();
     }
     end();
     return new Transcript(program, answers);
@@ -101,6 +108,32 @@ final class ProgramRun {
     noteLease(step, request, answer);
     lines.addAll(
         Messages.toLines(AnswerNormalizer.normalize(step.request(), names.toNames(answer))));
+  }
+
+  /** These calls take several steps on the server, so their headers do not identify a write. */
+  private void elect(Step step, List<String> lines) {
+    Message request = names.toServer(step.request());
+    if (step.method().equals("Observe")) {
+      elections.observe((LeaderRequest) request, lines);
+    } else if (elections.wouldWait(request)) {
+      lines.add("not sent: another lease is first in line");
+    } else {
+      long before = currentRevision();
+      Message response = server.call(step.descriptor(), request);
+      long after = currentRevision();
+      if (after > before) {
+        names.sawWrite(step.number(), after);
+      }
+      FieldDescriptor header = response.getDescriptorForType().findFieldByName("header");
+      check((ResponseHeader) response.getField(header), lines);
+      lines.addAll(
+          Messages.toLines(names.toNames(response.toBuilder().clearField(header).build())));
+    }
+  }
+
+  private long currentRevision() {
+    RangeRequest any = RangeRequest.newBuilder().setKey(ZERO).build();
+    return server.call(KVGrpc.getRangeMethod(), any).getHeader().getRevision();
   }
 
   private static boolean hasWritten(Object answer) {
@@ -145,6 +178,7 @@ final class ProgramRun {
   }
 
   private void end() {
+    elections.close();
     long marker = watches == null ? 0 : watches.writeMarkers();
     deleteKeys();
     if (watches != null) {

@@ -27,6 +27,9 @@ import raftkv.proto.etcd.StatusRequest;
 import raftkv.proto.etcd.WatchGrpc;
 import raftkv.proto.etcd.WatchRequest;
 import raftkv.proto.etcd.WatchResponse;
+import raftkv.proto.etcd.election.ElectionGrpc;
+import raftkv.proto.etcd.election.LeaderRequest;
+import raftkv.proto.etcd.election.LeaderResponse;
 
 /** A server that speaks etcd's API. If it was started here, closing it ends it. Thread-safe. */
 final class Server implements AutoCloseable {
@@ -173,6 +176,11 @@ final class Server implements AutoCloseable {
     A first = answers.next();
     answers.forEachRemaining(more -> {});
     return first;
+  }
+
+  /** Opens a stream that reports the leaders of an election. */
+  void observe(LeaderRequest request, StreamObserver<LeaderResponse> responses) {
+    ElectionGrpc.newStub(channel).observe(request, responses);
   }
 
   /** Opens a stream of watches. */

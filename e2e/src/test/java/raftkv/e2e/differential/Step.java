@@ -10,6 +10,8 @@ import java.util.stream.Stream;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.WatchGrpc;
+import raftkv.proto.etcd.election.ElectionGrpc;
+import raftkv.proto.etcd.lock.LockGrpc;
 
 /**
  * One call of a program.
@@ -19,6 +21,9 @@ import raftkv.proto.etcd.WatchGrpc;
  * @param request with a {@link Name} where the server chooses the number
  */
 record Step(int number, String method, Message request) {
+  /** Not a method of the API: the client half-closes its watch stream. */
+  static final String HALF_CLOSE = "HalfClose";
+
   private static final Map<String, MethodDescriptor<Message, Message>> METHODS = methods();
 
   private static Map<String, MethodDescriptor<Message, Message>> methods() {
@@ -26,9 +31,12 @@ record Step(int number, String method, Message request) {
     Stream.of(
             KVGrpc.getServiceDescriptor(),
             LeaseGrpc.getServiceDescriptor(),
+            ElectionGrpc.getServiceDescriptor(),
+            LockGrpc.getServiceDescriptor(),
             WatchGrpc.getServiceDescriptor())
         .map(ServiceDescriptor::getMethods)
         .forEach(all -> all.forEach(one -> methods.put(one.getBareMethodName(), ofMessages(one))));
+    methods.put(HALF_CLOSE, ofMessages(WatchGrpc.getWatchMethod()));
     return methods;
   }
 
@@ -52,6 +60,12 @@ record Step(int number, String method, Message request) {
 
   MethodDescriptor<Message, Message> descriptor() {
     return METHODS.get(method);
+  }
+
+  /** Whether the method belongs to the Election or Lock service. Its program must run alone. */
+  boolean isElectionOrLock() {
+    String service = descriptor().getServiceName();
+    return ElectionGrpc.SERVICE_NAME.equals(service) || LockGrpc.SERVICE_NAME.equals(service);
   }
 
   Step withRequest(Message changed) {

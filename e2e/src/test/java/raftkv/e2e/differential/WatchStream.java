@@ -41,6 +41,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
   private final Dictionary names;
   private final List<String> problems;
   private final StreamObserver<WatchRequest> requests;
+  private boolean isHalfClosed;
 
   // Guarded by this.
   private final List<Watch> watches = new ArrayList<>();
@@ -80,6 +81,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
     private boolean isCancelledByClient;
     private boolean isWithinRevision;
     private long lastRevision;
+    private long lastHeader;
     private long mark;
 
     Watch(WatchCreateRequest request, List<String> lines) {
@@ -102,6 +104,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
       long revision = response.getHeader().getRevision();
       if (response.getEventsCount() == 0 && !response.getCreated() && !response.getCanceled()) {
         mark = Math.max(mark, revision);
+        isWithinRevision = false;
         return;
       }
       responses.add(response);
@@ -114,6 +117,9 @@ final class WatchStream implements StreamObserver<WatchResponse> {
       if (response.getEventsCount() > 0) {
         long first = response.getEvents(0).getKv().getModRevision();
         problem(first == lastRevision && !isWithinRevision, "a revision is split");
+        boolean continuesLast = first == lastRevision || revision == lastHeader;
+        problem(isWithinRevision && !continuesLast, "the last fragment is missing");
+        lastHeader = revision;
         lastRevision = response.getEvents(response.getEventsCount() - 1).getKv().getModRevision();
         isWithinRevision = response.getFragment();
       }
@@ -128,7 +134,12 @@ final class WatchStream implements StreamObserver<WatchResponse> {
 
   /** Sends a request and waits for its answer, if it gets one. */
   void send(Step step, WatchRequest request, List<String> lines) {
-    if (request.hasCreateRequest()) {
+    if (isHalfClosed) {
+      lines.add("not sent: the stream is half-closed");
+    } else if (step.method().equals(Step.HALF_CLOSE)) {
+      isHalfClosed = true;
+      requests.onCompleted();
+    } else if (request.hasCreateRequest()) {
       create(step, request, lines);
     } else if (request.hasCancelRequest()) {
       cancel(request, lines);
@@ -222,7 +233,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
 
   /** A server may drop a request for progress while a watch catches up, so it is repeated. */
   private void awaitProgress() {
-    if (progressLines.isEmpty() || !hasOnlyCurrentWatches()) {
+    if (progressLines.isEmpty() || isHalfClosed || !hasOnlyCurrentWatches()) {
       return;
     }
     for (long waited = 0; waited < PATIENCE_MILLIS; waited += PROGRESS_MILLIS) {
