@@ -23,6 +23,8 @@ import raftkv.proto.kv.v1.WatchResponse;
 
 /** A connection that uses kv.v1. */
 final class KvConnection implements Connection {
+  private static final int MAX_PAGE_SIZE = 1_000;
+
   private final Calls calls;
 
   KvConnection(String endpoint) {
@@ -146,7 +148,7 @@ final class KvConnection implements Connection {
     return ListRequest.newBuilder()
         .setFrom(range.from())
         .setTo(range.to())
-        .setPageSize(Integer.MAX_VALUE)
+        .setPageSize(MAX_PAGE_SIZE)
         .build();
   }
 

@@ -97,6 +97,21 @@ class StreamLimitsIT {
     accepted.forEach(stream -> stream.awaitEvents(1));
   }
 
+  /** Only etcd's API has several watches on a stream. With this heap, about 24,000 fit. */
+  @Test
+  void watchesPerStreamWithinAndBeyondTheLimit() {
+    Connection node = CLUSTER.connect(Api.ETCD);
+
+    try (Watchers accepted = node.watch(nCopies(23_000, DATA), NOW).awaitCreated()) {
+      node.put(DATA.key(0), SMALL).join();
+      accepted.awaitEvents(1);
+    }
+
+    assertThatThrownBy(node.watch(nCopies(25_000, DATA), NOW)::awaitCreated)
+        .cause()
+        .hasMessageContaining("watches on this");
+  }
+
   private static List<Watchers> openStreams(Connection node, int count) {
     List<Watchers> streams =
         Stream.generate(() -> node.watch(List.of(DATA), NOW)).limit(count).toList();
