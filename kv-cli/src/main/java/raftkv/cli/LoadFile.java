@@ -249,7 +249,16 @@ final class LoadFile implements AutoCloseable {
       if (length > 0 && line[length - 1] == '\r') {
         length--;
       }
+      length = isBlank() ? 0 : length;
       return true;
+    }
+
+    private boolean isBlank() {
+      int at = 0;
+      while (at < length && (line[at] == ' ' || line[at] == '\t')) {
+        at++;
+      }
+      return at == length;
     }
 
     @Override

@@ -14,6 +14,7 @@ enum OtherFormat {
       "text in an old code page, for it is not UTF-8",
       "such values are stored as bytes; 'iconv -f WINDOWS-1252 -t UTF-8' makes text of them",
       "(?!)"),
+  JOINED_FILE("the start of another file", "its byte-order mark becomes part of the key", "\ufeff"),
   COMMENT("a comment", "comments are not skipped: take them out first", "#|//|;"),
   JSON("JSON", "an entry is a key, a blank and the value", "[\\[{}\\]][^\\t]*( |$)"),
   ASSIGNMENT(

@@ -90,7 +90,7 @@ final class PutCommand implements Callable<Integer> {
       if (!words.isEmpty() || flags.hasId()) {
         throw new UsageError("--from takes keys, values and identities from the file alone");
       }
-      return putAll(shared, valuesOf(file, shared.terminal().in()), options);
+      return putAll(shared, valuesOf(file, shared), options);
     }
     if (words.size() != 2) {
       throw new UsageError("put needs a key and a value, or --from FILE");
@@ -116,18 +116,25 @@ final class PutCommand implements Callable<Integer> {
    * Reads the keys and values of a file; "-" means stdin. A key may occur only once, because the
    * order of concurrent writes to a key is undefined.
    */
-  private static Map<String, KvValue> valuesOf(String file, InputStream stdin) throws IOException {
+  private static Map<String, KvValue> valuesOf(String file, RootCommand shared) throws IOException {
     Map<String, KvValue> values = new LinkedHashMap<>();
     boolean isStdin = file.equals("-");
-    InputStream in = isStdin ? stdin : Files.newInputStream(Path.of(file));
+    InputStream in = isStdin ? shared.terminal().in() : Files.newInputStream(Path.of(file));
     String name = isStdin ? "stdin" : file;
+    FormatWarnings doubts = new FormatWarnings();
     try (LoadFile.Lines lines =
         new LoadFile.Lines(in, name, LoadEntry.Style.RAW, LoadEntry.Limits.NONE)) {
       for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
+        // Values that are not UTF-8 get a note of their own.
+        doubts.add(
+            lines.number(), entry.value() instanceof KvValue.Raw ? null : lines.otherFormat());
         if (values.put(entry.key(), entry.value()) != null) {
           throw lines.mistake("it names '" + entry.key() + "' again");
         }
       }
+    }
+    if (!doubts.toString().isEmpty()) {
+      new ResultPrinter(shared).note(name + ": " + doubts);
     }
     return values;
   }

@@ -119,7 +119,7 @@ class LeaseAndLockTest {
     String script = "touch " + started + "; sleep 50";
     CompletableFuture<Call> call =
         CompletableFuture.supplyAsync(
-            () -> fixture.call("lock", "job", "--ttl", "1s", "--", "sh", "-c", script));
+            () -> fixture.call("lock", "job", "--ttl", "5s", "--", "sh", "-c", script));
     await().atMost(Duration.ofSeconds(20)).until(() -> Files.exists(started));
 
     fixture.cluster().store().endLease(fixture.cluster().store().leases().get(0));

@@ -235,4 +235,13 @@ class LoadFormatsTest {
     assertThat(call.code()).isZero();
     assertThat(call.err()).startsWith("kv-cli: loading 11 entries of stdin");
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"load", "put --from"})
+  void blankLinesAreSkippedAndInvisibleCharactersReported(String command) {
+    Call call = load("a 1\rb 2\n \t\n\ufeffc 3\n".getBytes(StandardCharsets.UTF_8), command);
+
+    assertThat(call.code()).isZero();
+    assertThat(call.err()).contains("line 1 looks like lines that end in CR", "byte-order mark");
+  }
 }

@@ -4,8 +4,13 @@ import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -53,17 +58,17 @@ public record TlsConfig(Path authority, @Nullable Path certificate, @Nullable Pa
 
   /** Reads the files. Nodes are checked by authority and host name. */
   SslContext context() {
-    readable(authority);
     SslContextBuilder builder =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
             .protocols("TLSv1.3", "TLSv1.2")
             .keyStoreType(KEY_STORE);
     try {
-      builder.trustManager(authority.toFile());
+      InputStream trusted = read(authority);
+      parse(authority.toString(), () -> builder.trustManager(trusted));
       if (certificate != null && key != null) {
-        readable(certificate);
-        readable(key);
-        builder.keyManager(certificate.toFile(), key.toFile());
+        InputStream chain = read(certificate);
+        InputStream secret = read(key);
+        parse(certificate + " with " + key, () -> builder.keyManager(chain, secret));
       }
       return builder.build();
     } catch (SSLException unusable) {
@@ -71,10 +76,27 @@ public record TlsConfig(Path authority, @Nullable Path certificate, @Nullable Pa
     }
   }
 
-  private static void readable(Path file) {
+  private static void parse(String files, Runnable parser) {
+    try {
+      parser.run();
+    } catch (IllegalArgumentException invalid) {
+      String why = String.valueOf(invalid.getMessage()).replace("Input stream", "the file");
+      throw new IllegalArgumentException("cannot use " + files + ": " + why, invalid);
+    }
+  }
+
+  /** Reads a PEM file without the spaces around its lines, at which Netty's parser gives up. */
+  private static InputStream read(Path file) {
     if (!Files.isReadable(file)) {
       throw new IllegalArgumentException(
           file + (Files.exists(file) ? " cannot be read: permission denied" : " does not exist"));
+    }
+    try {
+      List<String> lines = Files.readAllLines(file, StandardCharsets.ISO_8859_1);
+      String text = String.join("\n", lines.stream().map(String::strip).toList());
+      return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
+    } catch (IOException failed) {
+      throw new IllegalArgumentException(file + " cannot be read: " + failed.getMessage(), failed);
     }
   }
 }

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import picocli.CommandLine;
@@ -86,7 +87,9 @@ record ConfigFile(String path, Map<String, Setting> settings) {
     }
     if (!isKnown) {
       List<String> similar =
-          new CommandLine.UnmatchedArgumentException(line, List.of("--" + name)).getSuggestions();
+          new CommandLine.UnmatchedArgumentException(
+                  line, List.of("--" + name.toLowerCase(Locale.ROOT)))
+              .getSuggestions();
       String hint = similar.isEmpty() ? "" : "; did you mean " + similar.get(0).substring(2) + "?";
       throw new UsageError(place + "there is no option '" + name + "'" + hint);
     }

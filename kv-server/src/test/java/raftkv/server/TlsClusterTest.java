@@ -1,6 +1,7 @@
 package raftkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.CallOptions;
@@ -13,6 +14,8 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.grpc.stub.ClientCalls;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -99,6 +102,25 @@ class TlsClusterTest {
       assertThat(client.get("before").entry().value().toText()).isEqualTo("1");
       assertThat(client.get("after").entry().value().toText()).isEqualTo("2");
       cluster.start(first, options(first));
+    }
+  }
+
+  @Test
+  void clientAcceptsHttpsEndpointsAndFilesFromAnEditor(@TempDir Path edited) throws IOException {
+    for (String name : List.of("ca.crt", "tls.crt", "tls.key")) {
+      String pem = Files.readString(CERTS.resolve("client-web").resolve(name));
+      Files.writeString(edited.resolve(name), "\ufeff" + pem.replace("\n", " \r\n"));
+    }
+    TlsConfig files =
+        TlsConfig.of(
+            edited.resolve("ca.crt"), edited.resolve("tls.crt"), edited.resolve("tls.key"));
+    ClientConfig config =
+        ClientConfig.of(cluster.ports.stream().map(port -> "https://localhost:" + port).toList())
+            .withTimeout(Duration.ofSeconds(60));
+
+    assertThatThrownBy(() -> KvClient.connect(config)).hasMessageContaining("asks for TLS");
+    try (KvClient client = KvClient.connect(config.withTls(files))) {
+      assertThat(client.put("https", "1").version()).isEqualTo(1);
     }
   }
 
