@@ -114,7 +114,10 @@ measure_renewed() {
     node_start "$victim"
     # In this time the new leader records the leases that it has not renewed yet.
     sleep 3
-    await_healthy 30s
+    until has_line "$since" 'following leader|elected leader' "$victim"; do
+      [ $(($(now_ms) - since)) -lt 30000 ] || fail "node $victim did not rejoin within 30 s"
+      sleep 0.2
+    done
     has_line "$since" 'elected leader' 1 2 3 || fail "node $victim was not the leader"
     say "kill $round: node $victim is back after $(($(now_ms) - since)) ms"
   done

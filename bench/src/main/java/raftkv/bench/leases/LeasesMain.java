@@ -21,6 +21,7 @@ import raftkv.client.WriteOptions;
 public final class LeasesMain {
   private static final int IN_FLIGHT = 256;
   private static final int PUTS_PER_TXN = 125;
+  private static final int TXNS_IN_FLIGHT = 8;
   private static final KvValue VALUE = KvValue.of("x");
 
   private LeasesMain() {}
@@ -35,28 +36,33 @@ public final class LeasesMain {
             .withMaxWaiting(count + IN_FLIGHT);
     try (KvClient client = KvClient.connect(config)) {
       switch (arguments[0]) {
-        case "idle" -> storeWithTtl(client, count, ttl);
+        case "idle" -> storeWithTtl(client.async(), count, ttl);
         case "renewed" -> renewUntilEof(client.async(), count, ttl);
         default -> throw new IllegalArgumentException("unknown part: " + arguments[0]);
       }
     }
   }
 
-  private static void storeWithTtl(KvClient client, int count, Duration ttl) {
-    for (int from = 0; from < count; from += PUTS_PER_TXN) {
-      TxnOperation[] puts =
-          IntStream.range(from, Math.min(count, from + PUTS_PER_TXN))
-              .mapToObj(i -> TxnOperation.put("idle/" + i, VALUE).withTtl(ttl))
-              .toArray(TxnOperation[]::new);
-      client.txn(Txn.of(puts));
-    }
+  private static void storeWithTtl(AsyncKv kv, int count, Duration ttl) {
+    runAll(
+        (count + PUTS_PER_TXN - 1) / PUTS_PER_TXN,
+        TXNS_IN_FLIGHT,
+        txn -> {
+          TxnOperation[] puts =
+              IntStream.range(txn * PUTS_PER_TXN, count)
+                  .limit(PUTS_PER_TXN)
+                  .mapToObj(i -> TxnOperation.put("idle/" + i, VALUE).withTtl(ttl))
+                  .toArray(TxnOperation[]::new);
+          return kv.txn(Txn.of(puts), WriteOptions.DEFAULT);
+        });
   }
 
   /** Prints how many leases are alive by the client's clock: at first, and for each input line. */
   private static void renewUntilEof(AsyncKv kv, int count, Duration ttl) throws IOException {
-    List<Lease> leases = runAll(count, i -> kv.openLease(ttl));
+    List<Lease> leases = runAll(count, IN_FLIGHT, i -> kv.openLease(ttl));
     runAll(
         count,
+        IN_FLIGHT,
         i ->
             kv.put(
                 "renewed/" + i,
@@ -68,11 +74,12 @@ public final class LeasesMain {
     } while (System.in.read() == '\n');
   }
 
-  private static <T> List<T> runAll(int count, IntFunction<CompletableFuture<T>> request) {
+  private static <T> List<T> runAll(
+      int count, int inFlight, IntFunction<CompletableFuture<T>> request) {
     List<CompletableFuture<T>> started = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      if (i >= IN_FLIGHT) {
-        started.get(i - IN_FLIGHT).join();
+      if (i >= inFlight) {
+        started.get(i - inFlight).join();
       }
       started.add(request.apply(i));
     }
