@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -266,6 +268,29 @@ class EtcdApiTest {
     }
 
     assertThat(kv(2).range(prefix("again/").build()).getKvsList()).isEqualTo(held);
+  }
+
+  @Test
+  void nodeWithoutALeaderRefusesOnlyCallsThatRequireOne(@TempDir Path other) {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    try (LocalCluster minority = new LocalCluster(other, 3)) {
+      minority.start(1);
+      ManagedChannel channel =
+          ManagedChannelBuilder.forAddress("127.0.0.1", minority.ports.get(0))
+              .usePlaintext()
+              .build();
+      try {
+        var plain = MaintenanceGrpc.newBlockingStub(channel);
+        var strict = plain.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+
+        assertThat(plain.status(StatusRequest.getDefaultInstance()).getLeader()).isZero();
+        assertThatThrownBy(() -> strict.status(StatusRequest.getDefaultInstance()))
+            .hasMessage("UNAVAILABLE: etcdserver: no leader");
+      } finally {
+        channel.shutdownNow();
+      }
+    }
   }
 
   @Test

@@ -1,5 +1,6 @@
 package raftkv.service.lock;
 
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -97,7 +98,7 @@ final class WaitingLine implements Task, ChangeFeed.Listener {
 
   /** Whether several calls on this node wait with this key. */
   boolean isShared(Place place) {
-    return waiters.getOrDefault(place, Set.of()).size() > 1;
+    return waiters.getOrDefault(place, Collections.emptySet()).size() > 1;
   }
 
   void removeWaiter(Place place, Task waiter) {
@@ -223,7 +224,7 @@ final class WaitingLine implements Task, ChangeFeed.Listener {
   }
 
   private void wake(Place place) {
-    waiters.getOrDefault(place, Set.of()).forEach(lines::wake);
+    waiters.getOrDefault(place, Collections.emptySet()).forEach(lines::wake);
   }
 
   private void wakeAll() {
