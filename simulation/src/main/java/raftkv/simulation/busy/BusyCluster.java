@@ -2,6 +2,7 @@ package raftkv.simulation.busy;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -200,5 +201,12 @@ public final class BusyCluster {
       throw new IllegalStateException("node " + node + " does not answer");
     }
     return status;
+  }
+
+  /** Runs the cluster until a node that was started accepts requests. */
+  Requests awaitRequests(int node) {
+    SimNode started = nodes.get(node - 1);
+    runUntil(started::isServing);
+    return Objects.requireNonNull(started.requests(), "the node serves");
   }
 }

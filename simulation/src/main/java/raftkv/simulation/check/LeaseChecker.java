@@ -2,6 +2,7 @@ package raftkv.simulation.check;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -38,7 +39,7 @@ public final class LeaseChecker {
   private final Map<String, Holder> holders = new HashMap<>();
 
   /** By silent lease: when it would expire under a leader that took over at the last record. */
-  private final Map<Long, Long> recordedNanos = new TreeMap<>();
+  private final NavigableMap<Long, Long> recordedNanos = new TreeMap<>();
 
   /** The silent leases that a tick has recorded. */
   private final Set<Long> countingDown = new TreeSet<>();
@@ -69,7 +70,7 @@ public final class LeaseChecker {
     state
         .silentLeases()
         .forEach((grant, left) -> recordedNanos.put(grant, now + left * Timeline.MILLI));
-    recordedNanos.keySet().forEach(this::check);
+    recordedNanos.navigableKeySet().forEach(this::check);
     countingDown.retainAll(recordedNanos.keySet());
     if (command instanceof LeaseTick tick) {
       for (LeaseTimes.Left time : tick.times().leases()) {

@@ -220,8 +220,8 @@ final class ReferenceState {
   }
 
   /** By the index of their grant: the time that a new leader would give the silent leases. */
-  Map<Long, Long> silentLeases() {
-    Map<Long, Long> byGrant = new TreeMap<>();
+  NavigableMap<Long, Long> silentLeases() {
+    NavigableMap<Long, Long> byGrant = new TreeMap<>();
     leases.forEach(
         (id, lease) -> {
           // The leases of single keys may share a grant, and have no holder.

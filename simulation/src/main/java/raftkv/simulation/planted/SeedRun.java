@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.simulation.RunLimits;
 import raftkv.simulation.RunResult;
 import raftkv.simulation.SimWorld;
+import raftkv.simulation.busy.RestartedFollowerCheck;
 import raftkv.simulation.busy.SilentLeaderCheck;
 import raftkv.simulation.upgrade.UpgradeCheck;
 
@@ -21,6 +22,9 @@ public final class SeedRun {
       return result.failure();
     }
     String failure = SilentLeaderCheck.run(seed);
-    return failure == null ? UpgradeCheck.run(seed) : failure;
+    if (failure == null) {
+      failure = UpgradeCheck.run(seed);
+    }
+    return failure == null ? RestartedFollowerCheck.run(seed) : failure;
   }
 }
