@@ -1,10 +1,15 @@
 package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -16,6 +21,13 @@ import raftkv.e2e.cluster.Certificates;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.Rights;
+import raftkv.proto.etcd.AlarmMember;
+import raftkv.proto.etcd.AlarmRequest;
+import raftkv.proto.etcd.AlarmType;
+import raftkv.proto.etcd.DeleteRangeRequest;
+import raftkv.proto.etcd.KVGrpc;
+import raftkv.proto.etcd.MaintenanceGrpc;
+import raftkv.proto.etcd.PutRequest;
 
 /** The heap of a node is too small for the data that clients write. */
 @Tag("long")
@@ -78,6 +90,51 @@ class MemoryIT {
         assertThat(client.put("key0", VALUE).modIndex()).isPositive();
       }
       assertThat(node.isRunning()).isTrue();
+    }
+  }
+
+  /** etcd's clients do not retry, so the only error on the way is the lasting one (ADR 53). */
+  @Test
+  void etcdClientsFillTheStoreWithoutOtherErrorsAndSeeTheAlarm() {
+    try (Cluster cluster = Cluster.of(1, directory)) {
+      cluster.node(1).startWithHeap("128m");
+      cluster.awaitLeader();
+      ManagedChannel channel =
+          ManagedChannelBuilder.forTarget(cluster.endpoints().get(0)).usePlaintext().build();
+      try {
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+        assertThatThrownBy(() -> putUntilRefused(kv))
+            .hasMessage("RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded");
+        assertThat(alarms(channel)).containsExactly(AlarmType.NOSPACE);
+
+        assertThat(
+                kv.deleteRange(
+                        DeleteRangeRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("key0"))
+                            .build())
+                    .getDeleted())
+            .isOne();
+
+        assertThat(alarms(channel)).isEmpty();
+      } finally {
+        channel.shutdownNow();
+      }
+    }
+  }
+
+  private static List<AlarmType> alarms(ManagedChannel channel) {
+    return MaintenanceGrpc.newBlockingStub(channel)
+        .alarm(AlarmRequest.getDefaultInstance())
+        .getAlarmsList()
+        .stream()
+        .map(AlarmMember::getAlarm)
+        .toList();
+  }
+
+  private static void putUntilRefused(KVGrpc.KVBlockingStub kv) {
+    PutRequest.Builder put = PutRequest.newBuilder().setValue(ByteString.copyFromUtf8(VALUE));
+    for (int i = 0; i < 2 * WRITES; i++) {
+      kv.put(put.setKey(ByteString.copyFromUtf8("key" + i)).build());
     }
   }
 
