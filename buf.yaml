@@ -38,4 +38,5 @@ lint:
       - proto/etcd
 breaking:
   use:
-    - WIRE_JSON
+    # The strictest set: unlike WIRE_JSON, it also forbids removing an RPC or renaming generated classes.
+    - FILE

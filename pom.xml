@@ -49,6 +49,7 @@
 
     <checkstyle.version>12.3.1</checkstyle.version>
     <errorprone.version>2.42.0</errorprone.version>
+    <japicmp.version>0.26.1</japicmp.version>
     <nullaway.version>0.14.3</nullaway.version>
     <!-- 1.28.0 is the last that runs on 17; a profile below takes another one on 21 and later. -->
     <google-java-format.version>1.28.0</google-java-format.version>

@@ -2,34 +2,37 @@ package raftkv.e2e.kill;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.Program;
 import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.state.model.RaiseLevel;
 
 /**
  * Goal: a cluster can be upgraded from an earlier release node by node while clients write and
  * read. No write is lost or applied twice, all replicas stay equal, and the earlier {@code kv-cli}
- * works with the new nodes. Method: the nodes start from the source tree that the system property
+ * works with the new nodes. Method: the nodes start from each source tree that the system property
  * {@code released} names. Each node is stopped with SIGTERM and started with the current programs
  * on the same directory. After each replacement the leader is killed once, so that nodes of both
- * releases vote and get elected. The first node is also downgraded for a while. What only the new
- * release has is refused until the last node is replaced; then the earlier program is refused.
+ * releases vote and get elected. The first node is also downgraded for a while. The level stays
+ * until the last node is replaced; then it rises, and the earlier program is refused. If the
+ * earlier release has leases, watches and transactions, a {@link FeatureLoad} uses them throughout.
  */
 class UpgradeRun {
-  private static final Path RELEASED = Path.of(System.getProperty("released", "released"));
   private static final int WRITES_BETWEEN = 300;
 
   private static final int CANNOT_READ = 13;
@@ -41,36 +44,57 @@ class UpgradeRun {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
-  @Test
-  void nodesOfAnEarlierReleaseAreReplacedOneByOneUnderLoad() throws IOException {
+  private Path released;
+
+  static Stream<Path> releases() {
+    return Stream.of(System.getProperty("released", "released").split(File.pathSeparator, -1))
+        .map(Path::of);
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void nodesOfAnEarlierReleaseAreReplacedOneByOneUnderLoad(Path release) throws Exception {
+    released = release;
     long start = System.nanoTime();
     try (Cluster cluster = Cluster.of(3, directory)) {
-      cluster.nodes().forEach(node -> node.install(RELEASED));
+      cluster.nodes().forEach(node -> node.install(released));
       cluster.startAll();
       cluster.awaitHealthy();
-      List<String> versions;
+      int level = initialLevel(cluster);
+      String featureReport;
       Verdict verdict;
-      try (Load load = Load.start(cluster)) {
-        load.awaitProgress(WRITES_BETWEEN);
-        replace(cluster, load, cluster.node(1), null);
-        replace(cluster, load, cluster.node(1), RELEASED);
-        for (NodeProcess node : cluster.nodes()) {
-          assertThat(leaseRefusal(cluster)).containsAnyOf("LEVEL_TOO_LOW", "Method not found");
-          replace(cluster, load, node, null);
-          killLeader(cluster, load);
-        }
-        cluster.awaitValue("the new level", () -> hasNewLevel(cluster) ? true : null);
-        assertThat(leaseRefusal(cluster)).isEmpty();
+      try (Load load = Load.start(cluster);
+          FeatureLoad features = level == 1 ? null : new FeatureLoad(cluster)) {
+        upgrade(cluster, load, level);
+        assertNeverFenced(cluster);
         assertEarlierNodeIsRefused(cluster, load, cluster.node(2));
-        versions = cluster.nodes().stream().map(node -> versionOf(cluster, node)).toList();
+        featureReport = features == null ? "not in the earlier release" : features.stopAndCheck();
         verdict = Verdict.of(cluster, load);
       }
 
-      verdict.report(summary(versions, start), "upgrade-run.txt");
+      verdict.report(
+          summary(cluster, level, featureReport, start), "upgrade-run-" + level + ".txt");
       verdict.mustHold();
-      assertThat(cluster.nodes()).noneMatch(node -> isFenced(cluster, node));
+      assertNeverFenced(cluster);
       assertEarlierCommandLineWorks(cluster);
     }
+  }
+
+  private void upgrade(Cluster cluster, Load load, int level) {
+    load.awaitProgress(WRITES_BETWEEN);
+    replace(cluster, load, cluster.node(1), null);
+    replace(cluster, load, cluster.node(1), released);
+    for (NodeProcess node : cluster.nodes()) {
+      if (level == 1) {
+        assertThat(leaseRefusal(cluster)).containsAnyOf("LEVEL_TOO_LOW", "Method not found");
+      } else {
+        awaitLevel(cluster, level);
+      }
+      replace(cluster, load, node, null);
+      killLeader(cluster, load);
+    }
+    awaitLevel(cluster, RaiseLevel.NEWEST);
+    assertThat(leaseRefusal(cluster)).isEmpty();
   }
 
   /** Stops a node with SIGTERM and starts it with the programs of another source tree. */
@@ -89,10 +113,22 @@ class UpgradeRun {
     node.install(programs, programs == null ? new String[] {DELAY} : new String[0]);
   }
 
-  private static boolean hasNewLevel(Cluster cluster) {
-    return cluster.nodes().stream()
-        .map(cluster::status)
-        .allMatch(status -> status != null && status.getLevel() == 3);
+  /** The first release reports no level. A new cluster of a later one leaves level 1 at once. */
+  private static int initialLevel(Cluster cluster) {
+    return cluster.awaitValue(
+        "the level of the release",
+        () -> {
+          int level = statusOf(cluster, cluster.node(1)).getLevel();
+          return level == 1 ? null : Integer.valueOf(Math.max(1, level));
+        });
+  }
+
+  private static void awaitLevel(Cluster cluster, int level) {
+    for (NodeProcess node : cluster.nodes()) {
+      cluster.awaitValue(
+          "level " + level + " on " + node,
+          () -> statusOf(cluster, node).getLevel() == level ? true : null);
+    }
   }
 
   /** Puts a key that lives for a minute. Returns the refusal; empty if there is none. */
@@ -106,10 +142,10 @@ class UpgradeRun {
    * The earlier program cannot read the directory any more. On an empty one it stays up and is
    * refused by the other nodes.
    */
-  private static void assertEarlierNodeIsRefused(Cluster cluster, Load load, NodeProcess node) {
+  private void assertEarlierNodeIsRefused(Cluster cluster, Load load, NodeProcess node) {
     node.terminate();
     assertThat(node.exitCode()).isZero();
-    install(node, RELEASED);
+    install(node, released);
     node.start();
     assertThat(node.exitCode()).isEqualTo(CANNOT_READ);
     node.wipe();
@@ -131,14 +167,20 @@ class UpgradeRun {
     cluster.awaitHealthy();
   }
 
-  private static String versionOf(Cluster cluster, NodeProcess node) {
-    StatusResponse status = cluster.status(node);
-    return status == null ? "no answer" : status.getVersion();
+  private static StatusResponse statusOf(Cluster cluster, NodeProcess node) {
+    return cluster.awaitValue("the status of " + node, () -> cluster.status(node));
   }
 
-  private static boolean isFenced(Cluster cluster, NodeProcess node) {
-    StatusResponse status = cluster.status(node);
-    return status == null || status.getFenced();
+  /** A fenced node repairs itself from a snapshot; then only its log shows what happened. */
+  private static void assertNeverFenced(Cluster cluster) {
+    for (NodeProcess node : cluster.nodes()) {
+      assertThat(statusOf(cluster, node).getFenced()).isFalse();
+      assertThat(node.log())
+          .isNotEmpty()
+          .noneMatch(
+              line ->
+                  line.contains("differs from the majority") || line.contains("replicas differ"));
+    }
   }
 
   private void assertEarlierCommandLineWorks(Cluster cluster) {
@@ -153,7 +195,7 @@ class UpgradeRun {
 
   private Program earlier(Cluster cluster, String... words) {
     List<String> command =
-        new ArrayList<>(List.of(RELEASED.resolve("bin").resolve("kv-cli").toString()));
+        new ArrayList<>(List.of(released.resolve("bin").resolve("kv-cli").toString()));
     command.addAll(List.of(words));
     return run(cluster, command);
   }
@@ -163,14 +205,21 @@ class UpgradeRun {
     return Program.run(directory, environment, Duration.ofSeconds(60), command);
   }
 
-  private static String summary(List<String> versions, long start) {
+  private static String summary(Cluster cluster, int level, String features, long start) {
+    List<String> versions =
+        cluster.nodes().stream().map(node -> statusOf(cluster, node).getVersion()).toList();
     return String.format(
         Locale.ROOT,
         """
         upgrade run: 3 nodes of an earlier release replaced under load, %d s
           versions      %s
+          level         %d to %d
+          features      %s
         """,
         (System.nanoTime() - start) / 1_000_000_000,
-        String.join(", ", versions));
+        String.join(", ", versions),
+        level,
+        RaiseLevel.NEWEST,
+        features);
   }
 }

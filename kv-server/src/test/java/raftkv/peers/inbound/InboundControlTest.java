@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.ConnectionLimit.CallKind;
 
@@ -22,6 +23,11 @@ class InboundControlTest {
   private final MemoryConnection first = new MemoryConnection(control);
   private final MemoryConnection second = new MemoryConnection(control);
   private final MemoryConnection third = new MemoryConnection(control);
+
+  @AfterEach
+  void disconnect() {
+    List.of(first, second, third).forEach(MemoryConnection::disconnect);
+  }
 
   @Test
   void streamsLeaveCapacityForShortCallsAndKeepAlives() {

@@ -83,8 +83,11 @@ final class MemoryConnection {
   }
 
   void disconnect() {
-    serverEnd.unsafe().close(serverEnd.voidPromise());
-    serverEnd.runPendingTasks();
+    for (EmbeddedChannel end : List.of(serverEnd, clientEnd)) {
+      end.unsafe().close(end.voidPromise());
+      end.runPendingTasks();
+      end.releaseOutbound();
+    }
   }
 
   /** How many more calls the client may open without waiting. */
