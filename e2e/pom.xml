@@ -108,9 +108,6 @@
               <goal>integration-test</goal>
               <goal>verify</goal>
             </goals>
-            <configuration>
-              <excludedGroups>limits,${test.excluded.groups}</excludedGroups>
-            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -127,6 +124,12 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <executions>
+              <execution>
+                <id>processes</id>
+                <configuration>
+                  <excludedGroups>limits</excludedGroups>
+                </configuration>
+              </execution>
               <execution>
                 <id>limits</id>
                 <goals>

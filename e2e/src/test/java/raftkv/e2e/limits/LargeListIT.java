@@ -10,7 +10,7 @@ import raftkv.bench.pressure.Api;
 import raftkv.bench.pressure.Bulk;
 import raftkv.e2e.cluster.NodeProcess;
 
-/** With default settings, every node answers the list that a restarting kube-apiserver sends. */
+/** With default memory, every node answers the list that a restarting kube-apiserver sends. */
 @Tag("long")
 @Tag("limits")
 class LargeListIT {

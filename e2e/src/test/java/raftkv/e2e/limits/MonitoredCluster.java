@@ -30,15 +30,17 @@ import raftkv.e2e.cluster.NodeProcess;
  * fails if a node exits, the term changes, or one of those clients is not served.
  *
  * <p>The tests of a class share the nodes, so leaks add up. After a failure, the next test gets new
- * nodes, and the logs of the old ones stay in {@code target}. On a busy machine, {@code
- * -Dlimits.patient=true} lengthens the election timeout to one second.
+ * nodes, and the logs of the old ones stay in {@code target}.
+ *
+ * <p>The election timeout is one second, as in etcd, because four new JVMs on two cores delay each
+ * other by more than the default 150 ms. {@code -Dlimits.strict=true} uses the default.
  */
 final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, AfterAllCallback {
   /** The keys that are deleted after each test. One delete accepts up to 10,000. */
   static final KeyRange DATA = KeyRange.prefix("data/");
 
   private static final List<String> OPTIONS =
-      Boolean.getBoolean("limits.patient") ? Cluster.PATIENT_ELECTIONS : List.of();
+      Boolean.getBoolean("limits.strict") ? List.of() : Cluster.PATIENT_ELECTIONS;
 
   private final Map<String, String> environment;
   private final List<Connection> connections = new ArrayList<>();
