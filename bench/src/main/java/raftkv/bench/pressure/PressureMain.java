@@ -24,8 +24,7 @@ import raftkv.bench.report.Spread;
 public final class PressureMain {
   private static final Duration INTERVAL = Duration.ofMillis(5);
   private static final ByteString VALUE = Bulk.value(256);
-  private static final int WARM_UP_PUTS = 20_000;
-  private static final int WARM_UP_IN_FLIGHT = 32;
+  private static final int UNMEASURED_SECONDS = 2;
   private static final long POLL_MILLIS = 200;
 
   private PressureMain() {}
@@ -59,20 +58,26 @@ public final class PressureMain {
     throw new IllegalStateException("no leader among " + endpoints, lastFailure);
   }
 
-  private static void load(String leader, String scenario, int percent, int seconds) {
+  private static void load(String leader, String name, int percent, int seconds) {
     System.out.println(leader);
     try (EtcdConnection node = new EtcdConnection(leader)) {
-      Bulk.send(WARM_UP_PUTS, WARM_UP_IN_FLIGHT, i -> node.put("warm-up", VALUE));
-      Runnable action = new Scenarios(node, percent).prepare(scenario);
+      Scenario scenario = new Scenario(node, name, percent);
+      Runnable action = scenario.prepare();
+      repeat(action, UNMEASURED_SECONDS);
       System.out.println("start");
-      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-      int repetitions = 0;
-      while (System.nanoTime() - end < 0) {
-        action.run();
-        repetitions++;
-      }
-      System.out.println(repetitions);
+      System.out.println(repeat(action, seconds));
+      scenario.deleteKeys();
     }
+  }
+
+  private static int repeat(Runnable action, int seconds) {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    int repetitions = 0;
+    while (System.nanoTime() - end < 0) {
+      action.run();
+      repetitions++;
+    }
+    return repetitions;
   }
 
   /** Prints p50, p99 and the maximum in milliseconds, puts, failed puts, and the repetitions. */

@@ -8,26 +8,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** The loads of {@code bench/bystander.sh}, whose help describes them. */
-final class Scenarios {
-  private static final KeyRange DATA = KeyRange.prefix("data/");
+/** One of the loads of {@code bench/bystander.sh}, whose help describes them. */
+final class Scenario {
+  private static final int KEYS_PER_DELETE = 10_000;
   private static final int MEGABYTE = 1_000_000;
   private static final int LARGE = 100_000;
   private static final int SMALL = 16;
 
   private final EtcdConnection node;
+  private final String name;
+  private final KeyRange data;
   private final int percent;
 
   /** Scales all numbers of keys and watches to {@code percent} of their full size. */
-  Scenarios(EtcdConnection node, int percent) {
+  Scenario(EtcdConnection node, String name, int percent) {
+    this.name = name;
+    this.data = KeyRange.prefix(name + "/");
     this.node = node;
     this.percent = percent;
   }
 
-  /** Stores a scenario's data, and returns the action to repeat during the measurement. */
-  Runnable prepare(String name) {
+  /** Stores the scenario's data, and returns the action to repeat during the measurement. */
+  Runnable prepare() {
     return switch (name) {
-      case "idle" -> Scenarios::idle;
+      case "warm-up" -> this::smallPuts;
+      case "idle" -> Scenario::idle;
       case "large-list" -> list(scaled(2_700), LARGE);
       case "fan-out" -> fanOut(scaled(300));
       case "replay" -> replay(scaled(20), scaled(200));
@@ -39,6 +44,19 @@ final class Scenarios {
     };
   }
 
+  /** Deletes the scenario's keys. Its leases stay. */
+  void deleteKeys() {
+    int from = 0;
+    while (node.delete(new KeyRange(data.key(from), data.key(from + KEYS_PER_DELETE))).join() > 0) {
+      from += KEYS_PER_DELETE;
+    }
+  }
+
+  private void smallPuts() {
+    ByteString value = Bulk.value(SMALL);
+    Bulk.send(1_000, 16, i -> node.put(data.key(i), value));
+  }
+
   private int scaled(int count) {
     return Math.max(1, count * percent / 100);
   }
@@ -48,9 +66,9 @@ final class Scenarios {
   }
 
   private Runnable list(int keys, int valueBytes) {
-    Bulk.fill(node, DATA, keys, valueBytes);
+    Bulk.fill(node, data, keys, valueBytes);
     return () -> {
-      int listed = node.list(DATA).join();
+      int listed = node.list(data).join();
       if (listed != keys) {
         throw new IllegalStateException("listed " + listed + " of " + keys + " keys");
       }
@@ -61,43 +79,43 @@ final class Scenarios {
     Runnable list = list(keys, SMALL);
     return () -> {
       list.run();
-      node.newestRevision(DATA).join();
+      node.newestRevision(data).join();
     };
   }
 
   private Runnable fanOut(int watches) {
     Watchers watchers =
-        node.watch(Collections.nCopies(watches, DATA), Connection.NOW).awaitCreated();
+        node.watch(Collections.nCopies(watches, data), Connection.NOW).awaitCreated();
     ByteString value = Bulk.value(MEGABYTE);
     AtomicLong puts = new AtomicLong();
     return () -> {
-      node.put(DATA.key(0), value).join();
+      node.put(data.key(0), value).join();
       watchers.awaitEvents(puts.incrementAndGet());
     };
   }
 
   private Runnable replay(int watches, int keys) {
-    long first = Bulk.fill(node, DATA, keys, LARGE);
+    long first = Bulk.fill(node, data, keys, LARGE);
     return () -> {
-      try (Watchers watchers = node.watch(Collections.nCopies(watches, DATA), first)) {
+      try (Watchers watchers = node.watch(Collections.nCopies(watches, data), first)) {
         watchers.awaitEvents(keys);
       }
     };
   }
 
   private Runnable idleLeases(int keys) {
-    Bulk.fill(node, DATA, Bulk.grant(node, keys, Duration.ofHours(1)), SMALL);
-    return Scenarios::idle;
+    Bulk.fill(node, data, Bulk.grant(node, keys, Duration.ofHours(1)), SMALL);
+    return Scenario::idle;
   }
 
   private Runnable unreadList(int keys) {
-    Bulk.fill(node, DATA, keys, LARGE);
-    node.listWithoutReading(DATA).join();
-    return Scenarios::idle;
+    Bulk.fill(node, data, keys, LARGE);
+    node.listWithoutReading(data).join();
+    return Scenario::idle;
   }
 
   private Runnable nestedWatches(int watches) {
-    List<KeyRange> ranges = DATA.nested(watches);
+    List<KeyRange> ranges = data.nested(watches);
     return () -> node.watch(ranges, Connection.NOW).awaitCreated().close();
   }
 }
