@@ -28,6 +28,10 @@ import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.RaiseLevel;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
+import raftkv.state.model.TxnStep.LeaseChange;
 
 /** Races and limits of the server's locks, on a scripted node in virtual time. */
 class LockServiceTest {
@@ -102,6 +106,22 @@ class LockServiceTest {
 
     assertThat(retry.outcomes).containsExactly("granted");
     assertThat(abandoned.outcomes).isEmpty();
+  }
+
+  @Test
+  void keysFromOneTransactionHoldTheLockOneAfterTheOther() {
+    log.apply(new GrantLease(null, 1, 60_000));
+    log.apply(new GrantLease(null, 2, 60_000));
+    log.apply(new Txn(null, new TxnBranches(List.of(), List.of(put(2), put(1)), List.of())));
+    Client second = join(2);
+    Client first = join(1);
+    assertThat(first.outcomes).containsExactly("granted");
+    assertThat(second.outcomes).isEmpty();
+
+    release(1);
+    settle();
+
+    assertThat(second.outcomes).containsExactly("granted");
   }
 
   @Test
@@ -252,6 +272,11 @@ class LockServiceTest {
     client.abandon = locks.acquire(NAME, lease, KvValue.text(value), Long.MAX_VALUE, client);
     settle();
     return client;
+  }
+
+  private static TxnStep put(long lease) {
+    Bytes key = LockCommands.key(NAME, lease);
+    return new TxnStep.Store(key, KvValue.text(""), false, LeaseChange.ATTACH, lease, false);
   }
 
   private void release(long lease) {

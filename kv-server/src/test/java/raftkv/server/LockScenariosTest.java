@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
@@ -30,9 +31,13 @@ import raftkv.client.KvEntry;
 import raftkv.client.LockOptions;
 import raftkv.client.PageRequest;
 import raftkv.client.ReadMode;
+import raftkv.client.Turn;
+import raftkv.proto.etcd.DeleteRangeRequest;
+import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.LeaseGrantRequest;
 import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.LeaseRevokeRequest;
+import raftkv.proto.etcd.TxnRequest;
 import raftkv.proto.etcd.election.CampaignRequest;
 import raftkv.proto.etcd.election.ElectionGrpc;
 import raftkv.proto.etcd.election.LeaderKey;
@@ -144,6 +149,41 @@ class LockScenariosTest {
     first.revoke();
     third.assertAcquires();
     return second;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void waitsForAKeyThatIsNotUtf8(Side side) throws Exception {
+    waitsForAll(side, List.of(key(0xff)));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void waitsForBothKeysOfOneTransaction(Side side) throws Exception {
+    waitsForAll(side, List.of(key('a'), key('b')));
+  }
+
+  private ByteString key(int suffix) {
+    return copyFromUtf8(name + "/").concat(ByteString.copyFrom(new byte[] {(byte) suffix}));
+  }
+
+  /** Creates the keys in one transaction, and deletes them one by one. */
+  private void waitsForAll(Side side, List<ByteString> keys) throws Exception {
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+    TxnRequest.Builder create = TxnRequest.newBuilder();
+    keys.forEach(key -> create.addSuccessBuilder().getRequestPutBuilder().setKey(key));
+    kv.txn(create.build());
+    Contender waiter = join(side, keys.size() + 1);
+    for (ByteString key : keys) {
+      if (waiter.outcome() instanceof Turn<?> turn) {
+        String shown = key.isValidUtf8() ? key.toStringUtf8() : "";
+        await().until(turn::blocker, blocker -> blocker != null && blocker.key().equals(shown));
+      }
+      client.put("barrier", "");
+      assertThat(waiter.outcome()).isNotDone();
+      kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).build());
+    }
+    waiter.assertAcquires();
   }
 
   @Test
