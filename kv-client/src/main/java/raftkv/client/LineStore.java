@@ -18,6 +18,9 @@ import raftkv.proto.kv.v1.TxnResponse;
 final class LineStore implements WaitingLine.Store {
   private static final long RETRY_NANOS = 100_000_000L;
 
+  /** The interval between reads of the line while no node has a stream left for a watch. */
+  private static final long POLL_NANOS = 1_000_000_000L;
+
   private final Engine engine;
   private final String name;
   private final Lease lease;
@@ -120,28 +123,45 @@ final class LineStore implements WaitingLine.Store {
   public Runnable watch(String key, long fromIndex, Runnable deleted, Runnable interrupted) {
     // A key that is not UTF-8 arrives empty, and can be watched only through the prefix.
     boolean exact = !key.isEmpty();
-    ResumingWatch.Receiver receiver =
-        new ResumingWatch.Receiver() {
-          @Override
-          public void changed(WatchBatch batch) {
-            if (batch.events().stream().anyMatch(WatchEvent::isDelete)) {
-              (exact ? deleted : interrupted).run();
-            }
-          }
-
-          @Override
-          public void failed(KvException why) {
-            if (why.isTransient() || why.reason().equals(KvException.COMPACTED)) {
-              interrupted.run();
-            } else {
-              failed.accept(why);
-            }
-          }
-        };
     KeyRange keys = exact ? KeyRange.key(key) : KeyRange.prefix(prefix(name));
+    Deletions receiver = new Deletions(exact ? deleted : interrupted, interrupted);
     ResumingWatch watch = new ResumingWatch(engine, keys, WatchOptions.from(fromIndex), receiver);
     watch.request(Long.MAX_VALUE);
     watch.start();
-    return watch::cancel;
+    return () -> {
+      watch.cancel();
+      receiver.cancelPoll.run();
+    };
+  }
+
+  /** Reports the deletions that one watch sees, and its end. */
+  private final class Deletions implements ResumingWatch.Receiver {
+    private final Runnable deleted;
+    private final Runnable interrupted;
+    private Runnable cancelPoll = () -> {};
+
+    Deletions(Runnable deleted, Runnable interrupted) {
+      this.deleted = deleted;
+      this.interrupted = interrupted;
+    }
+
+    @Override
+    public void changed(WatchBatch batch) {
+      if (batch.events().stream().anyMatch(WatchEvent::isDelete)) {
+        deleted.run();
+      }
+    }
+
+    @Override
+    public void failed(KvException why) {
+      if (why.isTransient() || why.reason().equals(KvException.COMPACTED)) {
+        interrupted.run();
+      } else if (why.reason().equals(ResumingWatch.TOO_MANY_STREAMS)) {
+        // Other clients' streams must not cost this one its lock or its place in line.
+        cancelPoll = engine.loop().schedule(interrupted, POLL_NANOS);
+      } else {
+        failed.accept(why);
+      }
+    }
   }
 }

@@ -37,6 +37,8 @@ final class ResumingWatch {
   /** Nodes send a message at least every 5 s. */
   static final long SILENCE_NANOS = 15_000_000_000L;
 
+  static final String TOO_MANY_STREAMS = "TOO_MANY_STREAMS";
+
   private final Engine engine;
   private final KeyRange keys;
   private final WatchOptions options;
@@ -205,7 +207,7 @@ final class ResumingWatch {
             why.reason(), Outcome.NOT_APPLIED, why.recovery(), why.text(), null, error.details());
     boolean tooLate =
         !heard && engine.loop().nowNanos() - startNanos >= engine.config().timeout().toNanos();
-    if (tooLate || (why.recovery() == Recovery.NONE && !mayBeRestarting(why))) {
+    if (tooLate || (why.recovery() == Recovery.NONE && !anotherNodeMayAccept(why))) {
       fail(failure);
     } else {
       resume(why.reason() + ", " + why.text(), why.retryAfterNanos());
@@ -214,11 +216,16 @@ final class ResumingWatch {
 
   /**
    * A node that has just started may not have applied the entry that raised the level. So the
-   * others are asked too; and a cluster that had the level keeps it.
+   * others are asked too; and a cluster that had the level keeps it. The limit on streams is per
+   * node.
    */
-  private boolean mayBeRestarting(CopyFailure why) {
-    return why.reason().equals(KvException.LEVEL_TOO_LOW)
-        && (heard || failures < engine.leaders().size() - 1);
+  private boolean anotherNodeMayAccept(CopyFailure why) {
+    boolean untriedNodes = failures < engine.leaders().size() - 1;
+    return switch (why.reason()) {
+      case KvException.LEVEL_TOO_LOW -> heard || untriedNodes;
+      case TOO_MANY_STREAMS -> untriedNodes;
+      default -> false;
+    };
   }
 
   /** Goes on at the next node; after a round of all nodes, with a pause. */

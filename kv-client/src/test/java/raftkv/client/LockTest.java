@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Status.Code;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.client.fake.FakeNode;
+import raftkv.client.fake.Refusal;
 
 /** Locks and elections. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -93,6 +96,23 @@ class LockTest {
     assertThat(lock.end()).succeedsWithin(Duration.ofSeconds(15)).isEqualTo(Lease.End.GONE);
     assertThat(lock.isHeld()).isFalse();
     assertThat(lock.remaining()).isZero();
+  }
+
+  @Test
+  void holderKeepsItsLockIfNoNodeHasAStreamLeftForItsWatch() {
+    Lock lock = fixture.client().lock("job");
+    Refusal full = Refusal.of(Code.RESOURCE_EXHAUSTED, "TOO_MANY_STREAMS");
+
+    for (int id = 1; id <= 3; id++) {
+      FakeNode node = fixture.cluster().node(id);
+      await().until(() -> node.watches().size() == 1);
+      node.watches().get(0).end(full.exception());
+    }
+    await().until(() -> fixture.cluster().node(1).watches().size() == 2 || lock.end().isDone());
+
+    assertThat(lock.isHeld()).isTrue();
+    fixture.client().delete(lock.key());
+    assertThat(lock.end().join()).isEqualTo(Lease.End.GONE);
   }
 
   @Test

@@ -122,6 +122,18 @@ class WatchTest {
         .isEqualTo(KvException.LEVEL_TOO_LOW);
   }
 
+  @Test
+  void nodeWithoutAFreeStreamIsLeft() throws InterruptedException {
+    Watch watch = fixture.client().watch(KeyRange.all(), WatchOptions.from(1));
+    await().until(() -> node(1).watches().size() == 1);
+
+    Refusal full = Refusal.of(Code.RESOURCE_EXHAUSTED, "TOO_MANY_STREAMS");
+    node(1).watches().get(0).end(full.exception());
+    fixture.client().put("a", "v");
+
+    assertThat(keys(watch, 1)).containsExactly("a");
+  }
+
   private void endWithTooLowLevel(int id) {
     await().until(() -> node(id).watches().size() == 1);
     node(id).watches().get(0).end(Refusal.of(Code.UNAVAILABLE, "LEVEL_TOO_LOW").exception());
