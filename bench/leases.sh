@@ -11,7 +11,7 @@
 #   --leases  for renewed; default 10000
 #   --kills   for renewed; default 10
 #
-# Exits with code 1 if a check fails. The output is also in bench_leases.log. Takes under three minutes.
+# Exits with code 1 if a check fails. The output is also in bench_leases.log. Takes about three minutes.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
@@ -125,6 +125,7 @@ measure_renewed() {
   sleep $((ttl_seconds + 1))
   echo >&"$input"
   read -r -u "${holder[0]}" alive || fail "the client has exited"
+  say "  $(count_since 0 'elected leader') leaders were elected"
   check "leases alive for their holder" "$alive" "$leases"
   check "their keys" "$(cli count renewed/)" "$leases"
   check_hashes

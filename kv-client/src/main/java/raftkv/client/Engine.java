@@ -52,6 +52,8 @@ final class Engine implements AutoCloseable {
   /** Ends what runs in the background: leases and watches. */
   private final Set<Runnable> background = new LinkedHashSet<>();
 
+  final KeepAlives keepAlives = new KeepAlives();
+
   Engine(ClientConfig config) {
     this.config = config;
     if (config.tls() == null) {

@@ -125,11 +125,12 @@ public final class Lease implements AutoCloseable {
     long sentNanos = engine.loop().nowNanos();
     CompletableFuture<Duration> answer = new CompletableFuture<>();
     var unused = answer.whenComplete((time, failure) -> onKeptAlive(sentNanos, time, failure));
-    engine.launch(
-        LeaseCalls.keepAliveRequest(id), CallStyle.UNARY, sentNanos + ttlNanos / 2, answer);
+    CallStyle style = engine.keepAlives.begin(engine.config());
+    engine.launch(LeaseCalls.keepAliveRequest(id), style, sentNanos + ttlNanos / 2, answer);
   }
 
   private void onKeptAlive(long sentNanos, @Nullable Duration time, @Nullable Throwable failure) {
+    engine.keepAlives.end();
     if (time != null) {
       aliveUntilNanos = sentNanos + time.toNanos();
       scheduleKeepAlive(sentNanos + time.toNanos() / KEEP_ALIVES);
