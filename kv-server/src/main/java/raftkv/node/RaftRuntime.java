@@ -53,6 +53,9 @@ import raftkv.raft.Write;
 public final class RaftRuntime {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
 
+  /** The size of a batch does not bound its work: a tiny command can touch thousands of keys. */
+  private static final long MAX_APPLY_NANOS = 10_000_000L;
+
   private final EventLoop loop;
   private final Inbox inbox;
   private final NodeContext context;
@@ -332,11 +335,17 @@ public final class RaftRuntime {
   }
 
   private void apply(List<LogEntry> committed) {
+    context.applyLags(false);
     if (committed.isEmpty()) {
       return;
     }
+    long startNanos = loop.nowNanos();
     long last = 0;
     for (LogEntry entry : committed) {
+      if (last > 0 && loop.nowNanos() - startNanos >= MAX_APPLY_NANOS) {
+        context.applyLags(true);
+        break;
+      }
       Bytes answer = applyOne(entry);
       last = entry.index();
       routers.writes.onApplied(entry, answer);
@@ -344,7 +353,8 @@ public final class RaftRuntime {
       replicas.onApplied(last);
       snapshots.onApplied(entry);
     }
-    context.raft.applied(last);
+    raft.applied(last);
+    raft.deferUnapplied();
     routers.applied.reached(last);
   }
 

@@ -33,6 +33,7 @@ public final class TextMachine implements StateMachine {
 
   private final TreeMap<String, String> values = new TreeMap<>();
   public final List<String> commands = new ArrayList<>();
+  Runnable onCommand = () -> {};
   private long appliedIndex;
   private StateHash hash = StateHash.EMPTY;
   private @Nullable Membership membership;
@@ -121,6 +122,7 @@ public final class TextMachine implements StateMachine {
     Check.that(raises || levelOf(command) <= level(), "the state has the command's level");
     String key = command.substring(0, command.indexOf('='));
     String value = command.substring(command.indexOf('=') + 1);
+    onCommand.run();
     commands.add(command);
     String old = values.put(key, value);
     hash = hash.minus(hashOf(key, old)).plus(hashOf(key, value));

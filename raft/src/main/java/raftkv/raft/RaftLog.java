@@ -246,6 +246,11 @@ final class RaftLog {
     entries.settle(index);
   }
 
+  /** Takes back the entries that were handed out but not applied. */
+  void deferUnapplied() {
+    handedOut = appliedIndex;
+  }
+
   boolean hasUnwritten() {
     return cutAt != NO_CUT || writtenTo < lastIndex();
   }

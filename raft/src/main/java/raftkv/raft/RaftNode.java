@@ -153,6 +153,11 @@ public final class RaftNode {
     role.onApplied();
   }
 
+  /** Has the next {@link Ready} repeat the committed entries that are not applied yet. */
+  public void deferUnapplied() {
+    log().deferUnapplied();
+  }
+
   /**
    * Reports that a snapshot of this node's own state machine is durable. The log drops entries that
    * the snapshot covers (see {@link #logBase}), but keeps some for followers that lag.

@@ -44,6 +44,9 @@ final class WriteAdmission {
     if (ports.log().unwrittenBytes() > context.config.maxUnwrittenBytes()) {
       return "bytes on their way to the disk";
     }
+    if (context.applyLags()) {
+      return "entries that wait to be applied";
+    }
     return snapshotOverdue.getAsBoolean() ? "log behind the last snapshot" : null;
   }
 

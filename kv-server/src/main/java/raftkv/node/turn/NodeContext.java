@@ -44,6 +44,7 @@ public final class NodeContext {
   private @Nullable Fence fence;
   private boolean fenceDurable;
   private @Nullable Fence doubt;
+  private boolean applyLags;
   private boolean diskHangs;
   private boolean levelRises;
   private @Nullable Shortage shortage;
@@ -182,6 +183,15 @@ public final class NodeContext {
   @Nullable
   public Fence reportable() {
     return doubt == null ? reportedFence() : doubt;
+  }
+
+  /** Whether the last turn ran out of time while it applied committed entries. */
+  public boolean applyLags() {
+    return applyLags;
+  }
+
+  public void applyLags(boolean lags) {
+    applyLags = lags;
   }
 
   // Disk, stop, and forming of the cluster.

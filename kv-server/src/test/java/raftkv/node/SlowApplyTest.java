@@ -1,0 +1,52 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.node.VirtualTime.MILLI;
+
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import raftkv.node.contract.WriteRequest.Routing;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.ports.Written;
+
+/** Many small commands that commit together, each of which is expensive to apply. */
+class SlowApplyTest {
+  private static final List<String> COMMANDS =
+      IntStream.range(0, 200).mapToObj(i -> "k=" + i).toList();
+
+  private final MemoryCluster cluster = MemoryCluster.formed(3, 215);
+  private final ClusterNode leader = cluster.leaderNow();
+
+  @BeforeEach
+  void slowDown() {
+    leader.machine.onCommand = () -> cluster.time.pauseProcess(4 * MILLI);
+  }
+
+  @Test
+  void theyAreSpreadOverTurnsAndCauseNoElection() {
+    long term = leader.status().raft().term();
+
+    List<Answer<Outcome<Written>>> answers = COMMANDS.stream().map(leader::write).toList();
+
+    assertThat(answers).allMatch(answer -> cluster.await(answer).isDone());
+    assertThat(leader.machine.commands).isEqualTo(COMMANDS);
+    assertThat(leader.status().turns().longestNanos()).isLessThan(20 * MILLI);
+    assertThat(cluster.awaitLeader().status().raft().term()).isEqualTo(term);
+  }
+
+  @Test
+  void newWritesWaitOutsideTheLogUntilApplyHasCaughtUp() {
+    cluster.await(COMMANDS.stream().map(leader::write).toList().get(0));
+
+    Answer<Outcome<Written>> expired = leader.write("expired=1", true, Routing.ANY, 100);
+    Answer<Outcome<Written>> patient = leader.write("patient=1");
+
+    assertThat(cluster.await(expired))
+        .isEqualTo(Outcome.refused(Refusal.overloaded("entries that wait to be applied")));
+    assertThat(cluster.await(patient)).matches(Outcome::isDone);
+    assertThat(leader.machine.get("expired")).isNull();
+  }
+}
