@@ -98,8 +98,11 @@ public final class OutboundCall<Q, A>
     closeAllowanceIfEnded();
   }
 
-  /** Runs {@code send} on the worker, and then {@code done} on the loop. */
-  void sendOn(Worker worker, Runnable send, Runnable done) {
+  /**
+   * Runs {@code send} on the worker, and then {@code done} on the loop. The allowance is not
+   * released in between, so a stream whose message fills its window cannot send another.
+   */
+  public void sendOn(Worker worker, Runnable send, Runnable done) {
     onWorker = true;
     worker.execute(
         () -> {
@@ -118,6 +121,7 @@ public final class OutboundCall<Q, A>
       deferredClose.run();
     }
     done.run();
+    releaseIfDrained();
     closeAllowanceIfEnded();
   }
 
@@ -137,7 +141,7 @@ public final class OutboundCall<Q, A>
   }
 
   private void releaseIfDrained() {
-    if (streaming && allowance != null && isReady()) {
+    if (streaming && !onWorker && allowance != null && isReady()) {
       allowance.release();
     }
   }

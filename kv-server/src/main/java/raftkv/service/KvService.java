@@ -76,6 +76,11 @@ public final class KvService {
     return budget;
   }
 
+  /** The thread that serializes large messages. */
+  public Worker readWorker() {
+    return scheduler.worker;
+  }
+
   /**
    * Replicates a command. One that is expected to return values first waits for the memory of its
    * response, because its result cannot be computed a second time.

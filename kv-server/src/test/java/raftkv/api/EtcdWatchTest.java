@@ -106,6 +106,40 @@ class EtcdWatchTest {
   }
 
   @Test
+  void aHugeRevisionIsSerializedOnTheWorkerAndNothingOvertakesIt() {
+    Deque<Runnable> worker = new ArrayDeque<>();
+    EtcdWatchClient client = watchHugeDelete(worker);
+
+    write(put("a", 1));
+    client.create(key("b")).requestProgress();
+
+    assertThat(client.messages.size()).isOne();
+    worker.remove().run();
+    assertThat(client.revisions()).hasSize(7).isSorted();
+    assertThat(client.messages.size()).isEqualTo(5);
+    assertThat(service.budget.usedBytes()).isZero();
+  }
+
+  @Test
+  void aCancelledStreamKeepsItsMemoryUntilTheWorkerIsDone() {
+    Deque<Runnable> worker = new ArrayDeque<>();
+
+    watchHugeDelete(worker).call.cancel("gone", null);
+
+    assertThat(service.budget.usedBytes()).isGreaterThan(6L * MIB);
+    worker.remove().run();
+    assertThat(service.budget.usedBytes()).isZero();
+  }
+
+  private EtcdWatchClient watchHugeDelete(Deque<Runnable> worker) {
+    service.worker = worker::add;
+    IntStream.range(0, 6).forEach(i -> write(put("big" + i, MIB)));
+    EtcdWatchClient client = reading(ALL).create(everything().setPrevKv(true));
+    write(delete("big"));
+    return client;
+  }
+
+  @Test
   void aRevisionThatCanNeverBeSentCancelsOnlyItsWatch() {
     IntStream.range(0, 25).forEach(i -> write(put("big" + i, MIB)));
     EtcdWatchClient client = reading(ALL).create(everything()).create(everything().setPrevKv(true));

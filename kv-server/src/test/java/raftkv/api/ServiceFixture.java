@@ -23,6 +23,7 @@ import raftkv.api.etcd.EtcdServices;
 import raftkv.api.kv.KvServices;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.Outcome;
+import raftkv.ports.Worker;
 import raftkv.ports.Written;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.KvServiceGrpc;
@@ -58,6 +59,9 @@ final class ServiceFixture implements AutoCloseable {
 
   /** The number of tasks that the read worker has run. */
   int workerTasks;
+
+  /** Runs the tasks of the read worker. */
+  Worker worker = Runnable::run;
 
   ServiceFixture() {
     this(CallMode.UNARY);
@@ -103,7 +107,7 @@ final class ServiceFixture implements AutoCloseable {
 
   private void runOnWorker(Runnable task) {
     workerTasks++;
-    task.run();
+    worker.execute(task);
   }
 
   private ApiServer.Node node(Endpoints endpoints) {

@@ -31,6 +31,10 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   /** Further requests stay in the transport until the client reads responses. */
   private static final int MAX_UNANSWERED = 128;
 
+  /** Only an unfragmented revision is larger. This is far above the window of an allowance. */
+  private static final int MAX_BYTES_ON_LOOP = 4 << 20;
+
+  private final OutboundCall<?, ?> outbound = OutboundCall.current();
   private final EtcdNode node;
   private final Errors errors;
   private final EventCache<Event> events;
@@ -48,7 +52,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     this.errors = shared.errors();
     this.events = events;
     this.call = call;
-    this.subscription = shared.watches().subscribe(OutboundCall.current().allowance(), this);
+    this.subscription = shared.watches().subscribe(outbound.allowance(), this);
     call.setOnCancelHandler(subscription::close);
     call.setOnCloseHandler(subscription::close);
     call.disableAutoRequest();
@@ -195,8 +199,16 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
     @Override
     public void events(Batch batch) {
-      WatchResponse.Builder response = response(id).setFragment(batch.more());
-      call.onNext(response.addAllEvents(events.eventsOf(batch.changes(), withPrevious)).build());
+      WatchResponse response =
+          response(id)
+              .setFragment(batch.more())
+              .addAllEvents(events.eventsOf(batch.changes(), withPrevious))
+              .build();
+      if (batch.bytes() > MAX_BYTES_ON_LOOP) {
+        outbound.sendOn(node.service.readWorker(), () -> call.onNext(response), () -> {});
+      } else {
+        call.onNext(response);
+      }
     }
 
     @Override
