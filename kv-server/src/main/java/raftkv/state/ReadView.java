@@ -46,6 +46,10 @@ public final class ReadView {
   private final History.@Nullable View history;
   private final PastReads past;
   private final long maxWork;
+
+  /** A read is not replicated, so the limit applies at every level. */
+  private final TxnWork sorted = new TxnWork(TxnWork.FIRST_LEVEL);
+
   private long work;
 
   ReadView(
@@ -152,7 +156,12 @@ public final class ReadView {
   private TxnResult read(TxnStep.Read step) throws Rejection {
     checkTransactionWork();
     requireReached(step.atIndex());
-    return step.found(range(step.query(), step.atIndex()));
+    RangeQuery query = step.query();
+    if (query.order().by() == RangeQuery.By.VALUE && query.content() != RangeQuery.Content.COUNT) {
+      requireCaptured();
+      sorted.sortByValue(entriesAt(step.atIndex()), query.range());
+    }
+    return step.found(range(query, step.atIndex()));
   }
 
   /** Bounds the worker's time and the heap of the results. */

@@ -14,7 +14,7 @@ final class TxnWork {
   /** Tens of milliseconds. */
   static final long MAX_BYTES = 256L << 20;
 
-  private static final int FIRST_LEVEL = 3;
+  static final int FIRST_LEVEL = 3;
   private static final long SKIPPED_KEY_BYTES = 1 << 10;
 
   private final boolean limited;

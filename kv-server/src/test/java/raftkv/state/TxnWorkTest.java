@@ -1,6 +1,7 @@
 package raftkv.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,6 +41,17 @@ final class TxnWorkTest {
 
     assertThat(apply(log, Collections.nCopies(8, SORT))).isInstanceOf(Txn.Done.class);
     assertTooMuch(apply(log, Collections.nCopies(9, SORT)));
+  }
+
+  @Test
+  void readOnlyTransactionsHaveTheSameBoundOnSorting() throws Rejection {
+    KvStateMachine machine = filled(3, 8, MEBIBYTE).machine;
+    TxnBranches allowed = new TxnBranches(List.of(), Collections.nCopies(8, SORT), List.of());
+    TxnBranches tooMuch = new TxnBranches(List.of(), Collections.nCopies(9, SORT), List.of());
+
+    assertThat(machine.captureView().transaction(allowed).results()).hasSize(8);
+    assertThatThrownBy(() -> machine.captureView().transaction(tooMuch))
+        .isInstanceOfSatisfying(Rejection.class, rejection -> assertTooMuch(rejection.answer(0)));
   }
 
   @Test
