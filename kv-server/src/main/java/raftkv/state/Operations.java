@@ -134,12 +134,14 @@ final class Operations implements Entries {
     if (refusal != null) {
       return refusal instanceof KvAnswer.Rejected rejected ? rejected.at(index) : refusal;
     }
+    long leaseBytes = leases.heapBytes();
     try {
       return operation.applyTo(this);
     } catch (Rejection rejection) {
       return rejection.answer(index);
     } finally {
       if (history != null) {
+        history.countWritten(leases.heapBytes() - leaseBytes);
         history.trim();
       }
     }

@@ -106,6 +106,22 @@ class EtcdWatchTest {
   }
 
   @Test
+  void deletedValuesAreNotHeldWhileLeasesTakeTheirPlace() {
+    IntStream.range(0, 6).forEach(i -> write(put("big" + i, MIB)));
+    EtcdWatchClient stalled = reading(1).create(everything().setPrevKv(true).setFragment(true));
+    write(delete("big"));
+    write(put("a", 1));
+
+    for (int id = 1; service.machine.dataBytes() < 5 * MIB; id++) {
+      apply(new GrantLease(null, id, 60_000));
+    }
+
+    assertThat(service.machine.history().firstHeld).isEqualTo(service.machine.history().first);
+    stalled.call.request(ALL);
+    assertThat(stalled.last().getCompactRevision()).isPositive();
+  }
+
+  @Test
   void aHugeRevisionIsSerializedOnTheWorkerAndNothingOvertakesIt() {
     Deque<Runnable> worker = new ArrayDeque<>();
     EtcdWatchClient client = watchHugeDelete(worker);

@@ -20,12 +20,11 @@ import raftkv.state.model.Rejection;
 public final class History {
   private static final long RECORD_BYTES = 64;
   private static final long ENTRY_BYTES = 128;
-  private static final int CHUNK = 256;
 
   private final HashSum hash;
   private final long maxBytes;
 
-  /** {@code chunks[i]} has the records from {@code (firstChunk + i) * CHUNK} on. */
+  /** {@code chunks[i]} has the records from {@code (firstChunk + i) * Chunk.SIZE} on. */
   private @Nullable Chunk[] chunks = new Chunk[4];
 
   private long firstChunk;
@@ -77,81 +76,22 @@ public final class History {
           .number(afterLow);
     }
 
-    private long sizeBytes() {
+    long sizeBytes() {
       return RECORD_BYTES + (before == null ? 0 : ENTRY_BYTES + before.sizeBytes());
     }
 
-    private long heapBytes() {
+    long heapBytes() {
       return RECORD_BYTES + (before == null ? 0 : before.heapBytes());
     }
 
-    private long writtenBytes() {
+    long writtenBytes() {
       return RECORD_BYTES + (after == null ? 0 : after.heapBytes());
     }
   }
 
   private static Chunk chunk(@Nullable Chunk[] chunks, long firstChunk, long number) {
-    Chunk chunk = chunks[(int) (number / CHUNK - firstChunk)];
+    Chunk chunk = chunks[(int) (number / Chunk.SIZE - firstChunk)];
     return Check.present(chunk, "a change between the first and the end is there");
-  }
-
-  /**
-   * Records in arrays. What is needed to forget one lies there too: its entries were last used long
-   * ago, and reading them would cost more than everything else that a put does here.
-   */
-  private static final class Chunk {
-    private static final int INDEX = 0;
-    private static final int HASH_HIGH = 1;
-    private static final int HASH_LOW = 2;
-    private static final int BYTES = 3;
-    private static final int HEAP_BYTES = 4;
-    private static final int WRITTEN_BYTES = 5;
-    private static final int NUMBERS = 6;
-
-    final long epoch;
-    private final long[] numbers;
-    private final @Nullable KvEntry[] entries;
-
-    Chunk(long epoch) {
-      this(epoch, new long[NUMBERS * CHUNK], new KvEntry[2 * CHUNK]);
-    }
-
-    private Chunk(long epoch, long[] numbers, @Nullable KvEntry[] entries) {
-      this.epoch = epoch;
-      this.numbers = numbers;
-      this.entries = entries;
-    }
-
-    Chunk copy(long newEpoch) {
-      return new Chunk(newEpoch, numbers.clone(), entries.clone());
-    }
-
-    long get(long number, int what) {
-      return numbers[NUMBERS * (int) (number % CHUNK) + what];
-    }
-
-    Change change(long number) {
-      int at = 2 * (int) (number % CHUNK);
-      return new Change(get(number, INDEX), entries[at], entries[at + 1]);
-    }
-
-    void set(long number, Change change, ItemHash hash) {
-      int at = (int) (number % CHUNK);
-      entries[2 * at] = change.before;
-      entries[2 * at + 1] = change.after;
-      numbers[NUMBERS * at + INDEX] = change.index;
-      numbers[NUMBERS * at + HASH_HIGH] = hash.high();
-      numbers[NUMBERS * at + HASH_LOW] = hash.low();
-      numbers[NUMBERS * at + BYTES] = change.sizeBytes();
-      numbers[NUMBERS * at + HEAP_BYTES] = change.heapBytes();
-      numbers[NUMBERS * at + WRITTEN_BYTES] = change.writtenBytes();
-    }
-
-    void forget(long number) {
-      int at = 2 * (int) (number % CHUNK);
-      entries[at] = null;
-      entries[at + 1] = null;
-    }
   }
 
   /** The changes at one log index, by number. Immutable if it was captured. */
@@ -263,11 +203,19 @@ public final class History {
   }
 
   private void admit(Change change, ItemHash item) {
-    owned(next / CHUNK).set(next, change, item);
+    owned(next / Chunk.SIZE).set(next, change, item);
     next++;
     bytes += change.sizeBytes();
     heapBytes += change.heapBytes();
     writtenBytes += change.writtenBytes();
+  }
+
+  /** Counts growth of the state that changes no key, such as leases, against the {@link Hold}. */
+  public void countWritten(long growthBytes) {
+    if (growthBytes > 0 && firstHeld < next) {
+      owned((next - 1) / Chunk.SIZE).addWritten(next - 1, growthBytes);
+      writtenBytes += growthBytes;
+    }
   }
 
   /** Drops the oldest changes until the rest fits. Called after each applied entry. */
@@ -317,11 +265,11 @@ public final class History {
   /** Frees the records that have left the state, unless they are held. */
   private void release() {
     while (firstHeld < first && (!hold.covers(firstHeld) || writtenBytes > maxBytes)) {
-      Chunk chunk = owned(firstHeld / CHUNK);
+      Chunk chunk = owned(firstHeld / Chunk.SIZE);
       writtenBytes -= chunk.get(firstHeld, Chunk.WRITTEN_BYTES);
       chunk.forget(firstHeld);
       firstHeld++;
-      if (firstHeld % CHUNK == 0) {
+      if (firstHeld % Chunk.SIZE == 0) {
         dropFirstChunk();
       }
     }
