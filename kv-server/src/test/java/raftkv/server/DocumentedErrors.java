@@ -62,6 +62,16 @@ final class DocumentedErrors {
           Map.entry("not leader", FAILED_PRECONDITION),
           Map.entry("bad leader transferee", FAILED_PRECONDITION));
 
+  /** The errors that etcd's Lock and Election services report with the code UNKNOWN. */
+  private static final Set<String> OF_LOCKS =
+      Set.of(
+          "election: no leader",
+          "election: not leader",
+          "mutex: session is expired",
+          "\"leader\" field must be provided",
+          "etcdserver: requested lease not found",
+          "etcdserver: key is not provided");
+
   /** Methods of etcd that are not offered. */
   private static final Set<String> NOT_OFFERED =
       Set.of("MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote", "Downgrade");
@@ -114,11 +124,17 @@ final class DocumentedErrors {
     if (code == UNIMPLEMENTED && NOT_OFFERED.contains(method)) {
       return null;
     }
-    boolean nobodyLeads = code == UNKNOWN && text.equals("election: no leader");
+    if (code == UNIMPLEMENTED && text.startsWith("RangeStream sorts only by key")) {
+      return null;
+    }
+    boolean ofLocks =
+        (service.endsWith("Election") || service.endsWith("Lock"))
+            && code == UNKNOWN
+            && OF_LOCKS.contains(text);
     boolean known =
         text.startsWith("etcdserver: ")
             && code == ETCD.get(text.substring("etcdserver: ".length()));
-    return known || (nobodyLeads && service.endsWith("Election")) ? null : "etcd has no such error";
+    return known || ofLocks ? null : "etcd has no such error";
   }
 
   private static @Nullable ErrorInfo infoOf(com.google.rpc.Status error) {
