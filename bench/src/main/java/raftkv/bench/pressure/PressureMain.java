@@ -86,9 +86,9 @@ public final class PressureMain {
       Supplier<CompletableFuture<?>> put = () -> node.put("bystander", VALUE);
       Bystander warmUp = Bystander.start(INTERVAL, put);
       nextLine(load);
-      // Stopping waits for puts in flight, which would hide a stall at the start of the load.
+      // Stopping waits for puts in flight, which must not shift the measured interval.
+      var unused = CompletableFuture.runAsync(warmUp::stop);
       Bystander measured = Bystander.start(INTERVAL, put);
-      warmUp.stop();
       String repetitions = nextLine(load);
       Bystander.Result result = measured.stop();
       Spread millis = result.millis();
