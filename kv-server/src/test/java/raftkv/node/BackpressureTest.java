@@ -49,6 +49,27 @@ class BackpressureTest {
   }
 
   @Test
+  void valuesThatOnlyASnapshotInProgressHoldsStillCount() {
+    MemoryCluster large =
+        SnapshotFixture.formed(
+            215,
+            new SnapshotPolicy(
+                900_000, 900_000, 2_000_000, 1 << 30, 4_000_000, 1, 500_000_000, 100_000_000));
+    ClusterNode node = large.leaderNow();
+    node.snapshots.stepNanos = 1_000_000_000;
+    for (int i = 0; i < 8; i++) {
+      large.await(node.write("k" + i + "=" + "x".repeat(100_000)));
+    }
+    for (int i = 0; i < 8; i++) {
+      large.await(node.write("k" + i + "="));
+    }
+    large.await(node.write("new=" + "x".repeat(250_000)));
+    large.await(node.write("new=" + "x".repeat(250_000)));
+
+    assertThat(large.await(node.write("late=1", true, Routing.ANY, 100))).isEqualTo(OVERLOADED);
+  }
+
+  @Test
   void aWriteThatExpiresIsNeverAppliedAndFreesItsMemory() {
     String large = "x".repeat(60_000);
     Answer<Outcome<Written>> patient = leader.write("patient=1");

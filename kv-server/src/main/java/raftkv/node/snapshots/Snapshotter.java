@@ -42,7 +42,11 @@ public final class Snapshotter {
 
   /** A captured state that waits for confirmation or is being written. */
   private record Captured(
-      StateCapture state, LogPosition position, long appliedBytes, long sinceNanos) {}
+      StateCapture state,
+      LogPosition position,
+      long appliedBytes,
+      long heapBytes,
+      long sinceNanos) {}
 
   private final NodeContext context;
   private final NodePorts ports;
@@ -205,8 +209,10 @@ public final class Snapshotter {
     return newest == null ? 0 : newest.meta().lastIncluded().index();
   }
 
+  /** Deleting keys frees no heap while a capture still refers to them. */
   private long stateBytes() {
-    return ports.machine().heapBytes();
+    Captured captured = saving == null ? unconfirmed : saving;
+    return Math.max(ports.machine().heapBytes(), captured == null ? 0 : captured.heapBytes());
   }
 
   /**
@@ -239,7 +245,12 @@ public final class Snapshotter {
 
   private void capture() {
     Captured captured =
-        new Captured(ports.machine().captureState(), applied, appliedBytes, context.now());
+        new Captured(
+            ports.machine().captureState(),
+            applied,
+            appliedBytes,
+            ports.machine().heapBytes(),
+            context.now());
     unconfirmed = captured;
     replicas.askFor(applied.index());
     context.deadlines.at(context.now() + policy().confirmNanos(), () -> giveUp(captured));

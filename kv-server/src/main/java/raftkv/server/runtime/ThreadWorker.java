@@ -44,12 +44,22 @@ public final class ThreadWorker implements Worker, AutoCloseable {
 
   private void run() {
     try {
-      for (Runnable task = take(); task != END; task = take()) {
-        task.run();
+      boolean running = true;
+      while (running) {
+        running = runNext();
       }
     } catch (Throwable failure) {
       fatalListener.threadFailed(thread.getName(), failure);
     }
+  }
+
+  /**
+   * A method of its own, so that no variable keeps a finished task's data while the thread waits.
+   */
+  private boolean runNext() {
+    Runnable task = take();
+    task.run();
+    return task != END;
   }
 
   /**

@@ -2,11 +2,13 @@ package raftkv.server.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -52,5 +54,25 @@ class ThreadWorkerTest {
     assertThat(failures.poll(10, TimeUnit.SECONDS)).isEqualTo("kv-1-disk: broken");
     worker.close();
     assertThat(order).isEmpty();
+  }
+
+  /** The last task of a snapshot or a large read refers to a whole capture of the state. */
+  @Test
+  void idleWorkerDoesNotRetainItsLastTask() {
+    try (ThreadWorker idle = ThreadWorker.start("idle", (thread, failure) -> {})) {
+      WeakReference<Runnable> task = submit(idle);
+      Awaitility.await()
+          .until(
+              () -> {
+                System.gc();
+                return task.refersTo(null);
+              });
+    }
+  }
+
+  private static WeakReference<Runnable> submit(ThreadWorker to) {
+    Runnable task = new ArrayList<>()::clear;
+    to.execute(task);
+    return new WeakReference<>(task);
   }
 }
