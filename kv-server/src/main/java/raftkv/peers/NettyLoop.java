@@ -115,8 +115,7 @@ public final class NettyLoop implements AutoCloseable {
    */
   public NettyLoop(String threadName, @Nullable Security security) {
     this.group =
-        new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory(threadName, false), sockets.handler());
+        new FairEventLoopGroup(new DefaultThreadFactory(threadName, false), sockets.handler());
     this.thread = group.next();
     RateLimitedLog warnings = new RateLimitedLog(thread.ticker()::nanoTime);
     this.tls = security == null ? null : new NodeTls(security, threadName + "-tls", warnings);

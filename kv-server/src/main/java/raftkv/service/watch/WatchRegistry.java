@@ -145,8 +145,13 @@ public final class WatchRegistry {
   private void wake() {
     if (!serving && !wakeInFlight) {
       wakeInFlight = true;
-      awaitReadable();
+      serveAfterNetwork();
     }
+  }
+
+  /** Unlike a task, a timer lets the loop read the network between two rounds of sending. */
+  private void serveAfterNetwork() {
+    loop.schedule(this::awaitReadable, 0);
   }
 
   private void awaitReadable() {
@@ -165,8 +170,7 @@ public final class WatchRegistry {
       }
       retryUnlessIdle();
     } else if (serve()) {
-      // Unlike a task, a timer lets the loop read the network first.
-      loop.schedule(this::awaitReadable, 0);
+      serveAfterNetwork();
     } else {
       wakeInFlight = false;
     }

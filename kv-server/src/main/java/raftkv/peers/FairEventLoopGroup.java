@@ -1,0 +1,48 @@
+package raftkv.peers;
+
+import io.grpc.netty.shaded.io.netty.channel.IoEventLoop;
+import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.SingleThreadIoEventLoop;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One event loop whose tasks cannot keep it from the network. Netty runs tasks for up to a second
+ * before it polls again, so a stream on which each response triggers the next request would delay
+ * heartbeats and every other client.
+ */
+final class FairEventLoopGroup extends MultiThreadIoEventLoopGroup {
+
+  private static final long TASK_SLICE_NANOS = 2_000_000;
+
+  FairEventLoopGroup(ThreadFactory threads, IoHandlerFactory handlers) {
+    super(1, threads, handlers);
+  }
+
+  @Override
+  protected IoEventLoop newChild(Executor executor, IoHandlerFactory handlers, Object... unused) {
+    return new SingleThreadIoEventLoop(this, executor, handlers) {
+      private boolean inSlice;
+      private long sliceEndNanos;
+
+      @Override
+      protected boolean runAllTasks(long timeoutNanos) {
+        inSlice = true;
+        sliceEndNanos = ticker().nanoTime() + TASK_SLICE_NANOS;
+        try {
+          return super.runAllTasks(timeoutNanos);
+        } finally {
+          inSlice = false;
+        }
+      }
+
+      /** Netty's own timeout is checked only once in 64 tasks. */
+      @Override
+      protected @Nullable Runnable pollTask() {
+        return inSlice && ticker().nanoTime() - sliceEndNanos > 0 ? null : super.pollTask();
+      }
+    };
+  }
+}
