@@ -73,7 +73,9 @@ final class LineStore implements WaitingLine.Store {
                 });
   }
 
-  /** Reads the own key, its predecessor and the holder. An older node returns the whole line. */
+  /**
+   * Reads the client's key, its predecessor and the holder. An older node returns the whole line.
+   */
   private TxnRequest neighbors(Place own) {
     TxnRequest.Builder request = TxnRequest.newBuilder();
     addList(request, name).setKeysOnly(true).setOldest(true);

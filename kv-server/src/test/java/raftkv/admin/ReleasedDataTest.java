@@ -25,7 +25,7 @@ import raftkv.state.store.EntrySource;
 
 /**
  * Data directories that earlier versions have written open unchanged, with all that is in them. The
- * files are never written anew. Each is named by its commit and has a snapshot and newer log. The
+ * files are never regenerated. Each is named by its commit and has a snapshot and newer log. The
  * hashes and identities below are those that the releases printed.
  *
  * <p>The directory and the backup of 5349f795 contain leases, history, transactions and sessions,

@@ -136,7 +136,7 @@ public final class TestCertificates {
     }
   }
 
-  /** Issues a certificate for node 2 that expires in so many seconds. */
+  /** Issues a certificate for node 2 that expires after the given time. */
   public static NodeCertificate expiringIn(int seconds) throws TlsFault {
     NodeCertificate usual = ofNode("node2", 2);
     CertificateAuthority ca =

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     └──────────── predecessor deleted, or a watch broke ◄─────┘ own key deleted: lost
  * </pre>
  *
- * <p>The lock is granted only on one linearizable read that shows both the own key and no older
- * one. Without its own key a client is invisible to its successor, which would acquire too.
+ * <p>The lock is granted only on one linearizable read that shows both the client's key and no
+ * older one. Without its own key a client is invisible to its successor, which would acquire too.
  *
  * <p>Not thread-safe.
  */
@@ -55,7 +55,7 @@ public final class WaitingLine {
     Runnable watch(String key, long fromIndex, Runnable deleted, Runnable interrupted);
   }
 
-  /** Receives the progress of the own key. */
+  /** Receives the progress of the client's key. */
   public interface Listener {
     /** An older key exists. Called after each read that finds one. */
     void waiting();
