@@ -2,6 +2,8 @@ package raftkv.peers;
 
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -13,6 +15,7 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
@@ -109,7 +112,7 @@ final class NodeTls implements AutoCloseable {
 
   /** Puts TLS in front of everything that reads the new connection. */
   void secure(Channel accepted) {
-    monitor(accepted);
+    monitor.add(accepted);
     accepted
         .pipeline()
         .addLast(isOptional ? new FirstByte(() -> handler(accepted)) : handler(accepted));
@@ -153,9 +156,34 @@ final class NodeTls implements AutoCloseable {
     return new CallerIdentity(true, identity);
   }
 
-  /** Includes a connection in {@link #closeUntrusted}. */
+  /**
+   * Includes an outgoing connection in {@link #closeUntrusted}, and checks it right after its
+   * handshake, because gRPC's client bypasses the {@link ResumptionCheck}.
+   */
   void monitor(Channel connection) {
     monitor.add(connection);
+    connection
+        .pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object bytes) {
+                checkAfterHandshake(connection);
+                context.pipeline().remove(this);
+                context.fireChannelRead(bytes);
+              }
+            });
+  }
+
+  private void checkAfterHandshake(Channel connection) {
+    SslHandler handler = connection.pipeline().get(SslHandler.class);
+    if (handler != null) {
+      var unused =
+          handler
+              .handshakeFuture()
+              .addListener(
+                  done -> monitor.closeUntrusted(used.own().callers(), List.of(connection)));
+    }
   }
 
   void closeUntrusted() {

@@ -6,6 +6,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,8 +38,13 @@ final class TrustMonitor {
 
   /** Validates each distinct chain once. Too slow for the network thread. */
   void closeUntrusted(IdentityCheck trust) {
+    closeUntrusted(trust, open);
+  }
+
+  /** Checks only these connections. */
+  void closeUntrusted(IdentityCheck trust, Collection<Channel> candidates) {
     Map<Peer, List<Channel>> byPeer = new HashMap<>();
-    for (Channel connection : open) {
+    for (Channel connection : candidates) {
       Peer peer = peerOf(connection);
       if (peer != null) {
         byPeer.computeIfAbsent(peer, key -> new ArrayList<>()).add(connection);
