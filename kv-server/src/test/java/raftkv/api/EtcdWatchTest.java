@@ -193,6 +193,7 @@ class EtcdWatchTest {
 
   @Test
   void theWatchesOfAStreamAreClosedOverSeveralTurns() {
+    int idleTimers = service.loop.timerCount();
     EtcdWatchClient client = reading(ALL).create(1_000, key("a").setProgressNotify(true));
     service.loop.hold();
 
@@ -201,17 +202,18 @@ class EtcdWatchTest {
     assertThat(service.watches.count()).isBetween(500, 999);
     service.loop.release();
     assertThat(service.watches.count()).isZero();
-    assertThat(service.loop.timerCount()).isZero();
+    assertThat(service.loop.timerCount()).isEqualTo(idleTimers);
   }
 
   @Test
   void waitingProgressRequestsShareOneTimer() {
+    int idleTimers = service.loop.timerCount();
     long start = service.machine.appliedIndex() + 2;
     EtcdWatchClient client = reading(ALL).create(key("a").setStartRevision(start));
 
     IntStream.range(0, 300).forEach(i -> client.requestProgress());
 
-    assertThat(service.loop.timerCount()).isEqualTo(1);
+    assertThat(service.loop.timerCount()).isEqualTo(idleTimers + 1);
     long revision = write(put("b", 1));
     service.loop.runTimers();
     assertThat(client.messages).hasSize(2);

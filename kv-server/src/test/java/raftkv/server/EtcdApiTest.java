@@ -285,8 +285,12 @@ class EtcdApiTest {
         var strict = plain.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
 
         assertThat(plain.status(StatusRequest.getDefaultInstance()).getLeader()).isZero();
-        assertThatThrownBy(() -> strict.status(StatusRequest.getDefaultInstance()))
-            .hasMessage("UNAVAILABLE: etcdserver: no leader");
+        Awaitility.await()
+            .atMost(Duration.ofSeconds(30))
+            .untilAsserted(
+                () ->
+                    assertThatThrownBy(() -> strict.status(StatusRequest.getDefaultInstance()))
+                        .hasMessage("UNAVAILABLE: etcdserver: no leader"));
       } finally {
         channel.shutdownNow();
       }

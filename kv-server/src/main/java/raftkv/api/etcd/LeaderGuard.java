@@ -21,9 +21,11 @@ import raftkv.proto.etcd.lock.LockGrpc;
  * Implements etcd's {@code hasleader} metadata, by which a client asks to be turned away from a
  * node that is cut off, so that it can renew its leases through another one in time.
  *
- * <p>Without a leader, a new call fails at once. Streams, {@code Lock} and {@code Campaign} fail
- * after a grace period that outlasts an election; their handlers see a cancellation. Other calls in
- * flight run to their deadline, because a write may still commit. Owned by the loop.
+ * <p>Nothing happens during a grace period that outlasts an election: the clients of a killed
+ * leader arrive just when the other nodes have none, and Go's client never resumes a watch that got
+ * this error. Then new calls fail at once. Streams, {@code Lock} and {@code Campaign} fail too;
+ * their handlers see a cancellation. Other calls in flight run to their deadline, because a write
+ * may still commit. Owned by the loop.
  */
 final class LeaderGuard implements ServerInterceptor {
   static final Metadata.Key<String> HAS_LEADER =
@@ -43,12 +45,13 @@ final class LeaderGuard implements ServerInterceptor {
   private final EventLoop loop;
   private final BooleanSupplier hasLeader;
   private final Set<GuardedCall<?, ?>> open = new LinkedHashSet<>();
-  private boolean checkScheduled;
+
   private int leaderlessChecks;
 
   LeaderGuard(EventLoop loop, BooleanSupplier hasLeader) {
     this.loop = loop;
     this.hasLeader = hasLeader;
+    loop.execute(() -> loop.schedule(this::check, CHECK_NANOS));
   }
 
   @Override
@@ -57,12 +60,11 @@ final class LeaderGuard implements ServerInterceptor {
     if (!"true".equals(headers.get(HAS_LEADER))) {
       return next.startCall(call, headers);
     }
-    if (!hasLeader.getAsBoolean()) {
+    if (leaderlessChecks == GRACE_CHECKS && !hasLeader.getAsBoolean()) {
       StatusRuntimeException error = EtcdErrors.NO_LEADER.status();
       call.close(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
       return new ServerCall.Listener<>() {};
     }
-    leaderlessChecks = 0;
     return isLongLived(call.getMethodDescriptor())
         ? new GuardedCall<>(call).start(headers, next)
         : next.startCall(call, headers);
@@ -73,22 +75,13 @@ final class LeaderGuard implements ServerInterceptor {
         || WAITING_METHODS.contains(method.getFullMethodName());
   }
 
-  private void scheduleCheck(long delayNanos) {
-    if (!checkScheduled && !open.isEmpty()) {
-      checkScheduled = true;
-      loop.schedule(this::check, delayNanos);
-    }
-  }
-
   private void check() {
-    checkScheduled = false;
-    leaderlessChecks = hasLeader.getAsBoolean() ? 0 : leaderlessChecks + 1;
-    if (leaderlessChecks < GRACE_CHECKS) {
-      scheduleCheck(CHECK_NANOS);
-    } else {
+    leaderlessChecks = hasLeader.getAsBoolean() ? 0 : Math.min(leaderlessChecks + 1, GRACE_CHECKS);
+    boolean cutOff = leaderlessChecks == GRACE_CHECKS;
+    if (cutOff) {
       open.stream().limit(CALLS_PER_TURN).toList().forEach(GuardedCall::abort);
-      scheduleCheck(0);
     }
+    loop.schedule(this::check, cutOff && !open.isEmpty() ? 0 : CHECK_NANOS);
   }
 
   /** A call that the guard can end. Whatever its handler sends afterwards is dropped. */
@@ -102,7 +95,6 @@ final class LeaderGuard implements ServerInterceptor {
 
     Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
       open.add(this);
-      scheduleCheck(CHECK_NANOS);
       handler = next.startCall(this, headers);
       return new ForwardingServerCallListener<>() {
         @Override

@@ -63,6 +63,15 @@ class LeaderGuardTest {
   }
 
   @Test
+  void watchThatArrivesDuringAnElectionIsServed() {
+    pass(500, false);
+    Recorded<?, ?> watch = new Recorded<>(WatchGrpc.getWatchMethod(), true);
+    pass(5_000, true);
+
+    assertThat(watch.events).containsExactly("started");
+  }
+
+  @Test
   void allOfManyStreamsEnd() {
     var calls =
         Stream.generate(() -> new Recorded<>(WatchGrpc.getWatchMethod(), true)).limit(600).toList();
