@@ -87,8 +87,8 @@ async function elections() {
   say('leader', observer.leader());
   const second = election.campaign('second');
   const change = once(observer, 'change');
-  await first.resign();
-  await second.wait();
+  // wait() misses an election that has already happened.
+  await Promise.all([second.wait(), first.resign()]);
   if (observer.leader() !== 'second') {
     await change;
   }

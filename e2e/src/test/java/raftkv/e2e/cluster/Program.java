@@ -34,7 +34,7 @@ public record Program(int exitCode, String out, String err, long elapsedMillis) 
         builder.environment().putAll(environment);
         long start = System.nanoTime();
         Process process = builder.start();
-        int code = waitFor(process, limit, command);
+        int code = waitFor(process, limit, command, out);
         long elapsed = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
         return new Program(code, read(out), read(err), elapsed);
       } finally {
@@ -52,7 +52,8 @@ public record Program(int exitCode, String out, String err, long elapsedMillis) 
     return lines.isEmpty() ? "" : lines.get(lines.size() - 1);
   }
 
-  private static int waitFor(Process process, Duration limit, List<String> command) {
+  private static int waitFor(Process process, Duration limit, List<String> command, Path out)
+      throws IOException {
     try {
       if (process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
         return process.exitValue();
@@ -61,7 +62,8 @@ public record Program(int exitCode, String out, String err, long elapsedMillis) 
       Thread.currentThread().interrupt();
     }
     process.destroyForcibly();
-    throw new AssertionError("still running after " + limit + ": " + String.join(" ", command));
+    throw new AssertionError(
+        "still running after " + limit + ": " + String.join(" ", command) + "\n" + read(out));
   }
 
   private static String read(Path file) throws IOException {
