@@ -50,30 +50,32 @@ client() {
     raftkv.bench.leases.LeasesMain "$1" "$KV_ENDPOINTS" "$2" "$3"
 }
 
-# An upper bound: the kernel may charge a whole folio for a smaller write.
-written_by() { awk '$1 == "write_bytes:" {print $2}' "/proc/${pids[$1]}/io"; }
+# Prints the bytes per second and node that reach the device in the next SECONDS, including other programs' writes.
+# /proc/PID/io is useless here: it can charge a whole 1 MiB folio for a 4 KiB write.
+write_rate() {
+  local stat before after
+  stat=/sys/dev/block/$(findmnt -rno MAJ:MIN -T "$home/bench/target")/stat
+  sync
+  read -r -a before <"$stat" || return 1
+  sleep "$1"
+  read -r -a after <"$stat"
+  echo $(((after[6] - before[6]) * 512 / $1 / 3))
+}
 
 elections_since() { count_since "$1" 'became candidate'; }
 
-# Whether no node writes a megabyte in 3 s: silent leases are recorded once, and a snapshot may follow.
+# Silent leases are recorded once, and a snapshot may follow.
 has_settled() {
-  local id
-  local -a before
-  for id in 1 2 3; do before[id]=$(written_by "$id"); done
-  sleep 3
-  for id in 1 2 3; do [ $(($(written_by "$id") - before[id])) -lt 1000000 ] || return 1; done
+  local rate
+  rate=$(write_rate 3) || fail "bench/target is not on a block device"
+  [ "$rate" -lt 100000 ]
 }
 
 check_idle_writes() {
-  local id rate
-  local -a before
-  for id in 1 2 3; do before[id]=$(written_by "$id"); done
-  sleep $idle_seconds
-  for id in 1 2 3; do
-    rate=$((($(written_by "$id") - before[id]) / idle_seconds))
-    [ "$rate" -lt $max_bytes_per_second ] || fail "idle node $id writes $rate bytes/s"
-    say "  ok: idle node $id writes $rate bytes/s"
-  done
+  local rate
+  rate=$(write_rate $idle_seconds)
+  [ "$rate" -lt $max_bytes_per_second ] || fail "an idle node writes $rate bytes/s"
+  say "  ok: an idle node writes $rate bytes/s"
 }
 
 measure_idle() {
