@@ -1,6 +1,7 @@
 package raftkv.ports;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.raft.LogPosition;
 import raftkv.raft.Write;
 
 /**
@@ -8,6 +9,8 @@ import raftkv.raft.Write;
  * recovers it, which gives a {@code DurableState}. After that the store only appends.
  */
 public interface LogStore extends AutoCloseable {
+  /** The encoded size from which {@link #locate} finds an entry. */
+  int LOCATED_BYTES = 512;
 
   /**
    * Queues a write. {@link Listener#persisted} is called when this write and all before it are
@@ -22,6 +25,15 @@ public interface LogStore extends AutoCloseable {
    * block.
    */
   void compact(long throughIndex);
+
+  /**
+   * Returns {@code segment << 32 | offset} of an entry's encoded form, or -1 unless the entry is
+   * durable in the present log and has at least {@link #LOCATED_BYTES}. The location is known by
+   * the time the write is reported as persisted. Called on the loop; does not block.
+   */
+  default long locate(LogPosition position) {
+    return -1;
+  }
 
   /** The log's files; may be slightly out of date. Called on the loop. */
   LogFiles files();

@@ -36,6 +36,7 @@ final class RaftLog {
   private long cutAt = NO_CUT;
 
   private long uncommittedBytes;
+  private boolean applyPaused;
 
   RaftLog(LogPosition base, List<LogEntry> durable, long commitIndex) {
     this.base = base;
@@ -268,8 +269,12 @@ final class RaftLog {
     return unwritten;
   }
 
+  void pauseApply(boolean paused) {
+    applyPaused = paused;
+  }
+
   boolean hasCommitted() {
-    return handedOut < commitIndex;
+    return !applyPaused && handedOut < commitIndex;
   }
 
   /**
@@ -277,6 +282,9 @@ final class RaftLog {
    * one.
    */
   List<LogEntry> takeCommitted(int maxEntries, long maxBytes) {
+    if (!hasCommitted()) {
+      return List.of();
+    }
     long toIndex =
         lastIndexWithin(handedOut + 1, Math.min(commitIndex, handedOut + maxEntries), maxBytes);
     List<LogEntry> committed = entries.copy(handedOut + 1, toIndex);

@@ -158,6 +158,11 @@ public final class RaftNode {
     log().deferUnapplied();
   }
 
+  /** While apply is paused, a {@link Ready} has no committed entries. All else continues. */
+  public void pauseApply(boolean paused) {
+    log().pauseApply(paused);
+  }
+
   /**
    * Reports that a snapshot of this node's own state machine is durable. The log drops entries that
    * the snapshot covers (see {@link #logBase}), but keeps some for followers that lag.

@@ -21,6 +21,7 @@ final class LogReplay {
   private final List<LogEntry> entries = new ArrayList<>();
   private final TermRuns terms = new TermRuns(LogPosition.ZERO);
   private final SegmentStarts starts = new SegmentStarts();
+  private final LogIndex index = new LogIndex();
   private LogState state = LogState.BLANK;
   private int chain;
   private long nextRecord = 1;
@@ -89,6 +90,10 @@ final class LogReplay {
 
   List<LogEntry> entries() {
     return entries;
+  }
+
+  LogIndex index() {
+    return index;
   }
 
   TermRuns terms() {
@@ -189,6 +194,7 @@ final class LogReplay {
   }
 
   private void change(SegmentImage segment, RecordHeader header) {
+    index.apply(header.change());
     LogPosition at = header.change().position();
     if (header.change().kind() == LogChange.Kind.RESET) {
       terms.reset(at);
@@ -211,10 +217,13 @@ final class LogReplay {
   }
 
   private void append(SegmentImage segment, RecordHeader header, List<LogEntry> batch) {
+    int offset = header.offset() + RecordHeader.SIZE_BYTES;
     for (LogEntry entry : batch) {
       checkFits(entry.index() == terms.last().index() + 1, segment, header.offset());
       terms.append(entry.position());
       entries.add(entry);
+      index.add(segment.number(), entry.index(), entry.term(), offset, entry.sizeBytes());
+      offset += entry.sizeBytes();
     }
     checkFits(header.state().last().equals(terms.last()), segment, header.offset());
     Check.that(

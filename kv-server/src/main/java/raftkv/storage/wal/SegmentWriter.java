@@ -37,6 +37,7 @@ final class SegmentWriter {
   private final GroupBuffer group = new GroupBuffer();
   private final TermRuns terms;
   private final SegmentStarts starts;
+  private final LogIndex index;
   private LogState state;
 
   private long segment;
@@ -71,6 +72,8 @@ final class SegmentWriter {
     this.config = config;
     terms = replay.terms();
     starts = replay.starts();
+    index = replay.index();
+    index.durableThrough(terms.last().index());
     state = replay.state();
     nextRecord = replay.nextRecord();
     chain = replay.chain();
@@ -78,6 +81,10 @@ final class SegmentWriter {
     segmentSizeBytes = resume.sizeBytes;
     position = resume.end.offset();
     Check.that(terms.last().equals(state.last()), "terms and state end at the same position");
+  }
+
+  LogIndex index() {
+    return index;
   }
 
   long segment() {
@@ -121,6 +128,7 @@ final class SegmentWriter {
 
   void beginBatch(LogChange batchChange) {
     change = batchChange;
+    index.apply(change);
     LogPosition at = change.position();
     if (change.kind() == LogChange.Kind.CUT) {
       terms.cutAt(at.index());
@@ -134,6 +142,8 @@ final class SegmentWriter {
 
   void add(LogEntry entry) {
     terms.append(entry.position());
+    index.add(
+        segment, entry.index(), entry.term(), position + group.sizeBytes(), entry.sizeBytes());
     group.add(entry);
   }
 
@@ -152,6 +162,7 @@ final class SegmentWriter {
         () -> {
           resets.forEach(starts::resetTo);
           resets.clear();
+          index.durableThrough(state.last().index());
         });
     resume();
   }
@@ -277,7 +288,9 @@ final class SegmentWriter {
    * still needed. Called between two groups.
    */
   long compactTo(long throughIndex) {
-    return starts.compactTo(throughIndex);
+    long oldest = starts.compactTo(throughIndex);
+    index.dropBefore(oldest);
+    return oldest;
   }
 
   void closeFile() {

@@ -11,6 +11,7 @@ import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
 import raftkv.raft.Check;
 import raftkv.raft.LogEntry;
+import raftkv.raft.LogPosition;
 import raftkv.raft.Write;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.IoCause;
@@ -165,6 +166,11 @@ public final class SegmentedWal implements LogStore {
     long oldest = writer.oldestSegment();
     remover.remove(oldest, writer.compactTo(compactThrough));
     files = writer.files();
+  }
+
+  @Override
+  public long locate(LogPosition position) {
+    return writer.index().locate(position);
   }
 
   @Override

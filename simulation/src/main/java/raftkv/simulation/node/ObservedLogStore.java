@@ -6,6 +6,7 @@ import raftkv.ports.LogFiles;
 import raftkv.ports.LogStore;
 import raftkv.ports.Shortage;
 import raftkv.ports.StorageFailure;
+import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.raft.Write;
 import raftkv.simulation.disk.SimDisk;
@@ -71,6 +72,11 @@ final class ObservedLogStore implements LogStore {
             wal.compact(throughIndex);
           }
         });
+  }
+
+  @Override
+  public long locate(LogPosition position) {
+    return wal.locate(position);
   }
 
   @Override

@@ -1,0 +1,97 @@
+package raftkv.storage.wal;
+
+import java.util.Arrays;
+import raftkv.ports.LogStore;
+
+/**
+ * A sparse index of consecutive entries of one term in one file. It has a <em>seek point</em> for
+ * each large entry, for the first entry of each record, and at least every {@link #STRIDE_BYTES}.
+ * The entries after a seek point follow it without padding.
+ */
+final class EntryRun {
+  private static final int STRIDE_BYTES = 32 << 10;
+
+  final long segment;
+  final long term;
+  final long firstIndex;
+  private long lastIndex;
+
+  /** No entry extends past this offset. */
+  private int endOffset;
+
+  /** For each seek point: twice its distance from the first index, plus one if it is large. */
+  private int[] keys = new int[4];
+
+  private int[] offsets = new int[4];
+  private int points;
+
+  EntryRun(long segment, long term, long firstIndex) {
+    this.segment = segment;
+    this.term = term;
+    this.firstIndex = firstIndex;
+    this.lastIndex = firstIndex - 1;
+  }
+
+  long lastIndex() {
+    return lastIndex;
+  }
+
+  boolean continuesWith(long otherSegment, long index, long otherTerm) {
+    return otherSegment == segment && otherTerm == term && index == lastIndex + 1;
+  }
+
+  /** Adds the entry after the last. */
+  void add(int offset, int sizeBytes) {
+    lastIndex++;
+    boolean large = sizeBytes >= LogStore.LOCATED_BYTES;
+    if (large
+        || points == 0
+        || offset != endOffset
+        || offset - offsets[points - 1] >= STRIDE_BYTES) {
+      if (points == keys.length) {
+        resize(2 * points);
+      }
+      keys[points] = large ? largeKey(lastIndex) : largeKey(lastIndex) - 1;
+      offsets[points++] = offset;
+    }
+    endOffset = offset + sizeBytes;
+  }
+
+  /** Removes the entries from that index on, which is not the first. */
+  void cutAt(long index) {
+    lastIndex = Math.min(lastIndex, index - 1);
+    int last = pointOf(lastIndex);
+    endOffset = endOf(last);
+    points = last + 1;
+  }
+
+  /** Releases unused capacity. */
+  void trim() {
+    resize(points);
+  }
+
+  /** The offset of that entry if it is large, otherwise -1. */
+  int offsetOfLarge(long index) {
+    int point = pointOf(index);
+    return keys[point] == largeKey(index) ? offsets[point] : -1;
+  }
+
+  /** The last seek point at or before that index. */
+  private int pointOf(long index) {
+    int found = Arrays.binarySearch(keys, 0, points, largeKey(index));
+    return found >= 0 ? found : -found - 2;
+  }
+
+  private int endOf(int point) {
+    return point + 1 < points ? offsets[point + 1] : endOffset;
+  }
+
+  private int largeKey(long index) {
+    return 2 * (int) (index - firstIndex) + 1;
+  }
+
+  private void resize(int capacity) {
+    keys = Arrays.copyOf(keys, capacity);
+    offsets = Arrays.copyOf(offsets, capacity);
+  }
+}
