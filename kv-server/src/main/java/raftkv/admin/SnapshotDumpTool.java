@@ -40,8 +40,8 @@ record SnapshotDumpTool(Path file) implements Tool {
       printer.accept(
           DumpLine.of("entry", name, 0)
               .with("key", entry.keyText())
-              .with("bytes", entry.value().bytes().length())
-              .with("kind", entry.value().kind().toString())
+              .with("bytes", entry.valueLength())
+              .with("kind", entry.valueKind().toString())
               .with("createIndex", entry.createIndex())
               .with("modIndex", entry.modIndex())
               .with("version", entry.version()));

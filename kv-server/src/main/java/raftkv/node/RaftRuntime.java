@@ -22,11 +22,14 @@ import raftkv.node.turn.LatenessWatch;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TurnClock;
+import raftkv.node.values.ApplyLoader;
+import raftkv.node.values.ValueUpkeep;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.EventLoop;
 import raftkv.ports.ExitCode;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StorageFailure;
+import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.ClusterId;
@@ -72,6 +75,8 @@ public final class RaftRuntime {
   private final TurnClock turnClock;
   private final AfterTurn afterTurn;
   private final Leases leases;
+  private final ApplyLoader loader;
+  private final ValueUpkeep values;
   private final Requests requests;
 
   private long persistedTicket;
@@ -94,6 +99,8 @@ public final class RaftRuntime {
     this.capacityWatch = new CapacityWatch(context, ports.log());
     this.replicas = new ReplicaCheck(context, ports, ring, inbox, this::onDiverged);
     this.snapshots = new Snapshots(context, ports, inbox, replicas, routers);
+    this.loader = new ApplyLoader(context, ports, inbox);
+    this.values = new ValueUpkeep(context, ports, snapshots.own);
     this.level = new StateLevel(context, ports);
     this.stopping = new StopSequence(context, routers);
     this.turnClock = new TurnClock(context);
@@ -197,6 +204,7 @@ public final class RaftRuntime {
     }
     routers.watchLeadership();
     leases.advance();
+    loader.check();
     snapshots.watch();
     level.watch();
     notices.watch();
@@ -207,6 +215,7 @@ public final class RaftRuntime {
     }
     boolean changesLeft = !context.isEnded() && routers.changes.tell();
     afterTurn.run();
+    values.check();
     long end = loop.nowNanos();
     turnClock.end(end);
     if (!context.isEnded()) {
@@ -308,7 +317,7 @@ public final class RaftRuntime {
     for (Notice notice : ready.notices()) {
       notices.write(notice);
     }
-    apply(ready.committed());
+    loader.withValues(() -> apply(ready.committed()));
     for (ReadOutcome outcome : ready.reads()) {
       routers.reads.onOutcome(outcome);
     }
@@ -336,7 +345,8 @@ public final class RaftRuntime {
 
   private void apply(List<LogEntry> committed) {
     context.applyLags(false);
-    if (committed.isEmpty()) {
+    if (committed.isEmpty() || context.isApplyPaused()) {
+      raft.deferUnapplied();
       return;
     }
     long startNanos = loop.nowNanos();
@@ -346,16 +356,25 @@ public final class RaftRuntime {
         context.applyLags(true);
         break;
       }
-      Bytes answer = applyOne(entry);
+      Bytes answer;
+      try {
+        answer = applyOne(entry);
+      } catch (ValuesNotLoaded missing) {
+        loader.load(
+            missing.handles(), committed.subList(committed.indexOf(entry), committed.size()));
+        break;
+      }
       last = entry.index();
       routers.writes.onApplied(entry, answer);
       leases.onApplied(entry.position());
       replicas.onApplied(last);
       snapshots.onApplied(entry);
     }
-    raft.applied(last);
+    if (last > 0) {
+      raft.applied(last);
+    }
     raft.deferUnapplied();
-    routers.applied.reached(last);
+    routers.applied.reached(ports.machine().appliedIndex());
   }
 
   private Bytes applyOne(LogEntry entry) {
@@ -370,7 +389,7 @@ public final class RaftRuntime {
     }
     try {
       return ports.machine().apply(entry);
-    } catch (StorageFailure named) {
+    } catch (StorageFailure | ValuesNotLoaded named) {
       throw named;
     } catch (RuntimeException thrown) {
       EntryKind kind = entry.kind();

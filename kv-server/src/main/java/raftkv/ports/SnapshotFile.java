@@ -7,6 +7,6 @@ import raftkv.raft.SnapshotMeta;
  *
  * @param meta the position and the membership, for the core
  * @param hash the hash of the state in it, computed from the file's bytes when it was written
- * @param sizeBytes the size of the file, which is sent to other nodes unchanged
+ * @param sizeBytes the size of the self-contained stream that peers and backups get
  */
 public record SnapshotFile(SnapshotMeta meta, StateHash hash, long sizeBytes) {}

@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 
 /**
- * The node's snapshots on disk. The newest two are kept. A snapshot of the node's own state never
- * replaces an existing file; a peer's snapshot does when it repairs a replica. The implementation
- * finds the newest valid snapshot at start. All methods are called on the loop and do not block: a
- * worker does the work.
+ * The node's snapshots on disk. The newest two are kept. A file is replaced by a peer's snapshot
+ * that repairs a replica, or by a checkpoint of the same state whose values have moved. The
+ * implementation finds the newest valid snapshot at start. All methods are called on the loop and
+ * do not block: a worker does the work.
  *
  * <p>A snapshot is reported as durable after its file and its name are forced (safety rule 8.1).
  */
@@ -34,8 +34,18 @@ public interface SnapshotStore {
    */
   SnapshotSource open(SnapshotFile file);
 
-  /** Begins to receive a snapshot from a peer. Abandons an earlier one that is not finished. */
-  Incoming receive(SnapshotFile offered);
+  /**
+   * Begins to receive a snapshot from a peer. Abandons an earlier one that is not finished.
+   *
+   * @param present this node's state, whose values on disk need not be stored again
+   */
+  Incoming receive(SnapshotFile offered, @Nullable StateCapture present);
+
+  /**
+   * Builds the state of a stored snapshot, which becomes the live state. Exactly one of the
+   * callbacks is called, on any thread.
+   */
+  void load(SnapshotFile file, Consumer<StateImage> loaded, Consumer<StorageFailure> failed);
 
   /** The outcome of {@link #save}. */
   sealed interface Saved {
@@ -66,8 +76,8 @@ public interface SnapshotStore {
 
   /** The outcome of an {@link Incoming} snapshot. */
   sealed interface Received {
-    /** The snapshot is durable; the image contains its state. */
-    record Durable(SnapshotFile file, StateImage image) implements Received {}
+    /** The snapshot is verified and durable. */
+    record Durable(SnapshotFile file) implements Received {}
 
     /** The file is damaged or not the one offered, or there is no space for it. No file is left. */
     record Refused(String reason) implements Received {}

@@ -1,6 +1,8 @@
 package raftkv.ports;
 
+import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
 
@@ -19,8 +21,14 @@ public interface StateCapture {
   Membership membership();
 
   /**
-   * The encoded state in pieces of about 64 KiB, for a {@link StateReader}. Equal states give equal
-   * bytes. Each piece is encoded when it is requested. Not called on the loop.
+   * The encoded state in pieces of about 64 KiB, for a {@link StateReader}. Values that are on disk
+   * appear as handles; otherwise equal states give equal bytes. Each piece is encoded when it is
+   * requested. Not called on the loop.
    */
   Iterator<Bytes> pieces();
+
+  /** All values that belong on disk, in batches of bounded work. Not called on the loop. */
+  default Iterator<List<ValueHandle>> valueHandles() {
+    return Collections.emptyIterator();
+  }
 }

@@ -1,5 +1,6 @@
 package raftkv.ports;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
@@ -33,6 +34,7 @@ public interface StateMachine {
    * Applies one committed entry of any kind, in index order without gaps.
    *
    * @return the answer to the command; empty for entries of other kinds
+   * @throws ValuesNotLoaded before anything has changed
    */
   Bytes apply(LogEntry entry);
 
@@ -76,6 +78,20 @@ public interface StateMachine {
    * @param image from a {@link #reader()} of the same kind of state machine; cannot be used again
    */
   void restore(StateImage image);
+
+  /**
+   * Frees the state's memory before another is loaded. Until {@link #restore}, the state is empty
+   * and its applied index is 0, but it keeps its level and limits.
+   */
+  void release();
+
+  /** The large values in memory. */
+  ValueCache valueCache();
+
+  /** The uncached values that the entry would probably read if it were applied now. */
+  default List<ValueHandle> valuesLikelyRead(LogEntry entry) {
+    return List.of();
+  }
 
   /**
    * The level of the state: the version of its format, which says which commands and contents it
@@ -143,4 +159,9 @@ public interface StateMachine {
 
   /** The size of the state for log lines, such as "1,204 keys". */
   String summary();
+
+  /** The total size of the large values in the store and its history. */
+  default long storedValueBytes() {
+    return 0;
+  }
 }

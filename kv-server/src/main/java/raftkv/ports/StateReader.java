@@ -1,5 +1,8 @@
 package raftkv.ports;
 
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 
 /**
@@ -7,6 +10,15 @@ import raftkv.raft.Bytes;
  * the loop.
  */
 public interface StateReader {
+  /** The bytes that a checkpoint has in place of a large value. */
+  int HANDLE_BYTES = 33;
+
+  /** Takes the pieces of a checkpoint, and returns the self-contained state. */
+  interface Expansion extends StateReader {
+    /** Returns the next bytes, or none if another piece is needed. */
+    Bytes poll();
+  }
+
   /**
    * Reads the next piece. Pieces may be split at any byte.
    *
@@ -21,4 +33,24 @@ public interface StateReader {
    * @throws IllegalArgumentException as in {@link #take}, or if the state is incomplete
    */
   StateImage finish();
+
+  /**
+   * Accepts value handles, which only this node's own checkpoints may contain, and reports each.
+   * Called before the first piece.
+   */
+  default void acceptHandles(Consumer<ValueHandle> listener) {}
+
+  /**
+   * Also passes the state to the sink. Called before the first piece.
+   *
+   * @param present this node's state, whose values the sink may reuse
+   */
+  default void convertTo(CheckpointSink sink, @Nullable StateCapture present) {
+    throw new UnsupportedOperationException("this state has no checkpoints");
+  }
+
+  /** Returns an expansion whose output this reader checks. */
+  default Expansion expanding(Function<ValueHandle, byte[]> values) {
+    throw new UnsupportedOperationException("this state has no checkpoints");
+  }
 }

@@ -5,6 +5,7 @@ import java.lang.management.ManagementFactory;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.peers.NettyLoop;
+import raftkv.storage.values.ValueFiles;
 
 /**
  * Limits the number of client connections to the file descriptors that the node does not need
@@ -21,17 +22,22 @@ final class ClientLimit {
   /** Descriptors per peer: a link and a snapshot, in both directions. */
   private static final int OF_A_PEER = 4;
 
+  /** Enough to keep 64 GiB of values open. */
+  private static final int MAX_VALUE_FILES = 4_096;
+
   private static final int FEW = 50;
 
   private ClientLimit() {}
 
   /** Sets the limit. Called just before the server listens, when the node's own files are open. */
-  static void set(ServerConfig config, NettyLoop netty) {
+  static void set(ServerConfig config, NettyLoop netty, ValueFiles values) {
     int left = freeDescriptors();
+    int valueFiles = Math.min(MAX_VALUE_FILES, left / 8);
+    values.configure(values.fileBytes(), valueFiles);
     if (left == Integer.MAX_VALUE) {
       return;
     }
-    int clients = Math.max(1, left - RESERVED - OF_A_PEER * config.peers().size());
+    int clients = Math.max(1, left - valueFiles - RESERVED - OF_A_PEER * config.peers().size());
     netty.limitClients(clients);
     if (clients < FEW) {
       LOG.warn(

@@ -9,9 +9,9 @@ import raftkv.api.ApiServer;
 import raftkv.node.recovery.LogRestoration;
 import raftkv.node.recovery.LogRestoration.Result;
 import raftkv.ports.LogFragments;
-import raftkv.ports.SnapshotFile;
 import raftkv.raft.Xoshiro256;
 import raftkv.state.KvStateMachine;
+import raftkv.storage.snapshot.StoredSnapshot;
 import raftkv.storage.wal.DamagedLog;
 import raftkv.storage.wal.RecoveredLog;
 
@@ -35,7 +35,7 @@ final class HealingServer {
    * @throws StartFailure if the port cannot be used
    */
   static @Nullable RecoveredLog heal(
-      Startup startup, List<SnapshotFile> stored, DamagedLog damaged) {
+      Startup startup, List<StoredSnapshot> stored, DamagedLog damaged) {
     damaged.damages().forEach(damage -> LOG.warn("damaged: {}", damage));
     LogFragments found = damaged.fragments();
     KvStateMachine machine = NodeSettings.machine(startup.config());

@@ -13,8 +13,8 @@ import raftkv.peers.GrpcTransport;
 import raftkv.peers.NettyLoop;
 import raftkv.peers.PeerAddress;
 import raftkv.ports.ExitCode;
-import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore;
+import raftkv.ports.ValueStore;
 import raftkv.raft.Incarnation;
 import raftkv.server.runtime.ExecutorEventLoop;
 import raftkv.server.runtime.MachineClock;
@@ -24,7 +24,9 @@ import raftkv.service.OutboundBudget;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvLimits;
 import raftkv.storage.snapshot.FileSnapshotStore;
+import raftkv.storage.snapshot.StoredSnapshot;
 import raftkv.storage.snapshot.WriteThrottle;
+import raftkv.storage.values.FileValueStore;
 import raftkv.tls.NodeCertificate;
 
 /**
@@ -39,10 +41,12 @@ final class NodeHost implements AutoCloseable {
   final ExecutorEventLoop loop;
   final GrpcTransport transport;
   final KvStateMachine machine;
+  final ValueStore values;
   private final Startup startup;
   private final ServerConfig config;
   private final ThreadWorker snapshotWorker;
   private final ThreadWorker readWorker;
+  private final ThreadWorker loadWorker;
 
   /**
    * Starts the threads, but does not open the port.
@@ -58,6 +62,8 @@ final class NodeHost implements AutoCloseable {
     this.loop = new ExecutorEventLoop(netty.executor(), dependencies.fatalListener());
     this.snapshotWorker = dependencies.startWorker(config, "snapshot");
     this.readWorker = dependencies.startWorker(config, "read");
+    this.loadWorker = dependencies.startWorker(config, "load");
+    this.values = new FileValueStore(startup.directory().values(), loadWorker);
     this.transport =
         new GrpcTransport(
             NodeSettings.peerSettings(config, dependencies.version(), machine.newestLevel(), run),
@@ -90,9 +96,9 @@ final class NodeHost implements AutoCloseable {
     startup.monitoring().renew(own);
   }
 
-  SnapshotStore snapshots(List<SnapshotFile> stored) {
+  SnapshotStore snapshots(List<StoredSnapshot> stored) {
     return new FileSnapshotStore(
-        startup.directory().disk(),
+        startup.directory().values(),
         snapshotWorker,
         WriteThrottle.of(loop),
         new FileSnapshotStore.Readers(machine::reader, machine::checker),
@@ -137,7 +143,7 @@ final class NodeHost implements AutoCloseable {
    * @throws StartFailure if it cannot be used
    */
   void listen(ApiServer api) {
-    ClientLimit.set(config, netty);
+    ClientLimit.set(config, netty, startup.directory().values());
     try {
       boolean anywhere = config.listen().equals("0.0.0.0") || config.listen().equals("::");
       api.start(
@@ -168,6 +174,7 @@ final class NodeHost implements AutoCloseable {
     loop.close();
     snapshotWorker.close();
     readWorker.close();
+    loadWorker.close();
     netty.close();
   }
 }

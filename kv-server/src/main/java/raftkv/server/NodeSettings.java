@@ -127,4 +127,9 @@ final class NodeSettings {
     long historyBytes = Runtime.getRuntime().maxMemory() / 16;
     return new KvStateMachine(RaiseLevel.NEWEST, historyBytes);
   }
+
+  /** A larger cache would cost more in garbage collection than it saves in reads. */
+  static long valueCacheBytes() {
+    return Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 16);
+  }
 }

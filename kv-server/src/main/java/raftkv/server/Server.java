@@ -34,6 +34,7 @@ import raftkv.storage.FileDisk;
 import raftkv.storage.FileFenceStore;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.SnapshotRecovery;
+import raftkv.storage.snapshot.StoredSnapshot;
 import raftkv.storage.wal.DamagedLog;
 import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
@@ -103,7 +104,7 @@ public final class Server {
       RecoveredLog recovered,
       DurableState durable,
       KvStateMachine machine,
-      List<SnapshotFile> snapshots) {}
+      List<StoredSnapshot> snapshots) {}
 
   private Server(Startup startup, Storage storage) {
     ServerConfig config = startup.config();
@@ -135,6 +136,8 @@ public final class Server {
                 machine,
                 fences(startup.directory()),
                 host.snapshots(storage.snapshots()),
+                host.values,
+                NodeSettings.valueCacheBytes(),
                 dependencies.failures()),
             random);
     this.api = host.api(runtime.requests());
@@ -244,9 +247,9 @@ public final class Server {
    * Reads the log. Asks the peers for what a damaged log has lost; without peers, damage ends the
    * start.
    */
-  private static @Nullable RecoveredLog healed(Startup startup, List<SnapshotFile> snapshots) {
+  private static @Nullable RecoveredLog healed(Startup startup, List<StoredSnapshot> snapshots) {
     DataDirectory directory = startup.directory();
-    SnapshotMeta snapshot = snapshots.isEmpty() ? null : snapshots.get(0).meta();
+    SnapshotMeta snapshot = snapshots.isEmpty() ? null : snapshots.get(0).file().meta();
     try {
       RecoveredLog found = LogRecovery.recover(directory, WalConfig.DEFAULT, LOG::warn);
       found.checkReaches(snapshot);

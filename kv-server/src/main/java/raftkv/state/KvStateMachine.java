@@ -1,7 +1,10 @@
 // One thing: the state as the node sees it. The parts below decide.
 package raftkv.state;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LeaseBook;
@@ -12,10 +15,14 @@ import raftkv.ports.StateImage;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueCache;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Admission;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.ClusterId;
+import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.MalformedBody;
 import raftkv.raft.Membership;
@@ -54,6 +61,7 @@ public final class KvStateMachine implements StateMachine {
   private Operations operations = new Operations(hash);
   private Sessions sessions = new Sessions(hash);
   private PastReads past = new PastReads();
+  private final ValueCache valueCache = new ValueCache();
   private final LeaseCommands leaseBook = new LeaseCommands(operations.leases, this::level);
 
   private KvLimits limits = KvLimits.DEFAULTS;
@@ -181,6 +189,42 @@ public final class KvStateMachine implements StateMachine {
     limits = state.limits();
     membership = state.membership();
     appliedIndex = state.index();
+    valueCache.clear();
+  }
+
+  @Override
+  public void release() {
+    hash = new HashSum();
+    sessions = new Sessions(hash);
+    operations = operations.emptied(hash);
+    leaseBook.replace(operations.leases);
+    past = new PastReads();
+    appliedIndex = 0;
+    valueCache.clear();
+  }
+
+  @Override
+  public ValueCache valueCache() {
+    return valueCache;
+  }
+
+  @Override
+  public List<ValueHandle> valuesLikelyRead(LogEntry entry) {
+    List<Bytes> keys = new ArrayList<>();
+    try {
+      if (entry.kind() == EntryKind.COMMAND
+          && CommandCodec.decode(entry.body()) instanceof KvCommand.Operation operation) {
+        operation.keysRead(keys::add);
+      }
+    } catch (MalformedInput reportedByApply) {
+      return List.of();
+    }
+    return keys.stream()
+        .map(this::get)
+        .filter(Objects::nonNull)
+        .map(KvEntry::handle)
+        .filter(handle -> handle != null && handle.cached() == null)
+        .toList();
   }
 
   /**
@@ -348,7 +392,7 @@ public final class KvStateMachine implements StateMachine {
     } catch (MalformedInput malformed) {
       ExitCode code = malformed.isNewerFormat() ? ExitCode.NEWER_FORMAT : ExitCode.INVARIANT;
       throw new StorageFailure(code, "entry " + entry + ": " + malformed.getMessage(), malformed);
-    } catch (StorageFailure failure) {
+    } catch (StorageFailure | ValuesNotLoaded failure) {
       throw failure;
     } catch (RuntimeException bug) {
       throw new IllegalStateException("entry " + entry + ": " + bug.getMessage(), bug);
@@ -358,7 +402,7 @@ public final class KvStateMachine implements StateMachine {
   private Bytes applyKind(LogEntry entry) {
     return switch (entry.kind()) {
       case NOOP -> Bytes.EMPTY;
-      case COMMAND -> applyCommand(CommandCodec.decode(entry.body()), entry.index());
+      case COMMAND -> applyCommand(entry);
       case SETTINGS -> applySettings(Settings.decode(entry.body()));
       case ADMIT -> applyAdmission(Admission.decode(entry.body()));
       case MEMBERS ->
@@ -368,11 +412,14 @@ public final class KvStateMachine implements StateMachine {
     };
   }
 
-  private Bytes applyCommand(KvCommand command, long index) {
+  private Bytes applyCommand(LogEntry entry) {
+    KvCommand command = CommandCodec.decode(entry.body());
+    long index = entry.index();
     formedMembership();
     if (command instanceof Cancel cancel) {
       return sessions.cancel(cancel.identity(), index);
     }
+    operations.prepare((KvCommand.Operation) command, entry, valueCache);
     Bytes answer = applyOperation((KvCommand.Operation) command, index);
     if (command instanceof RaiseLevel) {
       // A second leader may have raised it again, with other limits. Those of the first one count.

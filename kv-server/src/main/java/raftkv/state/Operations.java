@@ -1,8 +1,13 @@
 package raftkv.state;
 
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValueCache;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
+import raftkv.raft.LogEntry;
 import raftkv.state.image.KvImage;
 import raftkv.state.image.ModelCapture;
 import raftkv.state.lease.LeaseTable;
@@ -39,6 +44,11 @@ final class Operations implements Entries {
 
   /** The log index of the current operation. */
   private long index;
+
+  /**
+   * Is told of each large value that the current operation stores, and of its bytes in the command.
+   */
+  private BiConsumer<ValueHandle, Bytes> newValues = (handle, source) -> {};
 
   Operations(HashSum hash) {
     this(new KvStore(), new LeaseTable(hash), hash);
@@ -125,6 +135,29 @@ final class Operations implements Entries {
     return operation.refusalOf(limits);
   }
 
+  /** Prepares for the operation of a log entry. Throws {@link ValuesNotLoaded} if it must wait. */
+  void prepare(KvCommand.Operation operation, LogEntry entry, ValueCache cache) {
+    if (level >= ValueHandle.FIRST_LEVEL) {
+      index = entry.index();
+      newValues =
+          (handle, source) ->
+              cache.written(handle, entry.position(), source.offset() - entry.encoded().offset());
+      if (operation.identity() == null || refusalOf(operation) == null) {
+        operation.requireValues(this);
+      }
+    }
+  }
+
+  /** Returns an empty state with this level and these limits. */
+  Operations emptied(HashSum sum) {
+    Operations empty = new Operations(sum);
+    empty.limit(limits);
+    if (modelLimits != null) {
+      empty.raise(level, modelLimits);
+    }
+    return empty;
+  }
+
   /** Applies the operation at the index, or returns a refusal. */
   KvAnswer apply(KvCommand.Operation operation, long atIndex) {
     boolean known = operation.kind().level() <= level();
@@ -135,16 +168,17 @@ final class Operations implements Entries {
       return refusal instanceof KvAnswer.Rejected rejected ? rejected.at(index) : refusal;
     }
     long leaseBytes = leases.heapBytes();
+    KvAnswer answer;
     try {
-      return operation.applyTo(this);
+      answer = operation.applyTo(this);
     } catch (Rejection rejection) {
-      return rejection.answer(index);
-    } finally {
-      if (history != null) {
-        history.countWritten(leases.heapBytes() - leaseBytes);
-        history.trim();
-      }
+      answer = rejection.answer(index);
     }
+    if (history != null) {
+      history.countWritten(leases.heapBytes() - leaseBytes);
+      history.trim();
+    }
+    return answer;
   }
 
   @Override
@@ -164,15 +198,24 @@ final class Operations implements Entries {
 
   @Override
   public KvEntry put(Bytes key, @Nullable KvEntry current, KvValue value) {
-    return put(key, current, value, KvEntry.NO_LEASE);
+    KvEntry entry = nextVersion(key, current, value, KvEntry.NO_LEASE);
+    replace(current, entry, value.bytes());
+    return entry;
   }
 
-  /** Stores a value. A key leaves its lease unless it is named here. */
-  KvEntry put(Bytes key, @Nullable KvEntry current, KvValue value, long lease) {
-    KvEntry entry =
-        current == null
-            ? KvEntry.of(key, value, new KvEntry.Versions(index, index, 1), lease)
-            : current.changed(value, lease, index);
+  /** Returns the entry after a put. A key leaves its lease unless it is named here. */
+  KvEntry nextVersion(Bytes key, @Nullable KvEntry current, KvValue value, long lease) {
+    return current == null
+        ? KvEntry.of(key, value, new KvEntry.Versions(index, index, 1), lease)
+        : current.changed(value, lease, index);
+  }
+
+  /** Stores an entry whose value is a copy of {@code source}, or is kept if that is empty. */
+  void replace(@Nullable KvEntry current, KvEntry entry, Bytes source) {
+    ValueHandle handle = entry.handle();
+    if (handle != null && source.length() > 0 && level >= ValueHandle.FIRST_LEVEL) {
+      newValues.accept(handle, source);
+    }
     store.put(entry);
     hash.add(entry);
     if (current != null) {
@@ -180,7 +223,6 @@ final class Operations implements Entries {
     }
     moveLease(current, entry);
     changed(current, entry);
-    return entry;
   }
 
   @Override

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.state.lease.Lease;
@@ -37,13 +38,15 @@ final class Transaction implements TxnEntries {
   /** The number of keys that the transaction has deleted or looked at. */
   private long touched;
 
+  private @Nullable TxnValues values;
+
   /**
    * A change to make.
    *
-   * @param value the value to store; null to delete the key
+   * @param next the entry to store; null to delete the key
+   * @param source the bytes of the command that its value was copied from, if any
    */
-  private record Planned(
-      Bytes key, @Nullable KvEntry current, @Nullable KvValue value, long lease) {}
+  private record Planned(@Nullable KvEntry current, @Nullable KvEntry next, Bytes source) {}
 
   Transaction(Operations entries, ModelLimits limits) {
     this.entries = entries;
@@ -58,7 +61,20 @@ final class Transaction implements TxnEntries {
     long keys = condition.range().isOneKey() ? 1 : before.count(condition.range());
     touch(keys);
     work.add(keys * condition.value().length());
+    if (condition.property() == Compare.Property.VALUE) {
+      requireValues(before.range(RangeQuery.all(condition.range())).entries());
+    }
     return before.holds(condition);
+  }
+
+  @Override
+  public void requireValues(List<KvEntry> read) throws Rejection {
+    if (!read.isEmpty() && entries.level() >= ValueHandle.FIRST_LEVEL) {
+      if (values == null) {
+        values = new TxnValues();
+      }
+      values.require(read);
+    }
   }
 
   @Override
@@ -77,6 +93,7 @@ final class Transaction implements TxnEntries {
     skipDeleted(query.range());
     if (query.order().by() == By.VALUE && query.content() != RangeQuery.Content.COUNT) {
       work.sortByValue(source, query.range());
+      requireValues(source.range(RangeQuery.all(query.range())).entries());
     }
     return source.range(query);
   }
@@ -107,18 +124,22 @@ final class Transaction implements TxnEntries {
   }
 
   @Override
-  public KvEntry put(Bytes key, KvValue value, long lease) throws Rejection {
-    work.add(value.bytes().length());
-    KvEntry current = before.get(key);
+  public KvEntry put(Bytes key, @Nullable KvValue value, long lease) throws Rejection {
+    KvEntry current = entries.get(key);
+    KvEntry entry;
+    if (value == null) {
+      KvEntry kept = Check.present(current, "a key that keeps its value exists");
+      work.add(kept.valueLength());
+      requireValues(List.of(kept));
+      entry = kept.touched(lease, entries.index());
+    } else {
+      work.add(value.bytes().length());
+      entry = entries.nextVersion(key, current, value, lease);
+    }
     if (lease != KvEntry.NO_LEASE) {
       attach(lease, current);
     }
-    KvEntry entry =
-        current == null
-            ? KvEntry.of(
-                key, value, new KvEntry.Versions(entries.index(), entries.index(), 1), lease)
-            : current.changed(value, lease, entries.index());
-    planned.add(new Planned(key, current, value, lease));
+    planned.add(new Planned(current, entry, value == null ? Bytes.EMPTY : value.bytes()));
     now.set(entry.keyArray(), entry, current != null);
     return entry;
   }
@@ -149,7 +170,7 @@ final class Transaction implements TxnEntries {
     skipDeleted(range);
     List<KvEntry> removed = now.range(RangeQuery.all(range)).entries();
     for (KvEntry entry : removed) {
-      planned.add(new Planned(entry.key(), entry, null, KvEntry.NO_LEASE));
+      planned.add(new Planned(entry, null, Bytes.EMPTY));
       now.set(entry.keyArray(), null, true);
     }
     return removed;
@@ -180,9 +201,8 @@ final class Transaction implements TxnEntries {
   public void commit() {
     ownLeases.forEach(entries.leases::add);
     for (Planned change : planned) {
-      KvValue value = change.value;
-      if (value != null) {
-        entries.put(change.key, change.current, value, change.lease);
+      if (change.next != null) {
+        entries.replace(change.current, change.next, change.source);
       } else if (change.current != null) {
         entries.remove(change.current);
       }

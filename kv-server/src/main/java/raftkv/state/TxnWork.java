@@ -44,7 +44,7 @@ final class TxnWork {
         range,
         false,
         entry -> {
-          sizes.accept(entry.valueArray().length);
+          sizes.accept(entry.valueLength());
           return true;
         });
     add(sizes.getSum() * (Long.SIZE - Long.numberOfLeadingZeros(sizes.getCount())));

@@ -11,6 +11,8 @@ import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
+import raftkv.storage.values.ValueFiles;
+import raftkv.storage.values.ValueNames;
 
 /**
  * A data directory that this process has locked and that belongs to this node. {@link #open} takes
@@ -37,6 +39,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private final Disk disk;
   private final Disk.Lock lock;
+  private final ValueFiles values;
 
   /** The file worker changes it when the cluster becomes known; the disk worker reads it. */
   private volatile Identity identity;
@@ -44,6 +47,7 @@ public final class DataDirectory implements AutoCloseable {
   private DataDirectory(Disk disk, Disk.Lock lock, Identity identity) {
     this.disk = disk;
     this.lock = lock;
+    this.values = new ValueFiles(disk);
     this.identity = identity;
   }
 
@@ -125,6 +129,10 @@ public final class DataDirectory implements AutoCloseable {
     return disk;
   }
 
+  public ValueFiles values() {
+    return values;
+  }
+
   /** The node that owns the directory. */
   public NodeId node() {
     return identity.node();
@@ -175,6 +183,7 @@ public final class DataDirectory implements AutoCloseable {
   /** Releases the lock. Nothing may be written afterwards. */
   @Override
   public void close() {
+    values.close();
     release(disk, lock);
   }
 
@@ -248,7 +257,11 @@ public final class DataDirectory implements AutoCloseable {
 
   private static boolean holdsData(List<String> names) {
     return names.stream()
-        .filter(name -> name.startsWith(SEGMENT_PREFIX) || name.startsWith(SNAPSHOT_PREFIX))
+        .filter(
+            name ->
+                name.startsWith(SEGMENT_PREFIX)
+                    || name.startsWith(SNAPSHOT_PREFIX)
+                    || ValueNames.idOf(name) > 0)
         .anyMatch(name -> !name.endsWith(UNFINISHED_SUFFIX));
   }
 

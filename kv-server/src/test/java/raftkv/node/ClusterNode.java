@@ -68,6 +68,8 @@ public final class ClusterNode {
             driven,
             fence,
             snapshots.open(driven),
+            new NoValues(),
+            0,
             failures::add);
     Xoshiro256 random = new Xoshiro256(cluster.seed * 1_000 + id.value() * 100L + starts);
     runtime = assembly.assemble(log.durable(newest == null ? null : newest.meta()), ports, random);

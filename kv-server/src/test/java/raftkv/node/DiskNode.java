@@ -106,6 +106,8 @@ final class DiskNode {
             machine,
             fence,
             new MemorySnapshots(cluster.time).open(machine),
+            new NoValues(),
+            0,
             failures::add);
     RaftRuntime runtime =
         assembly.assemble(

@@ -14,6 +14,7 @@ import raftkv.ports.StateHash;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StateReader;
+import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogPosition;
 import raftkv.raft.SnapshotMeta;
@@ -159,7 +160,15 @@ public final class MemorySnapshots {
     }
 
     @Override
-    public Incoming receive(SnapshotFile offered) {
+    public void load(
+        SnapshotFile file, Consumer<StateImage> loaded, Consumer<StorageFailure> failed) {
+      StateReader reader = machine.reader();
+      reader.take(stored.get(file.meta().lastIncluded().index()).content());
+      later(() -> loaded.accept(reader.finish()));
+    }
+
+    @Override
+    public Incoming receive(SnapshotFile offered, @Nullable StateCapture present) {
       ByteArrayOutputStream content = new ByteArrayOutputStream();
       return new Incoming() {
         @Override
@@ -188,7 +197,7 @@ public final class MemorySnapshots {
       stored.tailMap(offered.meta().lastIncluded().index(), true).clear();
       keep(offered, content);
       arrived++;
-      return new Received.Durable(offered, image);
+      return new Received.Durable(offered);
     }
   }
 }

@@ -14,6 +14,7 @@ import raftkv.ports.StateImage;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueCache;
 import raftkv.raft.Admission;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
@@ -181,6 +182,18 @@ public final class TextMachine implements StateMachine {
   @Override
   public StateReader checker() {
     return reader();
+  }
+
+  @Override
+  public void release() {
+    values.clear();
+    appliedIndex = 0;
+    hash = StateHash.EMPTY;
+  }
+
+  @Override
+  public ValueCache valueCache() {
+    return new ValueCache();
   }
 
   @Override

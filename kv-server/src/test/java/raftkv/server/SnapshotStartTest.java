@@ -100,7 +100,7 @@ class SnapshotStartTest {
       machine.apply(new EntryCodec().encode(next, EntryKind.COMMAND, put));
       Saved[] saved = new Saved[1];
       new FileSnapshotStore(
-              held.disk(),
+              held.values(),
               Runnable::run,
               Runnable::run,
               new FileSnapshotStore.Readers(machine::reader, machine::checker),

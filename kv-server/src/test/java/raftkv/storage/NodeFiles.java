@@ -153,7 +153,7 @@ public final class NodeFiles implements LogStore.Listener, WalTimer {
             .start(new SegmentedWal.Dependencies(worker, worker, this, ignored -> {}), this);
     FileSnapshotStore store =
         new FileSnapshotStore(
-            disk, worker, Runnable::run, readers(machine), List.of(), ignored -> {});
+            directory.values(), worker, Runnable::run, readers(machine), List.of(), ignored -> {});
     append(wal, EntryKind.SETTINGS, settings());
     directory.writeClusterId(CLUSTER);
     for (int index = 2; index <= entries; index++) {

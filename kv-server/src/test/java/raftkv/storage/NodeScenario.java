@@ -170,7 +170,7 @@ final class NodeScenario implements CrashSubject<NodePromises.Found> {
 
   private void receive(ScenarioLog.Offer offer, Runnable whenDurable) {
     promises.receiving(offer.file());
-    Incoming incoming = node().snapshots.receive(offer.file());
+    Incoming incoming = node().snapshots.receive(offer.file(), null);
     byte[] bytes = offer.bytes().toByteArray();
     for (int at = 0; at < bytes.length; at += PIECE_BYTES) {
       int length = Math.min(PIECE_BYTES, bytes.length - at);

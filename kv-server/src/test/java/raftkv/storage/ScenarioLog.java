@@ -29,6 +29,7 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 import raftkv.state.model.RequestIdentity;
 import raftkv.storage.snapshot.FileSnapshotStore;
+import raftkv.storage.values.ValueFiles;
 
 /**
  * All entries of a log, from the first one on, and the state after each of them. A node must be
@@ -112,7 +113,7 @@ final class ScenarioLog {
     KvStateMachine any = new KvStateMachine();
     FileSnapshotStore peers =
         new FileSnapshotStore(
-            disk,
+            new ValueFiles(disk),
             Runnable::run,
             Runnable::run,
             new FileSnapshotStore.Readers(any::reader, any::checker),

@@ -19,6 +19,7 @@ import raftkv.state.KvStateMachine;
 import raftkv.storage.CrashSubject.Started;
 import raftkv.storage.NodePromises.Found;
 import raftkv.storage.snapshot.StartChoice;
+import raftkv.storage.snapshot.StoredSnapshot;
 
 /** A node that has started: what the core had to write first is durable. */
 final class StartedNode implements Started<Found>, StartChoice.Cases<List<LogEntry>> {
@@ -37,11 +38,15 @@ final class StartedNode implements Started<Found>, StartChoice.Cases<List<LogEnt
     }
     List<LogEntry> tail = node.choice.match(this);
     tail.forEach(node.machine::apply);
-    LogPosition behind =
-        node.stored.isEmpty() ? LogPosition.ZERO : node.stored.get(0).meta().lastIncluded();
+    LogPosition behind = node.stored.isEmpty() ? LogPosition.ZERO : node.stored.get(0).position();
     found =
         new Found(
-            node.directory.clusterId(), hardState, node.stored, behind, tail, node.machine.hash());
+            node.directory.clusterId(),
+            hardState,
+            node.stored.stream().map(StoredSnapshot::file).toList(),
+            behind,
+            tail,
+            node.machine.hash());
   }
 
   private void append(Write write) {

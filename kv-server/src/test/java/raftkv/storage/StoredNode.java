@@ -22,6 +22,7 @@ import raftkv.state.model.KvLimits;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.snapshot.StartChoice;
+import raftkv.storage.snapshot.StoredSnapshot;
 import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.SegmentedWal;
@@ -51,7 +52,7 @@ final class StoredNode implements LogStore.Listener, WalTimer {
   final DataDirectory directory;
   final DurableState durable;
   final StartChoice choice;
-  final List<SnapshotFile> stored;
+  final List<StoredSnapshot> stored;
   final KvStateMachine machine = new KvStateMachine();
   final FileSnapshotStore snapshots;
   final SegmentedWal wal;
@@ -85,7 +86,7 @@ final class StoredNode implements LogStore.Listener, WalTimer {
       }
       snapshots =
           new FileSnapshotStore(
-              disk, snapshotWorker, Runnable::run, readers, stored, ignored -> {});
+              directory.values(), snapshotWorker, Runnable::run, readers, stored, ignored -> {});
       wal =
           log.start(
               new SegmentedWal.Dependencies(diskWorker, fileWorker, this, ignored -> {}), this);

@@ -248,7 +248,8 @@ public final class LogRestoration {
     }
     LOG.warn("receiving a snapshot with lost entries from {}: {} {}", from, end, place());
     CoveringSnapshot next =
-        new CoveringSnapshot(from, loop, snapshots.receive(file), this::onReceived, this::giveUp);
+        new CoveringSnapshot(
+            from, loop, snapshots.receive(file, null), this::onReceived, this::giveUp);
     arriving = next;
     return new SnapshotAnswer.Take(next);
   }

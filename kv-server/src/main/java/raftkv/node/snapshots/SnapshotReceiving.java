@@ -16,6 +16,7 @@ import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSink;
 import raftkv.ports.SnapshotStore.Incoming;
 import raftkv.ports.SnapshotStore.Received;
+import raftkv.ports.StateCapture;
 import raftkv.ports.StateImage;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
@@ -41,8 +42,11 @@ final class SnapshotReceiving {
   private final RequestRouters routers;
   private @Nullable Arrival arriving;
 
-  /** The state that has arrived in this turn, until the core has accepted the snapshot. */
-  private @Nullable StateImage image;
+  /** The snapshot that has arrived in this turn, until the core has accepted it. */
+  private @Nullable SnapshotFile arrived;
+
+  /** Installs the state that the worker has built from it, in the next turn. */
+  private volatile @Nullable Runnable loaded;
 
   /** Whether the snapshot replaces the state of a fenced replica. */
   private boolean heals;
@@ -69,7 +73,7 @@ final class SnapshotReceiving {
 
   private void maybeAsk() {
     NodeId leader = context.raft.leader();
-    boolean needed = context.reportedFence() != null && arriving == null;
+    boolean needed = context.reportedFence() != null && arriving == null && !context.loadsState();
     if (needed && leader != null && !leader.equals(context.self())) {
       long minIndex = context.raft.logBase().index();
       ports.transport().send(leader, new PeerMessage.SnapshotWanted(minIndex));
@@ -95,7 +99,7 @@ final class SnapshotReceiving {
       return new SnapshotAnswer.Declined("the fence is being written");
     } else if (index < context.raft.logBase().index()) {
       return new SnapshotAnswer.Declined("the log begins after it");
-    } else if (!giveUpFor(from)) {
+    } else if (context.loadsState() || !giveUpFor(from)) {
       return new SnapshotAnswer.Declined("another snapshot is being stored");
     } else if (!snapshotter.hold()) {
       return new SnapshotAnswer.Declined("a snapshot is being written");
@@ -106,7 +110,9 @@ final class SnapshotReceiving {
         file.meta().lastIncluded(),
         TextFormat.bytes(file.sizeBytes()),
         place());
-    Arrival arrival = new Arrival(from, term, file, ports.snapshots().receive(file));
+    StateCapture present =
+        ports.machine().storedValueBytes() > 0 ? ports.machine().captureState() : null;
+    Arrival arrival = new Arrival(from, term, file, ports.snapshots().receive(file, present));
     arriving = arrival;
     return new SnapshotAnswer.Take(arrival);
   }
@@ -143,7 +149,7 @@ final class SnapshotReceiving {
    * ended. The sender does the same. Called once a turn.
    */
   void watch() {
-    image = null;
+    arrived = null;
     Arrival arrival = arriving;
     if (arrival != null && (arrival.isNeedless() || arrival.isOutdated())) {
       arrival.giveUp();
@@ -172,7 +178,7 @@ final class SnapshotReceiving {
 
   private void onDurable(Arrival arrival, Received.Durable durable) {
     SnapshotMeta meta = durable.file().meta();
-    image = durable.image();
+    arrived = durable.file();
     heals = context.reportedFence() != null;
     if (heals) {
       heals = context.raft.restoreFenced(arrival.from, arrival.term, meta);
@@ -182,17 +188,57 @@ final class SnapshotReceiving {
   }
 
   /**
-   * Replaces the state machine's state by the snapshot's. At start the state machine has that state
-   * already. Settles the writes and reads that wait for an index in the snapshot.
+   * Replaces the state machine's state by the snapshot's; at startup it has that state already. The
+   * old state is released first, because the heap may not hold both. Until the new one is loaded,
+   * apply is paused and reads wait.
    */
   void restore(SnapshotMeta meta) {
     LogPosition position = meta.lastIncluded();
-    StateImage arrived = image;
-    if (arrived != null) {
-      Check.that(arrived.index() == position.index(), "the image is that of the snapshot");
-      ports.machine().restore(arrived);
+    SnapshotFile file = arrived;
+    arrived = null;
+    if (file == null) {
+      onRestored(position);
+      return;
     }
-    image = null;
+    Check.that(snapshotter.hold(), "no snapshot is written while one arrives");
+    context.loadsState(true);
+    context.replayTo(context.raft.commitIndex());
+    ports.machine().release();
+    replicas.onRestored();
+    ports
+        .snapshots()
+        .load(
+            file,
+            image -> {
+              loaded = () -> install(position, image);
+              inbox.wake();
+            },
+            inbox::failed);
+  }
+
+  /** Called at the beginning of each turn. */
+  void takeLoaded() {
+    Runnable install = loaded;
+    if (install != null) {
+      loaded = null;
+      install.run();
+    }
+  }
+
+  private void install(LogPosition position, StateImage image) {
+    ports.machine().restore(image);
+    context.loadsState(false);
+    snapshotter.release();
+    onRestored(position);
+    LOG.info("state restored from a snapshot: {} {}", position, place());
+    if (heals) {
+      heals = false;
+      replicas.lowerFence();
+    }
+  }
+
+  /** Settles the writes and reads that wait for an index in the snapshot. */
+  private void onRestored(LogPosition position) {
     Check.that(
         ports.machine().appliedIndex() == position.index(),
         "the state machine is at the snapshot's index",
@@ -202,13 +248,6 @@ final class SnapshotReceiving {
     replicas.onRestored();
     context.replayTo(context.raft.commitIndex());
     routers.onRestored(position);
-    if (arrived != null) {
-      LOG.info("state restored from a snapshot: {} {}", position, place());
-    }
-    if (arrived != null && heals) {
-      heals = false;
-      replicas.lowerFence();
-    }
   }
 
   private String place() {

@@ -48,6 +48,7 @@ public final class Snapshots {
 
   /** Handles the results of the snapshot store. */
   public void takeCompletions() {
+    receiving.takeLoaded();
     Saved saved = inbox.takeSnapshotSaved();
     if (saved != null) {
       own.onSaved(saved);

@@ -71,6 +71,11 @@ public final class Snapshotter {
 
   private boolean wanted;
 
+  /** Whether the next snapshot is written even if the newest has the same state. */
+  private boolean rewrite;
+
+  private long rewriteFrom;
+
   /** Whether the state is so large that only deletes are accepted. */
   private boolean full;
 
@@ -125,6 +130,18 @@ public final class Snapshotter {
   void want() {
     wanted = true;
     context.wake();
+  }
+
+  /** Requests a checkpoint that moves values, even if nothing was applied since the last one. */
+  public void wantRewrite() {
+    rewrite = true;
+    rewriteFrom = applied.index();
+    want();
+  }
+
+  /** Whether a snapshot is being confirmed, written or received. */
+  public boolean isBusy() {
+    return unconfirmed != null || saving != null || held;
   }
 
   /** Called after each applied entry. */
@@ -230,12 +247,11 @@ public final class Snapshotter {
   }
 
   private void maybeCapture() {
-    boolean busy = unconfirmed != null || saving != null || held;
-    if (busy || !context.mayGiveResults() || context.now() < notBeforeNanos) {
+    if (isBusy() || !context.mayGiveResults() || context.now() < notBeforeNanos) {
       return;
     }
     SnapshotFile newest = ports.snapshots().newest();
-    if (newest != null && newest.meta().lastIncluded().equals(applied)) {
+    if (!rewrite && newest != null && newest.meta().lastIncluded().equals(applied)) {
       wanted = false;
       waiters.settle(Outcome.of(newest));
     } else if (applied.index() <= context.raft.view().durableIndex()) {
@@ -244,6 +260,8 @@ public final class Snapshotter {
   }
 
   private void capture() {
+    // Otherwise the checkpoint would copy the newest values out of the log.
+    ports.machine().valueCache().place(ports.log());
     Captured captured =
         new Captured(
             ports.machine().captureState(),
@@ -276,6 +294,7 @@ public final class Snapshotter {
     } else if (replicas.isConfirmed(captured.state().index(), captured.state().hash())) {
       unconfirmed = null;
       saving = captured;
+      rewrite &= captured.position().index() < rewriteFrom;
       ports.snapshots().save(captured.state(), captured.position().term(), completions);
     }
   }
@@ -318,7 +337,7 @@ public final class Snapshotter {
   }
 
   private void onDurable(SnapshotFile file, Captured captured) {
-    wanted = false;
+    wanted = rewrite;
     lacksRoom = false;
     coveredBytes = captured.appliedBytes();
     covering = file;
@@ -398,6 +417,7 @@ public final class Snapshotter {
   /** Called when a snapshot has replaced the state machine's state. */
   void onRestored(LogPosition position) {
     applied = position;
+    rewriteFrom = 0;
     coveredBytes = appliedBytes;
     unconfirmed = null;
     SnapshotFile newest = ports.snapshots().newest();

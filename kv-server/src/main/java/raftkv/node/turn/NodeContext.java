@@ -45,6 +45,8 @@ public final class NodeContext {
   private boolean fenceDurable;
   private @Nullable Fence doubt;
   private boolean applyLags;
+  private boolean awaitsValues;
+  private boolean loadsState;
   private boolean diskHangs;
   private boolean levelRises;
   private @Nullable Shortage shortage;
@@ -192,6 +194,30 @@ public final class NodeContext {
 
   public void applyLags(boolean lags) {
     applyLags = lags;
+  }
+
+  /** Whether apply is paused until a worker has loaded the values that the next command reads. */
+  public boolean awaitsValues() {
+    return awaitsValues;
+  }
+
+  public void awaitsValues(boolean waits) {
+    awaitsValues = waits;
+    raft.pauseApply(isApplyPaused());
+  }
+
+  /** Whether the state was released, and a worker loads that of a snapshot. */
+  public boolean loadsState() {
+    return loadsState;
+  }
+
+  public void loadsState(boolean loads) {
+    loadsState = loads;
+    raft.pauseApply(isApplyPaused());
+  }
+
+  public boolean isApplyPaused() {
+    return awaitsValues || loadsState;
   }
 
   // Disk, stop, and forming of the cluster.

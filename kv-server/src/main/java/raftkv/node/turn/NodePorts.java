@@ -7,11 +7,13 @@ import raftkv.ports.LogStore;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateMachine;
 import raftkv.ports.Transport;
+import raftkv.ports.ValueStore;
 
 /**
  * The implementations that a node uses.
  *
  * @param machine the state machine, restored from the node's newest snapshot, or empty
+ * @param valueCacheBytes the heap for values that are also on disk
  * @param failures called once, on any thread, when the node cannot continue; must end the process
  */
 public record NodePorts(
@@ -20,4 +22,6 @@ public record NodePorts(
     StateMachine machine,
     FenceStore fences,
     SnapshotStore snapshots,
+    ValueStore values,
+    long valueCacheBytes,
     Consumer<NodeFailure> failures) {}

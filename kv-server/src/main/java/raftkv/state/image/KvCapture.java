@@ -1,9 +1,12 @@
 package raftkv.state.image;
 
+import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
+import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
 import raftkv.state.model.KvLimits;
@@ -30,5 +33,12 @@ public record KvCapture(
   @Override
   public Iterator<Bytes> pieces() {
     return new StateWriter(this);
+  }
+
+  @Override
+  public Iterator<List<ValueHandle>> valueHandles() {
+    return model == null || model.level() < ValueHandle.FIRST_LEVEL
+        ? Collections.emptyIterator()
+        : new LargeEntries<>(entries, model.history(), (entry, handle) -> handle);
   }
 }

@@ -1,9 +1,14 @@
 package raftkv.state.image;
 
 import java.util.Arrays;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.CheckpointSink;
+import raftkv.ports.StateCapture;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
+import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
 import raftkv.state.lease.Lease;
@@ -50,6 +55,8 @@ public final class KvStateReader implements StateReader {
   private long lastLease;
   private long changes;
   private long lastChange;
+  private @Nullable Consumer<ValueHandle> handles;
+  private @Nullable ItemConversion conversion;
 
   private KvStateReader(@Nullable StateBuilder builder, @Nullable StateListener listener) {
     this.builder = builder;
@@ -69,6 +76,21 @@ public final class KvStateReader implements StateReader {
   /** Returns a reader that computes the hash and reports each item to the listener. */
   public static KvStateReader reporting(StateListener listener) {
     return new KvStateReader(null, listener);
+  }
+
+  @Override
+  public void acceptHandles(Consumer<ValueHandle> handleListener) {
+    handles = handleListener;
+  }
+
+  @Override
+  public void convertTo(CheckpointSink sink, @Nullable StateCapture present) {
+    conversion = new ItemConversion(sink, (KvCapture) present);
+  }
+
+  @Override
+  public Expansion expanding(Function<ValueHandle, byte[]> values) {
+    return new ItemExpansion(this, values);
   }
 
   @Override
@@ -92,6 +114,9 @@ public final class KvStateReader implements StateReader {
       sum.add(History.hashOfBounds(more.start(), more.compacted()));
     }
     crossChecks.finish();
+    if (conversion != null) {
+      conversion.flush();
+    }
     Membership membership = read.membership();
     sum.add(SettingsHash.of(membership, read.limits()));
     if (read.evictedThrough() > 0) {
@@ -104,16 +129,49 @@ public final class KvStateReader implements StateReader {
   private void takeItem(Bytes item) {
     ByteReader reader = new ByteReader(item);
     int kind = reader.oneByte();
+    KvEntry entry = null;
     switch (kind) {
       case StateFormat.HEAD -> takeHead(reader);
-      case StateFormat.ENTRY -> takeEntry(reader);
+      case StateFormat.ENTRY -> entry = takeEntry(reader, null);
       case StateFormat.SESSION -> takeSession(reader);
       case StateFormat.COMPLETED -> takeCompleted(reader);
       case StateFormat.LEASE -> takeLease(reader);
-      case StateFormat.CHANGE -> takeChange(reader);
-      default -> throw MalformedInput.newer("kind of item", kind, StateFormat.CHANGE);
+      case StateFormat.CHANGE -> entry = takeChange(reader, null);
+      case StateFormat.STORED -> takeStored(reader);
+      default -> throw MalformedInput.newer("kind of item", kind, StateFormat.STORED);
     }
     reader.end();
+    if (conversion != null) {
+      conversion.add(
+          item, entry != null && entry.handle() != null && storesValues() ? entry : null);
+    }
+  }
+
+  private boolean storesValues() {
+    return head().model() != null && model().level() >= ValueHandle.FIRST_LEVEL;
+  }
+
+  private void takeStored(ByteReader reader) {
+    if (handles == null || !storesValues()) {
+      throw MalformedInput.because("it refers to values in the files of a data directory");
+    }
+    StoredItems.Reference stored = StoredItems.Reference.read(reader);
+    handles.accept(stored.handle());
+    KvEntry entry =
+        switch (reader.oneByte()) {
+          case StateFormat.ENTRY -> takeEntry(reader, stored);
+          case StateFormat.CHANGE -> takeChange(reader, stored);
+          default -> null;
+        };
+    MalformedInput.unless(entry != null, "a value handle has no entry");
+  }
+
+  private static KvEntry resolved(KvEntry entry, StoredItems.@Nullable Reference stored) {
+    if (stored == null) {
+      return entry;
+    }
+    MalformedInput.unless(entry.valueLength() == 0, "an entry has both a value and a handle");
+    return entry.withStored(stored.handle(), stored.hashHigh(), stored.hashLow());
   }
 
   private void takeHead(ByteReader reader) {
@@ -146,13 +204,13 @@ public final class KvStateReader implements StateReader {
     }
   }
 
-  private void takeChange(ByteReader reader) {
+  private @Nullable KvEntry takeChange(ByteReader reader, StoredItems.@Nullable Reference stored) {
     boolean expected = changes < model().changes() && sessions == head().sessions();
     MalformedInput.unless(expected && completedMissing == 0, "a change is not expected");
     long index = reader.eightBytes();
     long afterHigh = reader.eightBytes();
     long afterLow = reader.eightBytes();
-    KvEntry before = reader.flag("an entry before") ? KvEntry.read(reader) : null;
+    KvEntry before = reader.flag("an entry before") ? resolved(KvEntry.read(reader), stored) : null;
     byte[] key = before == null ? reader.sized().toByteArray() : before.keyArray();
     boolean inOrder = index >= lastChange && index >= model().oldest() && index <= head().index();
     MalformedInput.unless(inOrder, "changes are not in log order");
@@ -167,6 +225,7 @@ public final class KvStateReader implements StateReader {
     if (listener != null) {
       listener.change(index, key, before);
     }
+    return before;
   }
 
   private ModelHead model() {
@@ -177,7 +236,7 @@ public final class KvStateReader implements StateReader {
     return model;
   }
 
-  private void takeEntry(ByteReader reader) {
+  private @Nullable KvEntry takeEntry(ByteReader reader, StoredItems.@Nullable Reference stored) {
     boolean expected = entries < head().entries() && sessions == 0;
     MalformedInput.unless(expected, "there are more entries than the head says");
     Bytes key = reader.sized();
@@ -190,14 +249,14 @@ public final class KvStateReader implements StateReader {
     long lease = reader.isAtEnd() ? KvEntry.NO_LEASE : reader.eightBytes();
     lastKey = key;
     entries++;
-    if (builder == null && listener == null) {
+    if (builder == null && listener == null && conversion == null && stored == null) {
       // The entry is not kept, so it is not copied.
       ItemHash hash = KvEntry.hash(key, value, versions, lease);
       sum.add(hash);
       crossChecks.version(key, versions.modIndex(), hash.high(), hash.low());
-      return;
+      return null;
     }
-    KvEntry entry = KvEntry.of(key, value, versions, lease);
+    KvEntry entry = resolved(KvEntry.of(key, value, versions, lease), stored);
     sum.add(entry);
     crossChecks.version(entry);
     if (builder != null) {
@@ -206,6 +265,7 @@ public final class KvStateReader implements StateReader {
     if (listener != null) {
       listener.entry(entry);
     }
+    return entry;
   }
 
   private static boolean isAfter(Bytes key, Bytes before) {

@@ -32,6 +32,9 @@ package raftkv.state.image;
  *   change (6), in log order:
  *     8 index   16 hash of the entry after it, or 0   1 if there was an entry before it else 0
  *     that entry as above and always with its lease, or 4 + n key
+ *   stored (7), only in checkpoints, in place of an entry or change with a large value:
+ *     8 location   4 length   4 CRC32C of the value   16 hash of the entry
+ *     that item from its kind on, with an empty value
  * </pre>
  *
  * <p>The order of the rings and the order in which answers are dropped are not stored. They follow
@@ -44,6 +47,7 @@ public final class StateFormat {
   static final int COMPLETED = 4;
   static final int LEASE = 5;
   static final int CHANGE = 6;
+  static final int STORED = 7;
 
   /**
    * The maximum size of an item. The largest items are an entry with the longest key and value, and

@@ -6,6 +6,9 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.StateReader;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
 import raftkv.state.lease.Lease;
@@ -16,7 +19,7 @@ import raftkv.state.store.History;
 
 /** Writes a captured state in {@link StateFormat}, one piece at a time. For one thread. */
 final class StateWriter implements Iterator<Bytes> {
-  private static final int ITEM_HEAD_BYTES = Integer.BYTES + 1;
+  private static final int ENTRY_FIELD_BYTES = 2 * Integer.BYTES + 1 + 3 * Long.BYTES;
   private static final int MODEL_HEAD_BYTES = 28 + 5 * Long.BYTES;
   private static final byte[] FIRST_KEY = {};
 
@@ -92,15 +95,42 @@ final class StateWriter implements Iterator<Bytes> {
 
   /** Starts an item if it fits into the piece. An empty piece grows to the size of the item. */
   private boolean begin(int kind, int fieldBytes) {
-    int sizeBytes = ITEM_HEAD_BYTES + fieldBytes;
-    if (sizeBytes > piece.remaining()) {
+    if (!reserve(1 + fieldBytes)) {
+      return false;
+    }
+    piece.put((byte) kind);
+    return true;
+  }
+
+  private boolean reserve(int itemBytes) {
+    if (Integer.BYTES + itemBytes > piece.remaining()) {
       if (piece.position() > 0) {
         return false;
       }
-      piece = ByteBuffer.allocate(sizeBytes);
+      piece = ByteBuffer.allocate(Integer.BYTES + itemBytes);
     }
-    piece.putInt(1 + fieldBytes).put((byte) kind);
+    piece.putInt(itemBytes);
     return true;
+  }
+
+  /**
+   * Starts an item with an entry and {@code moreBytes} of other fields.
+   *
+   * @return the value to write, which is empty after a handle; null if the item does not fit
+   */
+  private byte @Nullable [] beginWith(int kind, KvEntry entry, int moreBytes) {
+    int fieldBytes = moreBytes + ENTRY_FIELD_BYTES + entry.keyArray().length;
+    ValueHandle handle = entry.handle();
+    long location = handle == null ? ValueLocation.NONE : handle.location();
+    if (handle == null || location == ValueLocation.NONE) {
+      return begin(kind, fieldBytes + entry.valueLength()) ? entry.valueArray() : null;
+    }
+    if (!reserve(StateReader.HANDLE_BYTES + 1 + fieldBytes)) {
+      return null;
+    }
+    StoredItems.putReference(piece, location, handle, entry);
+    piece.put((byte) kind);
+    return Bytes.EMPTY.array();
   }
 
   private void head() {
@@ -166,47 +196,60 @@ final class StateWriter implements Iterator<Bytes> {
       return true;
     }
     for (; nextChange < model.history().end; nextChange++) {
-      History.Change change = model.history().at(nextChange);
-      KvEntry before = change.before();
-      KvEntry after = change.after();
-      int keyBytes = Integer.BYTES + change.key().length;
-      int entryBytes =
-          before == null ? 0 : 1 + Integer.BYTES + before.valueArray().length + 4 * Long.BYTES;
-      if (!begin(StateFormat.CHANGE, 3 * Long.BYTES + 1 + keyBytes + entryBytes)) {
+      if (!writeChange(model.history().at(nextChange))) {
         return false;
-      }
-      piece.putLong(change.index());
-      piece.putLong(after == null ? 0 : after.hashHigh());
-      piece.putLong(after == null ? 0 : after.hashLow());
-      piece.put((byte) (before == null ? 0 : 1));
-      if (before == null) {
-        piece.putInt(change.key().length).put(change.key());
-      } else {
-        putEntry(before);
-        piece.putLong(before.lease());
       }
     }
     return true;
   }
 
+  private boolean writeChange(History.Change change) {
+    KvEntry before = change.before();
+    if (before == null) {
+      byte[] key = change.key();
+      if (!begin(StateFormat.CHANGE, StoredItems.CHANGE_HEAD_BYTES + Integer.BYTES + key.length)) {
+        return false;
+      }
+      putChangeHead(change);
+      piece.putInt(key.length).put(key);
+      return true;
+    }
+    byte[] value =
+        beginWith(StateFormat.CHANGE, before, StoredItems.CHANGE_HEAD_BYTES + Long.BYTES);
+    if (value != null) {
+      putChangeHead(change);
+      putEntry(before, value);
+      piece.putLong(before.lease());
+    }
+    return value != null;
+  }
+
+  private void putChangeHead(History.Change change) {
+    KvEntry after = change.after();
+    piece.putLong(change.index());
+    piece.putLong(after == null ? 0 : after.hashHigh());
+    piece.putLong(after == null ? 0 : after.hashLow());
+    piece.put((byte) (change.before() == null ? 0 : 1));
+  }
+
   private boolean writeEntry(KvEntry entry) {
     boolean leased = entry.lease() != KvEntry.NO_LEASE;
-    int fieldBytes = 2 * Integer.BYTES + entry.sizeBytes() + 1 + (leased ? 4 : 3) * Long.BYTES;
-    if (!begin(StateFormat.ENTRY, fieldBytes)) {
+    byte[] value = beginWith(StateFormat.ENTRY, entry, leased ? Long.BYTES : 0);
+    if (value == null) {
       nextKey = entry.keyArray();
       return false;
     }
-    putEntry(entry);
+    putEntry(entry, value);
     if (leased) {
       piece.putLong(entry.lease());
     }
     return true;
   }
 
-  private void putEntry(KvEntry entry) {
+  private void putEntry(KvEntry entry, byte[] value) {
     byte[] key = entry.keyArray();
-    piece.putInt(key.length).put(key).put((byte) entry.value().kind().code());
-    put(entry.value().bytes());
+    piece.putInt(key.length).put(key).put((byte) entry.valueKind().code());
+    piece.putInt(value.length).put(value);
     piece.putLong(entry.createIndex()).putLong(entry.modIndex()).putLong(entry.version());
   }
 

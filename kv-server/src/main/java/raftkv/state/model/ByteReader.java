@@ -100,7 +100,7 @@ public final class ByteReader {
   }
 
   /** Reads {@code length} bytes. The result shares the array. */
-  Bytes raw(int length) {
+  public Bytes raw(int length) {
     need(length);
     Bytes range = Bytes.wrap(body.array(), body.offset() + next, length);
     next += length;

@@ -64,6 +64,15 @@ final class ByteWriter {
     return fourBytes(bytes.length()).raw(bytes);
   }
 
+  /** As {@link #sized}, but does not load a value only to count it. */
+  ByteWriter valueOf(KvEntry entry) {
+    if (array != null) {
+      return sized(Bytes.wrap(entry.valueArray()));
+    }
+    next += Integer.BYTES + entry.valueLength();
+    return this;
+  }
+
   ByteWriter raw(Bytes bytes) {
     if (array != null) {
       System.arraycopy(bytes.array(), bytes.offset(), array, (int) next, bytes.length());

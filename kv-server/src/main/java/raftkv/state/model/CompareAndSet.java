@@ -45,6 +45,14 @@ public record CompareAndSet(
   }
 
   @Override
+  public void requireValues(Entries entries) {
+    KvEntry current = entries.get(key);
+    if (current != null && !condition.holds(current)) {
+      current.requireValue();
+    }
+  }
+
+  @Override
   public Done applyTo(Entries entries) {
     KvEntry current = entries.get(key);
     if (!condition.holds(current)) {

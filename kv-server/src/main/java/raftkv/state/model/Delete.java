@@ -85,6 +85,14 @@ public record Delete(@Nullable RequestIdentity identity, Bytes key, long expecte
   }
 
   @Override
+  public void requireValues(Entries entries) {
+    KvEntry current = entries.get(key);
+    if (current != null) {
+      current.requireValue();
+    }
+  }
+
+  @Override
   public Done applyTo(Entries entries) {
     KvEntry current = entries.get(key);
     boolean succeeds =

@@ -1,6 +1,8 @@
 package raftkv.state.model;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 
 /**
@@ -50,6 +52,14 @@ public interface KvCommand {
      */
     KvAnswer applyTo(Entries entries) throws Rejection;
 
+    /** Throws {@link ValuesNotLoaded} if {@link #applyTo} or its result would. Changes nothing. */
+    default void requireValues(Entries entries) {}
+
+    /**
+     * Reports the single keys whose values the command may read, so that they can be prefetched.
+     */
+    default void keysRead(Consumer<Bytes> keys) {}
+
     /** Adds everything that the client has asked for to the hash. */
     void addTo(ItemHash fingerprint);
 
@@ -80,6 +90,13 @@ public interface KvCommand {
 
     /** Whether the result contains an entry, which may be large. */
     boolean answersWithEntry();
+
+    @Override
+    default void keysRead(Consumer<Bytes> keys) {
+      if (answersWithEntry()) {
+        keys.accept(key());
+      }
+    }
 
     @Override
     default KvAnswer.@Nullable Refused refusalOf(KvLimits limits) {

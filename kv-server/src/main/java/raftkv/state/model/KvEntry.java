@@ -2,6 +2,9 @@ package raftkv.state.model;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 
@@ -18,7 +21,10 @@ public class KvEntry {
   public static final long NO_LEASE = 0;
 
   private final byte[] key;
-  private final byte[] value;
+
+  /** A {@code byte[]}, or a {@link ValueHandle} if it is large. One field saves 8 bytes per key. */
+  private final Object value;
+
   private final ValueKind kind;
   private final long createIndex;
   private final long modIndex;
@@ -26,16 +32,17 @@ public class KvEntry {
   private final long hashHigh;
   private final long hashLow;
 
-  private KvEntry(byte[] key, KvValue value, Versions versions, long lease) {
+  private record Contents(ValueKind kind, Object value, long hashHigh, long hashLow) {}
+
+  private KvEntry(byte[] key, Contents contents, Versions versions) {
     this.key = key;
-    this.kind = value.kind();
-    this.value = exact(value.bytes());
+    this.kind = contents.kind;
+    this.value = contents.value;
     this.createIndex = versions.createIndex;
     this.modIndex = versions.modIndex;
     this.version = versions.version;
-    ItemHash hash = hash(Bytes.wrap(key), value, versions, lease);
-    this.hashHigh = hash.high();
-    this.hashLow = hash.low();
+    this.hashHigh = contents.hashHigh;
+    this.hashLow = contents.hashLow;
   }
 
   /**
@@ -58,8 +65,8 @@ public class KvEntry {
   private static final class OfLease extends KvEntry {
     private final long lease;
 
-    OfLease(byte[] key, KvValue value, Versions versions, long lease) {
-      super(key, value, versions, lease);
+    OfLease(byte[] key, Contents contents, Versions versions, long lease) {
+      super(key, contents, versions);
       this.lease = lease;
     }
 
@@ -80,9 +87,27 @@ public class KvEntry {
   }
 
   private static KvEntry of(byte[] key, KvValue value, Versions versions, long lease) {
+    byte[] bytes = exact(value.bytes());
+    Object held = bytes.length < ValueHandle.MIN_BYTES ? bytes : new ValueHandle(bytes);
+    ItemHash hash = hash(Bytes.wrap(key), value, versions, lease);
+    return of(key, new Contents(value.kind(), held, hash.high(), hash.low()), versions, lease);
+  }
+
+  private static KvEntry of(byte[] key, Contents contents, Versions versions, long lease) {
     return lease == NO_LEASE
-        ? new KvEntry(key, value, versions, NO_LEASE)
-        : new OfLease(key, value, versions, lease);
+        ? new KvEntry(key, contents, versions)
+        : new OfLease(key, contents, versions, lease);
+  }
+
+  /**
+   * Returns this entry with a value on disk, and the hash that a checkpoint has recorded for it.
+   */
+  public KvEntry withStored(ValueHandle handle, long high, long low) {
+    return of(key, new Contents(kind, handle, high, low), versions(), lease());
+  }
+
+  private Versions versions() {
+    return new Versions(createIndex, modIndex, version);
   }
 
   /** Returns an array of exactly these bytes, copied only if necessary. */
@@ -101,9 +126,28 @@ public class KvEntry {
     return new String(key, StandardCharsets.UTF_8);
   }
 
-  /** The value. */
+  /** The value. A large one may have to be loaded: see {@link ValueHandle#bytes}. */
   public KvValue value() {
-    return new KvValue(kind, Bytes.wrap(value));
+    return new KvValue(kind, Bytes.wrap(valueArray()));
+  }
+
+  public ValueKind valueKind() {
+    return kind;
+  }
+
+  /** The size of the value, which needs no disk access. */
+  public int valueLength() {
+    return value instanceof ValueHandle handle ? handle.length() : ((byte[]) value).length;
+  }
+
+  /** The handle of a large value, otherwise null. */
+  public @Nullable ValueHandle handle() {
+    return value instanceof ValueHandle handle ? handle : null;
+  }
+
+  /** Throws {@link ValuesNotLoaded} unless the value is at hand. */
+  public void requireValue() {
+    valueArray();
   }
 
   /** Log index at which the key was created. */
@@ -128,12 +172,12 @@ public class KvEntry {
 
   /** The size of key and value. */
   public int sizeBytes() {
-    return key.length + value.length;
+    return key.length + valueLength();
   }
 
   /** The heap that the entry takes, including its slot in a leaf. */
   public long heapBytes() {
-    return HEAP_BYTES + Bytes.heapBytes(key.length) + Bytes.heapBytes(value.length);
+    return HEAP_BYTES + Bytes.heapBytes(key.length) + Bytes.heapBytes(valueLength());
   }
 
   /** The key's array. Callers must not change it. */
@@ -141,9 +185,9 @@ public class KvEntry {
     return key;
   }
 
-  /** The value's array. Callers must not change it. */
+  /** The array of {@link #value}. Callers must not change it. */
   public byte[] valueArray() {
-    return value;
+    return value instanceof ValueHandle handle ? handle.bytes() : (byte[]) value;
   }
 
   public long hashHigh() {
@@ -156,7 +200,7 @@ public class KvEntry {
 
   /** Recomputes the hash from the contents. */
   public ItemHash computeHash() {
-    return hash(key(), value(), new Versions(createIndex, modIndex, version), lease());
+    return hash(key(), value(), versions(), lease());
   }
 
   /** Returns the hash of an entry without creating it. */
@@ -179,10 +223,17 @@ public class KvEntry {
     return of(key, to, versions, lease);
   }
 
+  /** Returns the entry after a put that keeps its value. Both versions share it, also on disk. */
+  public KvEntry touched(long lease, long index) {
+    KvEntry next = changed(value(), lease, index);
+    return value instanceof ValueHandle handle
+        ? next.withStored(handle, next.hashHigh, next.hashLow)
+        : next;
+  }
+
   /** Returns the entry without its value. */
   public KvEntry withoutValue() {
-    Versions versions = new Versions(createIndex, modIndex, version);
-    return of(key, new KvValue(kind, Bytes.EMPTY), versions, lease());
+    return of(key, new KvValue(kind, Bytes.EMPTY), versions(), lease());
   }
 
   /** Reads what {@link #writeTo} wrote. */
@@ -195,8 +246,10 @@ public class KvEntry {
 
   /** Writes key, value, versions and lease. */
   void writeTo(ByteWriter writer) {
-    value()
-        .writeTo(writer.sized(key()))
+    writer
+        .sized(key())
+        .oneByte(kind.code())
+        .valueOf(this)
         .eightBytes(createIndex)
         .eightBytes(modIndex)
         .eightBytes(version)
@@ -208,7 +261,8 @@ public class KvEntry {
     return other instanceof KvEntry that
         && Arrays.equals(key, that.key)
         && kind == that.kind
-        && Arrays.equals(value, that.value)
+        && hashHigh == that.hashHigh
+        && hashLow == that.hashLow
         && createIndex == that.createIndex
         && modIndex == that.modIndex
         && version == that.version
@@ -222,6 +276,6 @@ public class KvEntry {
 
   @Override
   public String toString() {
-    return keyText() + " (" + value.length + " bytes, mod index " + modIndex + ")";
+    return keyText() + " (" + valueLength() + " bytes, mod index " + modIndex + ")";
   }
 }

@@ -1,6 +1,9 @@
 package raftkv.state.model;
 
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 
 /**
@@ -53,16 +56,48 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches)
   }
 
   @Override
+  public void keysRead(Consumer<Bytes> keys) {
+    branches.rangesRead(
+        range -> {
+          if (range.isOneKey()) {
+            keys.accept(Bytes.wrap(range.from()));
+          }
+        });
+  }
+
+  /**
+   * A transaction changes nothing before its commit, but its session changes first. So only one
+   * with an identity needs a trial run.
+   */
+  @Override
+  public void requireValues(Entries entries) {
+    if (identity != null && entries.level() >= ValueHandle.FIRST_LEVEL && branches.readsValues()) {
+      try {
+        prepare(entries.begin(), entries.level());
+      } catch (Rejection alsoWhenApplied) {
+        return;
+      }
+    }
+  }
+
+  @Override
   public KvAnswer applyTo(Entries entries) throws Rejection {
     TxnEntries changes = entries.begin();
-    TxnResult.Branch result = branches.applyTo(changes);
-    long answerBytes = ByteWriter.sizeOf(result::writeFields);
-    if (answerBytes > MAX_ANSWER_BYTES) {
-      throw new Rejection(
-          Rejection.Reason.ANSWER_TOO_LARGE, reportedSize(answerBytes, entries.level()));
-    }
+    TxnResult.Branch result = prepare(changes, entries.level());
     changes.commit();
     return new Done(entries.index(), entries.newestChange(), result, false);
+  }
+
+  private TxnResult.Branch prepare(TxnEntries changes, int level) throws Rejection {
+    TxnResult.Branch result = branches.applyTo(changes);
+    List<KvEntry> returned = result.entries();
+    long answerBytes = ByteWriter.sizeOf(result::writeFields);
+    boolean singleEntry = level >= 3 && returned.size() == 1;
+    if (answerBytes > MAX_ANSWER_BYTES && !singleEntry) {
+      throw new Rejection(Rejection.Reason.ANSWER_TOO_LARGE, reportedSize(answerBytes, level));
+    }
+    changes.requireValues(returned);
+    return result;
   }
 
   /**

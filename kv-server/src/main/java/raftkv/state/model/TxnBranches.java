@@ -2,6 +2,8 @@ package raftkv.state.model;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 
 /**
@@ -93,15 +95,7 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
     if (step instanceof TxnStep.Nested nested) {
       return nested.branches().answerBytes(entries);
     }
-    KeyRange read =
-        step instanceof TxnStep.Store store && store.withPrevious()
-            ? KeyRange.only(store.key())
-            : step instanceof TxnStep.Remove remove && remove.withPrevious()
-                ? remove.range()
-                : step instanceof TxnStep.Read reading
-                        && reading.query().content() != RangeQuery.Content.COUNT
-                    ? reading.query().range()
-                    : null;
+    KeyRange read = rangeReturned(step);
     if (read == null) {
       return 0;
     }
@@ -110,6 +104,45 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
     }
     KvEntry current = entries.get(Bytes.wrap(read.from()));
     return current == null ? 0 : current.sizeBytes();
+  }
+
+  private static @Nullable KeyRange rangeReturned(TxnStep step) {
+    if (step instanceof TxnStep.Store store && store.withPrevious()) {
+      return KeyRange.only(store.key());
+    } else if (step instanceof TxnStep.Remove remove && remove.withPrevious()) {
+      return remove.range();
+    }
+    return step instanceof TxnStep.Read read && read.query().content() != RangeQuery.Content.COUNT
+        ? read.query().range()
+        : null;
+  }
+
+  /** Reports every range whose stored values a condition or an operation may read. */
+  void rangesRead(Consumer<KeyRange> ranges) {
+    for (Compare condition : conditions) {
+      if (condition.property() == Compare.Property.VALUE) {
+        ranges.accept(condition.range());
+      }
+    }
+    then.forEach(step -> rangesRead(step, ranges));
+    otherwise.forEach(step -> rangesRead(step, ranges));
+  }
+
+  private static void rangesRead(TxnStep step, Consumer<KeyRange> ranges) {
+    KeyRange returned = rangeReturned(step);
+    if (returned != null) {
+      ranges.accept(returned);
+    } else if (step instanceof TxnStep.Store store && store.keepsValue()) {
+      ranges.accept(KeyRange.only(store.key()));
+    } else if (step instanceof TxnStep.Nested nested) {
+      nested.branches().rangesRead(ranges);
+    }
+  }
+
+  boolean readsValues() {
+    List<KeyRange> ranges = new ArrayList<>();
+    rangesRead(ranges::add);
+    return !ranges.isEmpty();
   }
 
   /** Whether an operation of either branch can change something. */

@@ -2,6 +2,7 @@ package raftkv.state.model;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 
 /**
@@ -25,10 +26,14 @@ public interface TxnEntries {
   /**
    * Stores a value.
    *
+   * @param value null to keep the value of an existing key
    * @param lease the key's lease, or {@link KvEntry#NO_LEASE}
    * @return the new entry
    */
-  KvEntry put(Bytes key, KvValue value, long lease) throws Rejection;
+  KvEntry put(Bytes key, @Nullable KvValue value, long lease) throws Rejection;
+
+  /** Announces that these values are read. Throws {@link ValuesNotLoaded} if any is missing. */
+  void requireValues(List<KvEntry> read) throws Rejection;
 
   /** Deletes the keys of a range and returns their entries in key order. */
   List<KvEntry> remove(KeyRange range) throws Rejection;

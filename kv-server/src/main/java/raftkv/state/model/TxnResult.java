@@ -118,6 +118,23 @@ public sealed interface TxnResult {
       writeFields(writer);
     }
 
+    /** All entries in the results, including nested ones. */
+    public List<KvEntry> entries() {
+      List<KvEntry> all = new ArrayList<>();
+      for (TxnResult result : results) {
+        if (result instanceof Stored stored && stored.previous() != null) {
+          all.add(stored.previous());
+        } else if (result instanceof Removed removed) {
+          all.addAll(removed.previous());
+        } else if (result instanceof Found found) {
+          all.addAll(found.range().entries());
+        } else if (result instanceof Branch nested) {
+          all.addAll(nested.entries());
+        }
+      }
+      return all;
+    }
+
     /** Writes the fields after the kind. */
     void writeFields(ByteWriter writer) {
       writer.oneByte(succeeded ? 1 : 0).fourBytes(results.size());

@@ -112,7 +112,7 @@ public sealed interface TxnStep {
       if (current == null && (keepsValue || keepsLease)) {
         throw new Rejection(Rejection.Reason.KEY_NOT_FOUND, 0);
       }
-      KvValue stored = current != null && keepsValue ? current.value() : value;
+
       long attached =
           switch (lease) {
             case NONE -> KvEntry.NO_LEASE;
@@ -120,7 +120,7 @@ public sealed interface TxnStep {
             case ATTACH -> leaseNumber;
             case OWN -> entries.ownLease(leaseNumber);
           };
-      KvEntry entry = entries.put(key, stored, attached);
+      KvEntry entry = entries.put(key, keepsValue ? null : value, attached);
       return new TxnResult.Stored(
           entry.createIndex(), entry.version(), attached, withPrevious ? current : null);
     }

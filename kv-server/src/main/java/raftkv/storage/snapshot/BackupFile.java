@@ -17,6 +17,7 @@ import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
 import raftkv.storage.FileAccess;
 import raftkv.storage.IoCause;
+import raftkv.storage.values.ValueFiles;
 
 /**
  * A snapshot outside of a data directory. {@code etcdctl snapshot save} stores the same bytes with
@@ -63,7 +64,7 @@ public final class BackupFile {
   /** Writes a state as the newest snapshot of a data directory. It is durable on return. */
   public static SnapshotFile write(
       Disk disk, StateCapture state, long term, Supplier<StateReader> checkers) {
-    SnapshotSaver saver = new SnapshotSaver(disk, state, term, checkers);
+    SnapshotSaver saver = new SnapshotSaver(new ValueFiles(disk), state, term, checkers, 0);
     Saved saved = saver.step();
     while (saved == null) {
       saved = saver.step();

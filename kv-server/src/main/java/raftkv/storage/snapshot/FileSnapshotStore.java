@@ -6,17 +6,21 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
+import raftkv.ports.ExitCode;
 import raftkv.ports.Shortage;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateCapture;
+import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
+import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
 import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
 import raftkv.storage.IoCause;
 import raftkv.storage.Shortages;
+import raftkv.storage.values.ValueFiles;
 
 /**
  * Snapshots in the data directory. The loop calls this class; the worker does the work, in steps of
@@ -30,6 +34,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   private static final int KEPT = 2;
 
   private final Disk disk;
+  private final ValueFiles values;
   private final Worker worker;
   private final WriteThrottle throttle;
   private final Readers readers;
@@ -60,13 +65,14 @@ public final class FileSnapshotStore implements SnapshotStore {
    * @param warnings takes a line that an operator should see; called on the worker
    */
   public FileSnapshotStore(
-      Disk disk,
+      ValueFiles values,
       Worker worker,
       WriteThrottle throttle,
       Readers readers,
-      List<SnapshotFile> found,
+      List<StoredSnapshot> found,
       Consumer<String> warnings) {
-    this.disk = disk;
+    this.values = values;
+    this.disk = values.disk();
     this.worker = worker;
     this.throttle = throttle;
     this.readers = readers;
@@ -76,7 +82,13 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   @Override
   public @Nullable SnapshotFile newest() {
-    return stored.newest();
+    StoredSnapshot newest = stored.newest();
+    return newest == null ? null : newest.file();
+  }
+
+  public long newestStoredBytes() {
+    StoredSnapshot newest = stored.newest();
+    return newest == null ? 0 : newest.storedBytes();
   }
 
   @Override
@@ -84,8 +96,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     Check.that(!saving, "one snapshot is saved at a time");
     saving = true;
     hurried = false;
-    worker.execute(
-        () -> begin(new SnapshotSaver(disk, capture, term, readers.checking()), capture, done));
+    worker.execute(() -> begin(capture, term, done));
   }
 
   @Override
@@ -95,41 +106,77 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   @Override
   public SnapshotSource open(SnapshotFile file) {
-    stored.hold(file);
+    stored.hold(file.meta().lastIncluded());
     return new SnapshotSender(
-        disk,
+        values,
         worker,
         file,
         readers.checking().get(),
         warnings,
         this::quarantine,
         () -> {
-          stored.release(file);
+          stored.release(file.meta().lastIncluded());
           prune(KEPT);
         });
   }
 
   @Override
-  public Incoming receive(SnapshotFile offered) {
+  public Incoming receive(SnapshotFile offered, @Nullable StateCapture present) {
     if (incoming != null) {
       incoming.abandon();
     }
-    SnapshotReceiver next =
-        new SnapshotReceiver(disk, worker, offered, readers.building().get(), this::replaceAllBy);
-    worker.execute(() -> freeSpace(offered.sizeBytes()));
+    SnapshotReceiver next = new SnapshotReceiver(values, worker, offered, this::replaceAllBy);
+    worker.execute(
+        () -> {
+          freeSpace(offered.sizeBytes());
+          next.begin(readers.checking().get(), present);
+        });
     incoming = next;
     return next;
   }
 
-  private void begin(SnapshotSaver job, StateCapture capture, Consumer<Saved> done) {
-    SnapshotFile before = stored.at(job.meta().lastIncluded());
-    SnapshotFile newest = stored.newest();
-    if (before != null) {
-      end(sameAs(before, capture), done);
-    } else if (newest != null && !freeSpace(newest.sizeBytes() / 5 * 6)) {
+  @Override
+  public void load(
+      SnapshotFile file, Consumer<StateImage> loaded, Consumer<StorageFailure> failed) {
+    worker.execute(
+        () -> {
+          LogPosition position = file.meta().lastIncluded();
+          String name = SnapshotNames.of(position);
+          try (SnapshotFileReader reading =
+              new SnapshotFileReader(
+                  disk.open(name), new SnapshotParser(readers.building().get()))) {
+            StateImage image = reading.verify().image();
+            values
+                .references()
+                .replaceLive(
+                    Check.present(stored.at(position), "a snapshot that is loaded is stored")
+                        .valueFiles());
+            loaded.accept(image);
+            prune(KEPT);
+          } catch (IOException | DamagedSnapshot e) {
+            if (e instanceof IOException error && Shortages.of(error) != null) {
+              throttle.next(() -> load(file, loaded, failed));
+            } else {
+              failed.accept(
+                  new StorageFailure(
+                      ExitCode.WRITE_FAILED,
+                      disk.describe(name) + " cannot be read back: " + e.getMessage(),
+                      e));
+            }
+          }
+        });
+  }
+
+  private void begin(StateCapture capture, long term, Consumer<Saved> done) {
+    StoredSnapshot before = stored.at(new LogPosition(capture.index(), term));
+    long expectedBytes = newestStoredBytes() / 5 * 6;
+    if (before != null
+        && !(before.file().hash().equals(capture.hash()) && capture.valueHandles().hasNext())) {
+      end(sameAs(before.file(), capture), done);
+    } else if (expectedBytes > 0 && !freeSpace(expectedBytes)) {
       end(new Saved.RanOut(Shortage.ROOM), done);
     } else {
-      step(job, done);
+      step(new SnapshotSaver(values, capture, term, readers.checking(), expectedBytes), done);
     }
   }
 
@@ -144,11 +191,18 @@ public final class FileSnapshotStore implements SnapshotStore {
       }
       return;
     }
-    if (saved instanceof Saved.Durable durable) {
-      stored.add(durable.file());
-      prune(KEPT);
+    if (saved instanceof Saved.Durable) {
+      // A state is rewritten only to reclaim space, which the older checkpoint would keep occupied.
+      boolean rewritten = stored.at(job.meta().lastIncluded()) != null;
+      add(job.result());
+      prune(rewritten ? 1 : KEPT);
     }
     end(saved, done);
+  }
+
+  private void add(StoredSnapshot file) {
+    values.references().retain(file.position(), file.valueFiles());
+    stored.add(file);
   }
 
   private void end(Saved saved, Consumer<Saved> done) {
@@ -179,11 +233,11 @@ public final class FileSnapshotStore implements SnapshotStore {
    *
    * @throws IOException if one of these cannot be deleted: the fence must stay then
    */
-  private void replaceAllBy(SnapshotFile theirs) throws IOException {
-    stored.add(theirs);
-    LogPosition position = theirs.meta().lastIncluded();
-    for (SnapshotFile other : stored.all()) {
-      if (other.meta().lastIncluded().index() >= position.index() && !other.equals(theirs)) {
+  private void replaceAllBy(StoredSnapshot theirs) throws IOException {
+    add(theirs);
+    LogPosition position = theirs.position();
+    for (StoredSnapshot other : stored.all()) {
+      if (other.position().index() >= position.index() && !other.equals(theirs)) {
         delete(other);
       }
     }
@@ -191,19 +245,24 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   private void prune(int kept) {
-    for (SnapshotFile old : stored.beyond(kept)) {
+    for (StoredSnapshot old : stored.beyond(kept)) {
       try {
         delete(old);
       } catch (IOException e) {
         warnings.accept("an old snapshot cannot be deleted: " + IoCause.of(e));
       }
     }
+    try {
+      values.sweep();
+    } catch (IOException e) {
+      warnings.accept("an unused value file cannot be deleted: " + IoCause.of(e));
+    }
   }
 
   /** If the file cannot be deleted, it stays in the list, to be deleted later. */
-  private void delete(SnapshotFile file) throws IOException {
-    String name = SnapshotNames.of(file.meta().lastIncluded());
-    stored.remove(file);
+  private void delete(StoredSnapshot file) throws IOException {
+    String name = SnapshotNames.of(file.position());
+    stored.remove(file.position());
     try {
       disk.delete(name);
     } catch (IOException e) {
@@ -213,15 +272,17 @@ public final class FileSnapshotStore implements SnapshotStore {
           : new IOException("deletion of " + disk.describe(name) + ": " + IoCause.of(e), e);
     }
     disk.forceDirectory();
+    values.references().release(file.position());
   }
 
   /** Renames a damaged snapshot, so that no restart uses it. */
   private void quarantine(SnapshotFile file, String what) {
-    stored.remove(file);
+    stored.remove(file.meta().lastIncluded());
     try {
       Quarantine quarantine = new Quarantine(disk, warnings);
       quarantine.put(SnapshotNames.of(file.meta().lastIncluded()), what);
-      SnapshotFile newest = stored.newest();
+      values.references().release(file.meta().lastIncluded());
+      SnapshotFile newest = newest();
       if (newest != null) {
         quarantine.deleteOlder(newest.meta().lastIncluded().index());
       }

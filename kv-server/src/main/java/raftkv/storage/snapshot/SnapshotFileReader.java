@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.DiskFile;
-import raftkv.ports.SnapshotFile;
 import raftkv.raft.Bytes;
 
 /** Reads and verifies a snapshot file from its beginning to its end, a piece at a time. */
@@ -15,6 +14,9 @@ final class SnapshotFileReader implements AutoCloseable {
   private final DiskFile file;
   private final SnapshotParser parser;
   private long offset;
+
+  /** Where the manifest of a checkpoint begins. */
+  private long end = Long.MAX_VALUE;
 
   /** Takes over an open file, and closes it in the end. */
   SnapshotFileReader(DiskFile file, SnapshotParser parser) {
@@ -35,16 +37,18 @@ final class SnapshotFileReader implements AutoCloseable {
    * Reads header and footer only. That is enough for a file that is not needed now; it is verified
    * when it is sent.
    */
-  static SnapshotFile peek(DiskFile file, long sizeBytes) throws IOException, DamagedSnapshot {
+  static StoredSnapshot peek(DiskFile file, long sizeBytes) throws IOException, DamagedSnapshot {
+    Manifest manifest = Manifest.read(file, sizeBytes);
     byte[] fixed = exactly(file, 0, SnapshotHeader.FIXED_BYTES);
     byte[] membership =
         exactly(file, SnapshotHeader.FIXED_BYTES, SnapshotHeader.membershipBytes(fixed));
-    long footerAt = sizeBytes - SnapshotFooter.SIZE_BYTES;
+    long footerAt =
+        sizeBytes - (manifest == null ? 0 : manifest.sizeBytes()) - SnapshotFooter.SIZE_BYTES;
     SnapshotFooter footer =
         SnapshotFooter.decode(
             exactly(file, Math.max(0, footerAt), SnapshotFooter.SIZE_BYTES), footerAt);
-    return new SnapshotFile(
-        SnapshotHeader.decode(fixed, membership).meta(), footer.hash(), sizeBytes);
+    return StoredSnapshot.of(
+        SnapshotHeader.decode(fixed, membership).meta(), footer.hash(), sizeBytes, manifest);
   }
 
   private static byte[] exactly(DiskFile file, long offset, int length)
@@ -58,7 +62,12 @@ final class SnapshotFileReader implements AutoCloseable {
 
   /** Reads the next piece; returns the verified contents at the end of the file, else null. */
   SnapshotParser.@Nullable Verified step() throws IOException, DamagedSnapshot {
-    Bytes piece = next(PIECE_BYTES);
+    Manifest manifest = offset == 0 ? Manifest.read(file, sizeBytes()) : null;
+    if (manifest != null) {
+      end = sizeBytes() - manifest.sizeBytes();
+      parser.acceptHandles(manifest.files());
+    }
+    Bytes piece = next((int) Math.min(PIECE_BYTES, end - offset));
     return piece.length() == 0 ? parser.finish() : null;
   }
 

@@ -2,12 +2,10 @@ package raftkv.storage.snapshot;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.StateHash;
 import raftkv.raft.Bytes;
-import raftkv.raft.Check;
 import raftkv.raft.SnapshotMeta;
 
 /**
@@ -18,46 +16,50 @@ final class SnapshotFileWriter implements AutoCloseable {
   private static final int PORTION_BYTES = 2 << 20;
 
   private final DiskFile file;
-  private final CRC32C whole = new CRC32C();
+  private final Disk disk;
+  private final String name;
+  private final SnapshotFraming framing = new SnapshotFraming();
   private long offset;
   private long forced;
-  private int chunks;
-  private long stateBytes;
 
   /** Creates the file; deletes one that a crash has left. */
   SnapshotFileWriter(Disk disk, String name) throws IOException {
     if (disk.exists(name)) {
       disk.delete(name);
     }
-    file = disk.create(name);
+    this.disk = disk;
+    this.name = name;
+    this.file = disk.create(name);
   }
 
   void header(SnapshotMeta meta) throws IOException {
-    raw(Bytes.wrap(SnapshotHeader.encode(meta)));
+    write(framing.header(meta));
   }
 
   void chunk(Bytes state) throws IOException {
-    Check.that(state.length() <= ChunkHeader.MAX_BYTES, "a piece of state fits into a chunk");
-    if (state.length() == 0) {
-      return;
+    if (state.length() > 0) {
+      write(framing.chunk(state));
     }
-    ByteBuffer head = ChunkHeader.head(++chunks, state);
-    whole.update(head.duplicate());
-    whole.update(state.array(), state.offset(), state.length());
-    stateBytes += state.length();
-    write(head, ByteBuffer.wrap(state.array(), state.offset(), state.length()));
   }
 
   void footer(StateHash hash) throws IOException {
-    SnapshotFooter footer =
-        new SnapshotFooter(chunks, (int) whole.getValue(), stateBytes, hash, offset);
-    write(ByteBuffer.wrap(footer.encode()));
+    write(framing.footer(hash));
   }
 
-  /** Writes bytes as they arrived from a peer. */
-  void raw(Bytes bytes) throws IOException {
-    whole.update(bytes.array(), bytes.offset(), bytes.length());
-    write(ByteBuffer.wrap(bytes.array(), bytes.offset(), bytes.length()));
+  /** Appends the manifest, if there is one, and makes the file durable under its final name. */
+  StoredSnapshot publish(SnapshotMeta meta, StateHash hash, Manifest.Builder handles)
+      throws IOException {
+    Manifest manifest = handles.build(meta, framing.stateBytes());
+    if (manifest != null) {
+      write(manifest.encode());
+    }
+    if (forced < offset) {
+      force();
+    }
+    close();
+    disk.rename(name, SnapshotNames.of(meta.lastIncluded()));
+    disk.forceDirectory();
+    return StoredSnapshot.of(meta, hash, offset, manifest);
   }
 
   void force() throws IOException {

@@ -1,11 +1,13 @@
 package raftkv.storage.snapshot;
 
 import java.util.Arrays;
+import java.util.Set;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
+import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 
 /**
@@ -75,6 +77,16 @@ final class SnapshotParser {
 
   SnapshotParser(StateReader reader) {
     this(reader, Parts.IGNORED);
+  }
+
+  /** Reads a checkpoint, whose handles must all be in these files. */
+  void acceptHandles(Set<Long> files) {
+    reader.acceptHandles(
+        handle -> {
+          if (!files.contains(ValueLocation.file(handle.location()))) {
+            throw new IllegalArgumentException("a value's file is missing from the manifest");
+          }
+        });
   }
 
   /** Takes the next bytes of the file. */

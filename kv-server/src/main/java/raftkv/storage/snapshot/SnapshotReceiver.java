@@ -1,6 +1,7 @@
 package raftkv.storage.snapshot;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
@@ -9,48 +10,67 @@ import raftkv.ports.Shortage;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Incoming;
 import raftkv.ports.SnapshotStore.Received;
+import raftkv.ports.StateCapture;
 import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
+import raftkv.raft.Check;
 import raftkv.storage.IoCause;
+import raftkv.storage.QuietCleanup;
 import raftkv.storage.Shortages;
+import raftkv.storage.values.ValueFiles;
 
 /**
- * Receives a snapshot from a peer: verifies and writes each piece, and builds the state from it.
- * The loop calls the methods of the interface; all fields belong to the worker.
+ * Receives a snapshot from a peer: verifies each piece, and writes it to a checkpoint and value
+ * files, in constant memory. The loop calls the methods of the interface; all fields belong to the
+ * worker.
  */
 final class SnapshotReceiver implements Incoming {
   /** Called when the file is complete and has its final name. */
   @FunctionalInterface
   interface WhenNamed {
-    void named(SnapshotFile file) throws IOException;
+    void named(StoredSnapshot file) throws IOException;
   }
 
   private final Disk disk;
+  private final ValueFiles files;
   private final Worker worker;
   private final SnapshotFile offered;
   private final String unfinished;
   private final WhenNamed whenNamed;
 
-  /**
-   * Holds the state that is being built. Null at the end, to free that memory: the store keeps this
-   * object until the next snapshot arrives.
-   */
+  /** Null at the end, because it refers to the old state. */
   private @Nullable SnapshotParser parser;
 
-  private @Nullable SnapshotFileWriter output;
+  private @Nullable CheckpointWriter output;
+  private long receivedBytes;
   private @Nullable String refusal;
   private @Nullable StorageFailure failure;
 
-  SnapshotReceiver(
-      Disk disk, Worker worker, SnapshotFile offered, StateReader reader, WhenNamed whenNamed) {
-    this.disk = disk;
+  SnapshotReceiver(ValueFiles files, Worker worker, SnapshotFile offered, WhenNamed whenNamed) {
+    this.files = files;
+    this.disk = files.disk();
     this.worker = worker;
     this.offered = offered;
     this.unfinished = SnapshotNames.arriving(offered.meta().lastIncluded());
-    this.parser = new SnapshotParser(reader);
     this.whenNamed = whenNamed;
+  }
+
+  /** Called on the worker, before the first piece. */
+  void begin(StateReader checker, @Nullable StateCapture present) {
+    long reusable = present == null ? 0 : files.totalBytes();
+    if (disk.freeSpaceBytes() < offered.sizeBytes() - reusable) {
+      refusal = "there is no disk space for its " + offered.sizeBytes() + " bytes";
+      return;
+    }
+    try {
+      output = new CheckpointWriter(files, offered.meta());
+      checker.convertTo(output, present);
+      parser = new SnapshotParser(checker);
+    } catch (IOException e) {
+      afterError(e);
+    }
   }
 
   @Override
@@ -78,24 +98,15 @@ final class SnapshotReceiver implements Incoming {
       return;
     }
     try {
-      SnapshotFileWriter out = output;
-      if (out == null) {
-        if (disk.freeSpaceBytes() < offered.sizeBytes()) {
-          refusal = "there is no disk space for its " + offered.sizeBytes() + " bytes";
-          return;
-        }
-        out = new SnapshotFileWriter(disk, unfinished);
-        output = out;
-      }
-      if (out.sizeBytes() + piece.length() > offered.sizeBytes()) {
+      receivedBytes += piece.length();
+      if (receivedBytes > offered.sizeBytes()) {
         refusal = "more bytes arrived than were offered";
         return;
       }
       reading.take(piece);
-      out.raw(piece);
     } catch (DamagedSnapshot damaged) {
       refusal = "what came is damaged " + damaged.getMessage();
-    } catch (IOException e) {
+    } catch (UncheckedIOException e) {
       afterError(e);
     }
   }
@@ -107,9 +118,9 @@ final class SnapshotReceiver implements Incoming {
   }
 
   private Received verifyAndName() {
-    SnapshotFileWriter out = output;
+    CheckpointWriter out = output;
     SnapshotParser reading = parser;
-    if (reading == null || refusal != null || out == null) {
+    if (reading == null || refusal != null || out == null || receivedBytes == 0) {
       return new Received.Refused(refusal == null ? "nothing of it arrived" : refusal);
     }
     try {
@@ -117,15 +128,12 @@ final class SnapshotReceiver implements Incoming {
       if (!verified.file().equals(offered)) {
         return new Received.Refused("another snapshot arrived than was offered");
       }
-      out.force();
-      out.close();
-      disk.rename(unfinished, SnapshotNames.of(offered.meta().lastIncluded()));
-      disk.forceDirectory();
-      whenNamed.named(offered);
-      return new Received.Durable(offered, verified.image());
+      StoredSnapshot stored = out.finish(offered.hash());
+      whenNamed.named(stored);
+      return new Received.Durable(stored.file());
     } catch (DamagedSnapshot damaged) {
       return new Received.Refused("what came is damaged " + damaged.getMessage());
-    } catch (IOException e) {
+    } catch (IOException | UncheckedIOException e) {
       afterError(e);
       return failure == null
           ? new Received.Refused(String.valueOf(refusal))
@@ -133,7 +141,11 @@ final class SnapshotReceiver implements Incoming {
     }
   }
 
-  private void afterError(IOException error) {
+  private void afterError(Exception thrown) {
+    IOException error =
+        thrown instanceof IOException direct
+            ? direct
+            : (IOException) Check.present(thrown.getCause(), "it wraps an IOException");
     String file = disk.describe(unfinished);
     Shortage shortage = Shortages.of(error);
     if (shortage != null) {

@@ -17,6 +17,7 @@ import raftkv.raft.LogPosition;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileAccess;
 import raftkv.storage.IoCause;
+import raftkv.storage.values.ValueFiles;
 
 /**
  * Finds the newest valid snapshot at start. First deletes unfinished files, and renames damaged
@@ -25,6 +26,7 @@ import raftkv.storage.IoCause;
  */
 public final class SnapshotRecovery {
   private final Disk disk;
+  private final ValueFiles values;
   private final @Nullable ClusterId cluster;
   private final FileSnapshotStore.Readers readers;
   private final Quarantine quarantine;
@@ -35,7 +37,7 @@ public final class SnapshotRecovery {
    * @param stored all valid snapshots, newest first
    * @param image the state in the newest snapshot, or null if there is none
    */
-  public record Found(List<SnapshotFile> stored, @Nullable StateImage image) {
+  public record Found(List<StoredSnapshot> stored, @Nullable StateImage image) {
     /** Copies the list. */
     public Found {
       stored = List.copyOf(stored);
@@ -43,13 +45,14 @@ public final class SnapshotRecovery {
 
     /** The newest snapshot, or null. */
     public @Nullable SnapshotFile newest() {
-      return stored.isEmpty() ? null : stored.get(0);
+      return stored.isEmpty() ? null : stored.get(0).file();
     }
   }
 
   private SnapshotRecovery(
       DataDirectory directory, FileSnapshotStore.Readers readers, Consumer<String> warnings) {
     this.disk = directory.disk();
+    this.values = directory.values();
     this.cluster = directory.clusterId();
     this.readers = readers;
     this.quarantine = new Quarantine(disk, warnings);
@@ -78,7 +81,9 @@ public final class SnapshotRecovery {
 
   private Found run() throws IOException {
     List<LogPosition> positions = new ArrayList<>();
-    for (String name : disk.list()) {
+    List<String> names = disk.list();
+    values.discover(names);
+    for (String name : names) {
       LogPosition position = SnapshotNames.position(name);
       if (position != null) {
         positions.add(position);
@@ -87,26 +92,24 @@ public final class SnapshotRecovery {
       }
     }
     positions.sort(Comparator.comparingLong(LogPosition::index).reversed());
-    List<SnapshotFile> stored = new ArrayList<>();
+    List<StoredSnapshot> stored = new ArrayList<>();
     StateImage image = null;
     for (LogPosition position : positions) {
       SnapshotParser.Verified verified = image == null ? maybeVerify(position) : null;
-      SnapshotFile file = image == null ? file(verified) : maybePeek(position);
+      StoredSnapshot file = image == null && verified == null ? null : maybePeek(position);
       if (file != null) {
-        refuseForeign(file);
+        refuseForeign(file.file());
+        values.references().retain(position, file.valueFiles());
         stored.add(file);
         image = verified == null ? image : verified.image();
       }
     }
     disk.forceDirectory(); // a process that was killed may not have forced it
     if (!stored.isEmpty()) {
-      quarantine.deleteOlder(stored.get(0).meta().lastIncluded().index());
+      values.references().replaceLive(stored.get(0).valueFiles());
+      quarantine.deleteOlder(stored.get(0).position().index());
     }
     return new Found(stored, image);
-  }
-
-  private static @Nullable SnapshotFile file(SnapshotParser.@Nullable Verified verified) {
-    return verified == null ? null : verified.file();
   }
 
   /** Reads and verifies a snapshot; returns null if it is damaged. */
@@ -129,12 +132,12 @@ public final class SnapshotRecovery {
   /**
    * Reads header and footer of a snapshot that is not needed now; returns null if they are damaged.
    */
-  private @Nullable SnapshotFile maybePeek(LogPosition position) throws IOException {
+  private @Nullable StoredSnapshot maybePeek(LogPosition position) throws IOException {
     String name = SnapshotNames.of(position);
     try (DiskFile open = FileAccess.open(disk, name)) {
       long sizeBytes = FileAccess.sizeBytes(open, disk.describe(name));
-      SnapshotFile file = SnapshotFileReader.peek(open, sizeBytes);
-      checkPlace(file, position);
+      StoredSnapshot file = SnapshotFileReader.peek(open, sizeBytes);
+      checkPlace(file.file(), position);
       return file;
     } catch (DamagedSnapshot damaged) {
       afterDamage(name, damaged);

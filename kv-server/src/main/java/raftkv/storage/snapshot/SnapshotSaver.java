@@ -1,30 +1,36 @@
 package raftkv.storage.snapshot;
 
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Iterator;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
 import raftkv.ports.Shortage;
-import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Saved;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
+import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
 import raftkv.raft.SnapshotMeta;
 import raftkv.storage.IoCause;
+import raftkv.storage.QuietCleanup;
 import raftkv.storage.Shortages;
+import raftkv.storage.values.Reclamation;
+import raftkv.storage.values.ValueFiles;
 
 /**
  * Writes a captured state to a snapshot file, in steps, so that the worker can do other work in
  * between.
  *
  * <pre>
- *   WRITE: under a temporary name, forced in portions
+ *   VALUES: takes large values to disk, and out of mostly dead files
+ *     -&gt; WRITE: under a temporary name, forced in portions
  *     -> READ_BACK: checks every checksum, and computes the state's hash again from the file
  *     -> NAME: renames the file, forces the directory
  * </pre>
@@ -34,6 +40,9 @@ final class SnapshotSaver {
   static final int STEP_BYTES = 1 << 20;
 
   private final Disk disk;
+  private final ValueFiles files;
+  private final Reclamation reclamation;
+  private final Manifest.Builder manifest = new Manifest.Builder();
   private final StateCapture capture;
   private final SnapshotMeta meta;
   private final String unfinished;
@@ -42,9 +51,17 @@ final class SnapshotSaver {
   private @Nullable Iterator<Bytes> pieces;
   private @Nullable SnapshotFileWriter output;
   private @Nullable SnapshotFileReader reading;
+  private @Nullable StoredSnapshot result;
 
-  SnapshotSaver(Disk disk, StateCapture capture, long term, Supplier<StateReader> checkers) {
-    this.disk = disk;
+  SnapshotSaver(
+      ValueFiles files,
+      StateCapture capture,
+      long term,
+      Supplier<StateReader> checkers,
+      long expectedBytes) {
+    this.files = files;
+    this.disk = files.disk();
+    this.reclamation = new Reclamation(files, capture, expectedBytes);
     this.capture = capture;
     this.meta = new SnapshotMeta(new LogPosition(capture.index(), term), capture.membership());
     this.unfinished = SnapshotNames.beingSaved(meta.lastIncluded());
@@ -55,9 +72,17 @@ final class SnapshotSaver {
     return meta;
   }
 
+  /** The file, once {@link #step} has reported it as durable. */
+  StoredSnapshot result() {
+    return Check.present(result, "the snapshot is durable");
+  }
+
   /** Does the next part of the work; returns the outcome after the last part, else null. */
   @Nullable Saved step() {
     try {
+      if (output == null && reclamation.step()) {
+        return null;
+      }
       return reading == null ? write() : readBack(reading);
     } catch (IOException e) {
       return afterError(e);
@@ -81,8 +106,9 @@ final class SnapshotSaver {
     if (!left.hasNext()) {
       out.footer(capture.hash());
       out.force();
-      out.close();
-      reading = new SnapshotFileReader(disk.open(unfinished), new SnapshotParser(checkers.get()));
+      StateReader checker = checkers.get();
+      checker.acceptHandles(manifest::add);
+      reading = new SnapshotFileReader(disk.open(unfinished), new SnapshotParser(checker));
     }
     return null;
   }
@@ -101,10 +127,14 @@ final class SnapshotSaver {
       return null;
     }
     file.close();
-    SnapshotFile stored = verified.file();
-    disk.rename(unfinished, SnapshotNames.of(meta.lastIncluded()));
-    disk.forceDirectory();
-    return new Saved.Durable(stored);
+    StoredSnapshot stored =
+        Check.present(output, "the file is written").publish(meta, capture.hash(), manifest);
+    result = stored;
+    Set<Long> live = new HashSet<>(reclamation.filesInUse());
+    live.addAll(stored.valueFiles());
+    files.references().replaceLive(live);
+    reclamation.close();
+    return new Saved.Durable(stored.file());
   }
 
   /**
@@ -138,12 +168,9 @@ final class SnapshotSaver {
 
   /** Closes and deletes the unfinished file, if possible. */
   private void drop() {
-    closeQuietly(output);
-    closeQuietly(reading);
+    reclamation.close();
+    QuietCleanup.close(output);
+    QuietCleanup.close(reading);
     QuietCleanup.delete(disk, unfinished);
-  }
-
-  private static void closeQuietly(@Nullable AutoCloseable file) {
-    QuietCleanup.close(file);
   }
 }

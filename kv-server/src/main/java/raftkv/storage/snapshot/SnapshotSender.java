@@ -5,15 +5,21 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
+import raftkv.ports.DiskFile;
+import raftkv.ports.ExitCode;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueUnavailable;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
+import raftkv.raft.Check;
 import raftkv.storage.FileAccess;
 import raftkv.storage.IoCause;
+import raftkv.storage.QuietCleanup;
 import raftkv.storage.Shortages;
+import raftkv.storage.values.ValueFiles;
 
 /**
  * Reads a stored snapshot that is sent to a peer, and verifies it on the way: the last bytes of a
@@ -22,6 +28,7 @@ import raftkv.storage.Shortages;
  */
 final class SnapshotSender implements SnapshotSource {
   private final Disk disk;
+  private final ValueFiles values;
   private final Worker worker;
   private final SnapshotFile file;
   private final StateReader checker;
@@ -30,6 +37,11 @@ final class SnapshotSender implements SnapshotSource {
   private final Runnable whenClosed;
 
   private @Nullable SnapshotFileReader reading;
+
+  /** Null for a self-contained file. */
+  private @Nullable ExpandedCheckpoint expanded;
+
+  private long expandedBytes;
 
   /** The whole file was read and is intact. */
   private boolean verified;
@@ -40,14 +52,15 @@ final class SnapshotSender implements SnapshotSource {
   private boolean closed;
 
   SnapshotSender(
-      Disk disk,
+      ValueFiles values,
       Worker worker,
       SnapshotFile file,
       StateReader checker,
       Consumer<String> warnings,
       BiConsumer<SnapshotFile, String> whenDamaged,
       Runnable whenClosed) {
-    this.disk = disk;
+    this.values = values;
+    this.disk = values.disk();
     this.worker = worker;
     this.file = file;
     this.checker = checker;
@@ -68,6 +81,7 @@ final class SnapshotSender implements SnapshotSource {
           if (!closed) {
             closed = true;
             QuietCleanup.close(reading);
+            values.references().release(this);
             whenClosed.run();
           }
         });
@@ -79,7 +93,7 @@ final class SnapshotSender implements SnapshotSource {
     }
     try {
       return readVerified(offset, maxBytes);
-    } catch (StorageFailure unopened) {
+    } catch (StorageFailure | ValueUnavailable unopened) {
       return afterFailure(unopened.getMessage());
     } catch (DamagedSnapshot found) {
       boolean newer = found.reason() == DamagedSnapshot.Reason.NEWER_FORMAT;
@@ -96,6 +110,13 @@ final class SnapshotSender implements SnapshotSource {
     }
     SnapshotFileReader from = reading();
     int wanted = (int) Math.min(maxBytes, file.sizeBytes() - offset);
+    if (expanded != null) {
+      Check.that(offset == expandedBytes, "a checkpoint is sent in order", offset, expandedBytes);
+      Bytes piece = expanded.next(wanted);
+      checkThere(piece, wanted);
+      expandedBytes += wanted;
+      return piece;
+    }
     while (from.offset() < offset) {
       int gap = (int) Math.min(SnapshotFileReader.PIECE_BYTES, offset - from.offset());
       checkThere(from.next(gap), gap);
@@ -117,9 +138,16 @@ final class SnapshotSender implements SnapshotSource {
     SnapshotFileReader open = reading;
     if (open == null) {
       String name = SnapshotNames.of(file.meta().lastIncluded());
-      open = new SnapshotFileReader(FileAccess.open(disk, name), new SnapshotParser(checker));
+      DiskFile opened = FileAccess.open(disk, name);
+      open = new SnapshotFileReader(opened, new SnapshotParser(checker));
       reading = open;
-      if (open.sizeBytes() != file.sizeBytes()) {
+      Manifest manifest = Manifest.read(opened, open.sizeBytes());
+      if (manifest != null && manifest.streamBytes() != file.sizeBytes()) {
+        throw new StorageFailure(ExitCode.UNAVAILABLE, disk.describe(name) + " was just replaced");
+      } else if (manifest != null) {
+        values.references().retain(this, manifest.files());
+        expanded = new ExpandedCheckpoint(opened, file, checker, values);
+      } else if (open.sizeBytes() != file.sizeBytes()) {
         throw new DamagedSnapshot(
             Math.min(open.sizeBytes(), file.sizeBytes()), "the size of the file has changed");
       }

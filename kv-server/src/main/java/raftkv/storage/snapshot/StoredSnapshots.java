@@ -6,7 +6,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.SnapshotFile;
 import raftkv.raft.LogPosition;
 
 /**
@@ -15,27 +14,27 @@ import raftkv.raft.LogPosition;
  */
 final class StoredSnapshots {
   /** Newest first. */
-  private final List<SnapshotFile> files = new ArrayList<>();
+  private final List<StoredSnapshot> files = new ArrayList<>();
 
   private final Map<LogPosition, Integer> senders = new HashMap<>();
 
-  StoredSnapshots(List<SnapshotFile> found) {
+  StoredSnapshots(List<StoredSnapshot> found) {
     files.addAll(found);
     sort();
   }
 
-  synchronized @Nullable SnapshotFile newest() {
+  synchronized @Nullable StoredSnapshot newest() {
     return files.isEmpty() ? null : files.get(0);
   }
 
   /** All snapshots, newest first. */
-  synchronized List<SnapshotFile> all() {
+  synchronized List<StoredSnapshot> all() {
     return List.copyOf(files);
   }
 
-  synchronized @Nullable SnapshotFile at(LogPosition position) {
-    for (SnapshotFile file : files) {
-      if (file.meta().lastIncluded().equals(position)) {
+  synchronized @Nullable StoredSnapshot at(LogPosition position) {
+    for (StoredSnapshot file : files) {
+      if (file.position().equals(position)) {
         return file;
       }
     }
@@ -43,35 +42,33 @@ final class StoredSnapshots {
   }
 
   /** Adds a snapshot; replaces one of the same position. */
-  synchronized void add(SnapshotFile file) {
-    remove(file);
+  synchronized void add(StoredSnapshot file) {
+    remove(file.position());
     files.add(file);
     sort();
   }
 
-  synchronized void remove(SnapshotFile file) {
-    LogPosition position = file.meta().lastIncluded();
-    files.removeIf(stored -> stored.meta().lastIncluded().equals(position));
+  synchronized void remove(LogPosition position) {
+    files.removeIf(stored -> stored.position().equals(position));
   }
 
   /**
    * Marks a snapshot as being sent, which keeps it from being pruned. Each call needs a {@link
    * #release}.
    */
-  synchronized void hold(SnapshotFile file) {
-    senders.merge(file.meta().lastIncluded(), 1, Integer::sum);
+  synchronized void hold(LogPosition position) {
+    senders.merge(position, 1, Integer::sum);
   }
 
-  synchronized void release(SnapshotFile file) {
-    senders.computeIfPresent(
-        file.meta().lastIncluded(), (position, count) -> count == 1 ? null : count - 1);
+  synchronized void release(LogPosition position) {
+    senders.computeIfPresent(position, (any, count) -> count == 1 ? null : count - 1);
   }
 
   /** The snapshots to delete if the newest {@code kept} are to stay; those being sent stay too. */
-  synchronized List<SnapshotFile> beyond(int kept) {
-    List<SnapshotFile> old = new ArrayList<>();
+  synchronized List<StoredSnapshot> beyond(int kept) {
+    List<StoredSnapshot> old = new ArrayList<>();
     for (int i = kept; i < files.size(); i++) {
-      if (!senders.containsKey(files.get(i).meta().lastIncluded())) {
+      if (!senders.containsKey(files.get(i).position())) {
         old.add(files.get(i));
       }
     }
@@ -79,8 +76,7 @@ final class StoredSnapshots {
   }
 
   private void sort() {
-    Comparator<SnapshotFile> byIndex =
-        Comparator.comparingLong(file -> file.meta().lastIncluded().index());
+    Comparator<StoredSnapshot> byIndex = Comparator.comparingLong(file -> file.position().index());
     files.sort(byIndex.reversed());
   }
 }

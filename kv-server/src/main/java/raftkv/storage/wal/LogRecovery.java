@@ -136,7 +136,7 @@ public final class LogRecovery {
   /** After healing, renames the damaged segments to keep them for inspection. */
   private void quarantineReplaced(List<Long> inUse) throws IOException {
     for (long number : Segments.numbers(disk)) {
-      if (!inUse.isEmpty() && number < inUse.get(0)) {
+      if (!inUse.isEmpty() && number < inUse.get(0) && !directory.values().adopt(number)) {
         Segments.quarantine(disk, Segments.name(number));
       }
     }

@@ -5,7 +5,9 @@ import java.util.function.Consumer;
 import raftkv.ports.Disk;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
+import raftkv.storage.DataDirectory;
 import raftkv.storage.Shortages;
+import raftkv.storage.values.ValueFiles;
 
 /**
  * Deletes segments that a snapshot covers, on the file worker. The oldest goes first, and each
@@ -14,6 +16,7 @@ import raftkv.storage.Shortages;
  */
 final class SegmentRemover {
   private final Disk disk;
+  private final ValueFiles values;
   private final Worker fileWorker;
   private final WalTimer timer;
   private final long retryNanos;
@@ -29,11 +32,12 @@ final class SegmentRemover {
 
   /** Creates the remover; {@code failed} is called on the file worker. */
   SegmentRemover(
-      Disk disk,
+      DataDirectory directory,
       WalConfig config,
       SegmentedWal.Dependencies dependencies,
       Consumer<StorageFailure> failed) {
-    this.disk = disk;
+    this.disk = directory.disk();
+    this.values = directory.values();
     this.fileWorker = dependencies.fileWorker();
     this.timer = dependencies.timer();
     this.retryNanos = config.retryNanos();
@@ -64,7 +68,9 @@ final class SegmentRemover {
     while (next < kept && !stopped) {
       String name = Segments.name(next);
       try {
-        disk.delete(name);
+        if (!values.adopt(next)) {
+          disk.delete(name);
+        }
         disk.forceDirectory();
       } catch (IOException e) {
         if (Shortages.of(e) == null) {

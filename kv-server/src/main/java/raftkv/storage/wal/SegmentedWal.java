@@ -109,10 +109,7 @@ public final class SegmentedWal implements LogStore {
             failure -> diskWorker.execute(() -> fail(failure)));
     remover =
         new SegmentRemover(
-            directory.disk(),
-            config,
-            dependencies,
-            failure -> diskWorker.execute(() -> fail(failure)));
+            directory, config, dependencies, failure -> diskWorker.execute(() -> fail(failure)));
     files = writer.files();
   }
 

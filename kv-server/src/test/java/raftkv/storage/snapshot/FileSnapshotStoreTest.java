@@ -122,6 +122,7 @@ final class FileSnapshotStoreTest {
 
     assertThat(snapshots()).containsExactly(name(before), name(newest));
     assertThat(new SnapshotFixture(disk.crash(survivingNothing())).found.stored())
+        .map(StoredSnapshot::file)
         .containsExactly(newest, before);
   }
 

@@ -110,7 +110,7 @@ final class SnapshotDamageTest {
       left.damage(olderName, flipped);
       SnapshotFixture node = new SnapshotFixture(left);
 
-      assertThat(node.found.stored()).containsExactly(newest);
+      assertThat(node.found.stored()).map(StoredSnapshot::file).containsExactly(newest);
       assertThat(node.warnings).hasSize(1);
     }
   }

@@ -11,6 +11,7 @@ import raftkv.ports.SnapshotStore.Incoming;
 import raftkv.ports.SnapshotStore.Received;
 import raftkv.ports.SnapshotStore.Saved;
 import raftkv.ports.StateCapture;
+import raftkv.ports.StateImage;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
@@ -40,7 +41,12 @@ final class SnapshotFixture implements Worker {
     }
     store =
         new FileSnapshotStore(
-            disk, this, this::pause, StoredStates.readers(), found.stored(), warnings::add);
+            directory.values(),
+            this,
+            this::pause,
+            StoredStates.readers(),
+            found.stored(),
+            warnings::add);
   }
 
   @Override
@@ -90,7 +96,7 @@ final class SnapshotFixture implements Worker {
   /** Receives a whole snapshot from another store, in pieces of that size. */
   Received receive(SnapshotFixture from, SnapshotFile file, int pieceBytes) {
     SnapshotSource source = from.store.open(file);
-    Incoming incoming = store.receive(file);
+    Incoming incoming = store.receive(file, null);
     Bytes piece = from.read(source, 0, pieceBytes);
     for (long offset = 0; piece != null && piece.length() > 0; ) {
       take(incoming, piece);
@@ -116,5 +122,19 @@ final class SnapshotFixture implements Worker {
     incoming.finish(outcome::add);
     run();
     return outcome.get(0);
+  }
+
+  StateImage load(SnapshotFile file) {
+    List<StateImage> loaded = new ArrayList<>();
+    store.load(
+        file,
+        loaded::add,
+        failure -> {
+          throw failure;
+        });
+    while (!tasks.isEmpty()) {
+      tasks.remove().run();
+    }
+    return loaded.get(0);
   }
 }

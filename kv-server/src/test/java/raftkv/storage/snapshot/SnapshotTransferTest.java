@@ -20,6 +20,7 @@ import raftkv.state.KvStateMachine;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.MemoryDisk.Guard;
 import raftkv.storage.PowerCutOutcome;
+import raftkv.storage.values.ValueFiles;
 
 /** Sends snapshots from one store to another, as the links between nodes do. */
 final class SnapshotTransferTest {
@@ -38,7 +39,7 @@ final class SnapshotTransferTest {
       assertThat(received).isInstanceOf(Received.Durable.class);
       Received.Durable durable = (Received.Durable) received;
       KvStateMachine restored = new KvStateMachine();
-      restored.restore(durable.image());
+      restored.restore(node.load(durable.file()));
       assertThat(durable.file()).isEqualTo(file).isEqualTo(node.store.newest());
       assertThat(restored.hash()).isEqualTo(file.hash()).isEqualTo(restored.recomputeHash());
       assertThat(disk.contents(name(file))).isEqualTo(senderDisk.contents(name(file)));
@@ -113,15 +114,15 @@ final class SnapshotTransferTest {
   void anAbandonedSnapshotLeavesNothingAndTheNextOneArrives() throws IOException {
     SnapshotFile file = sender.saved(30);
     byte[] bytes = senderDisk.contents(name(file));
-    Incoming first = node.store.receive(file);
+    Incoming first = node.store.receive(file, null);
     node.take(first, Bytes.wrap(bytes, 0, 100));
-    Incoming second = node.store.receive(file);
+    Incoming second = node.store.receive(file, null);
     node.take(second, Bytes.wrap(bytes));
     node.take(first, Bytes.wrap(bytes, 100, 100));
     assertThat(node.finish(first)).satisfies(this::refused);
     assertThat(node.finish(second)).isInstanceOf(Received.Durable.class);
 
-    Incoming third = node.store.receive(sender.saved(40));
+    Incoming third = node.store.receive(sender.saved(40), null);
     node.take(third, Bytes.wrap(bytes, 0, 64));
     third.abandon();
     node.run();
@@ -155,7 +156,9 @@ final class SnapshotTransferTest {
   private SnapshotReceiver arriving(SnapshotFile file, List<WeakReference<StateReader>> built) {
     StateReader reader = StoredStates.readers().building().get();
     built.add(new WeakReference<>(reader));
-    return new SnapshotReceiver(disk, node, file, reader, named -> {});
+    SnapshotReceiver receiver = new SnapshotReceiver(new ValueFiles(disk), node, file, named -> {});
+    receiver.begin(reader, null);
+    return receiver;
   }
 
   @Test
@@ -276,7 +279,7 @@ final class SnapshotTransferTest {
   }
 
   private Received receive(SnapshotFile offered, byte[] bytes) {
-    Incoming incoming = node.store.receive(offered);
+    Incoming incoming = node.store.receive(offered, null);
     for (int at = 0; at < bytes.length; at += 500) {
       node.take(incoming, Bytes.wrap(bytes, at, Math.min(500, bytes.length - at)));
     }

@@ -7,8 +7,8 @@ import raftkv.node.RaftRuntime;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.SnapshotFile;
 import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.ClusterId;
 import raftkv.raft.DurableState;
@@ -21,6 +21,8 @@ import raftkv.simulation.time.Timeline;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileFenceStore;
+import raftkv.storage.snapshot.StoredSnapshot;
+import raftkv.storage.values.FileValueStore;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.SegmentedWal;
 
@@ -34,6 +36,8 @@ final class NodeRun {
   private final SimThread diskThread;
   private final SimThread fileThread;
   private final SimThread snapshotThread;
+  private final SimThread loadThread;
+  private final ValueStore values;
   private final Storage storage;
   private final Consumer<NodeFailure> failures;
   private final SegmentedWal wal;
@@ -47,7 +51,7 @@ final class NodeRun {
       DurableState durable,
       KvStateMachine machine,
       int newestLevel,
-      List<SnapshotFile> snapshots) {}
+      List<StoredSnapshot> snapshots) {}
 
   /** Assembles and starts the node. */
   NodeRun(
@@ -65,6 +69,8 @@ final class NodeRun {
     this.diskThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
     this.fileThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
     this.snapshotThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
+    this.loadThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
+    this.values = new FileValueStore(storage.directory.values(), new SimWorker(loadThread));
     Worker fileWorker = new SimWorker(fileThread);
     NodeAssembly assembly =
         new NodeAssembly(environment.tuning().node(environment.id(), environment.members()), loop);
@@ -101,7 +107,15 @@ final class NodeRun {
         machine,
         fences(environment, fileWorker),
         ObservedSnapshotStore.of(
-            environment, lifetime, loop, snapshotThread, storage.machine, storage.snapshots),
+            environment,
+            lifetime,
+            loop,
+            snapshotThread,
+            storage.machine,
+            storage.directory.values(),
+            storage.snapshots),
+        values,
+        0,
         failures);
   }
 
@@ -182,7 +196,10 @@ final class NodeRun {
   }
 
   boolean isHung() {
-    return diskThread.isHung() || fileThread.isHung() || snapshotThread.isHung();
+    return diskThread.isHung()
+        || fileThread.isHung()
+        || snapshotThread.isHung()
+        || loadThread.isHung();
   }
 
   void flipMemory() {
@@ -199,5 +216,6 @@ final class NodeRun {
     diskThread.pause(nanos);
     fileThread.pause(nanos);
     snapshotThread.pause(nanos);
+    loadThread.pause(nanos);
   }
 }

@@ -23,6 +23,7 @@ import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.SnapshotRecovery;
+import raftkv.storage.snapshot.StoredSnapshot;
 import raftkv.storage.wal.DamagedLog;
 import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
@@ -99,7 +100,7 @@ final class NodeStart {
     private final KvStateMachine machine = new KvStateMachine();
     private @Nullable SnapshotMeta snapshot;
     private @Nullable StateImage image;
-    private List<SnapshotFile> stored = List.of();
+    private List<StoredSnapshot> stored = List.of();
 
     DirectoryRecovery(DataDirectory directory) {
       this.directory = directory;
@@ -144,6 +145,7 @@ final class NodeStart {
                   loop,
                   new SimThread(environment.timeline(), lifetime, 2 * Timeline.MICRO),
                   machine,
+                  directory.values(),
                   stored),
               outcome -> environment.timeline().after(0, () -> goOn(damaged, outcome)));
       progress.answers(restoration.requests());

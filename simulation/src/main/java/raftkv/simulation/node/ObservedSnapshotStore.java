@@ -7,6 +7,8 @@ import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateCapture;
+import raftkv.ports.StateImage;
+import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
@@ -15,7 +17,9 @@ import raftkv.simulation.time.SimWorker;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.snapshot.FileSnapshotStore;
+import raftkv.storage.snapshot.StoredSnapshot;
 import raftkv.storage.snapshot.WriteThrottle;
+import raftkv.storage.values.ValueFiles;
 
 /** Reports calls to the production snapshot store, and delivers results at its worker's clock. */
 final class ObservedSnapshotStore implements SnapshotStore {
@@ -39,10 +43,11 @@ final class ObservedSnapshotStore implements SnapshotStore {
       SimEventLoop loop,
       SimThread thread,
       KvStateMachine machine,
-      List<SnapshotFile> stored) {
+      ValueFiles values,
+      List<StoredSnapshot> stored) {
     FileSnapshotStore store =
         new FileSnapshotStore(
-            environment.disk(),
+            values,
             new SimWorker(thread),
             WriteThrottle.of(loop),
             new FileSnapshotStore.Readers(machine::reader, machine::checker),
@@ -114,8 +119,17 @@ final class ObservedSnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public Incoming receive(SnapshotFile offered) {
-    Incoming incoming = store.receive(offered);
+  public void load(
+      SnapshotFile file, Consumer<StateImage> loaded, Consumer<StorageFailure> failed) {
+    store.load(
+        file,
+        image -> report(() -> loaded.accept(image)),
+        failure -> report(() -> failed.accept(failure)));
+  }
+
+  @Override
+  public Incoming receive(SnapshotFile offered, @Nullable StateCapture present) {
+    Incoming incoming = store.receive(offered, present);
     return new Incoming() {
       @Override
       public void take(Bytes piece, Runnable next) {

@@ -1,5 +1,6 @@
 package raftkv.simulation.node;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.ExitCode;
@@ -10,6 +11,8 @@ import raftkv.ports.StateImage;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueCache;
+import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
@@ -172,5 +175,20 @@ final class ObservedStateMachine implements StateMachine {
   @Override
   public String summary() {
     return machine.summary();
+  }
+
+  @Override
+  public void release() {
+    machine.release();
+  }
+
+  @Override
+  public ValueCache valueCache() {
+    return machine.valueCache();
+  }
+
+  @Override
+  public List<ValueHandle> valuesLikelyRead(LogEntry entry) {
+    return machine.valuesLikelyRead(entry);
   }
 }

@@ -1,14 +1,14 @@
-package raftkv.storage.snapshot;
+package raftkv.storage;
 
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
 
 /** Closes and deletes unfinished files. Errors are ignored, since nothing reads these files. */
-final class QuietCleanup {
+public final class QuietCleanup {
   private QuietCleanup() {}
 
-  static void delete(Disk disk, String unfinished) {
+  public static void delete(Disk disk, String unfinished) {
     try {
       if (disk.exists(unfinished)) {
         disk.delete(unfinished);
@@ -19,7 +19,7 @@ final class QuietCleanup {
     }
   }
 
-  static void close(@Nullable AutoCloseable file) {
+  public static void close(@Nullable AutoCloseable file) {
     if (file == null) {
       return;
     }

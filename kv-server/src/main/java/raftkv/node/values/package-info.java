@@ -1,0 +1,7 @@
+/**
+ * The node's side of values on disk: loading them for apply, and keeping memory and disk bounded.
+ */
+@NullMarked
+package raftkv.node.values;
+
+import org.jspecify.annotations.NullMarked;

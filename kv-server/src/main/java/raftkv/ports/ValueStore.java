@@ -1,0 +1,37 @@
+package raftkv.ports;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The values on a node's disk, as the loop sees them. No method blocks. */
+public interface ValueStore {
+  /** Keeps files from being deleted. */
+  interface Pin {
+    /** Called once, on any thread. */
+    void release();
+  }
+
+  /** Keeps every value readable that the state refers to now or later, until it is released. */
+  Pin pin();
+
+  /**
+   * Wraps a worker so that its tasks can read values from disk. Each task holds a {@link #pin} from
+   * its submission to its end, and has to catch {@link ValueUnavailable}.
+   */
+  Worker reading(Worker worker);
+
+  /** A {@link #reading} worker for short loads that apply, watches and point reads wait for. */
+  Worker loader();
+
+  /** Returns a value that a checkpoint has taken to disk and that can be evicted, or null. */
+  @Nullable ValueHandle pollStored();
+
+  /** The size of all value files, without the WAL. */
+  long fileBytes();
+
+  /** Whether a checkpoint is worth writing only to reclaim space, given the bytes still in use. */
+  boolean hasExcess(long liveBytes, boolean diskFull);
+
+  /** Sets who is told, on any thread, of each read that finds a damaged value. */
+  void onDamage(Consumer<ValueHandle> listener);
+}

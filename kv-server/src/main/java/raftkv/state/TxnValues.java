@@ -1,0 +1,44 @@
+package raftkv.state;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValuesNotLoaded;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.Rejection;
+
+/**
+ * Checks that the stored values which a transaction reads are in memory, and bounds them. The bound
+ * counts every large value, cached or not, so all replicas reach the same result.
+ */
+final class TxnValues {
+  static final long MAX_BYTES = 32L << 20;
+
+  private final Set<KvEntry> counted = Collections.newSetFromMap(new IdentityHashMap<>());
+  private long bytes;
+
+  /** Throws {@link ValuesNotLoaded} for all missing values at once. */
+  void require(List<KvEntry> entries) throws Rejection {
+    for (KvEntry entry : entries) {
+      if (entry.handle() != null && counted.add(entry)) {
+        bytes += entry.valueLength();
+      }
+    }
+    if (bytes > MAX_BYTES) {
+      throw new Rejection(Rejection.Reason.TOO_MUCH_DATA, MAX_BYTES);
+    }
+    List<ValueHandle> missing = new ArrayList<>();
+    for (KvEntry entry : entries) {
+      ValueHandle handle = entry.handle();
+      if (handle != null && handle.find() == null) {
+        missing.add(handle);
+      }
+    }
+    if (!missing.isEmpty()) {
+      throw new ValuesNotLoaded(missing);
+    }
+  }
+}

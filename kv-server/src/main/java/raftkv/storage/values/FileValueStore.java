@@ -1,0 +1,65 @@
+package raftkv.storage.values;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueScope;
+import raftkv.ports.ValueStore;
+import raftkv.ports.Worker;
+
+/** Gives the loop access to the {@link ValueFiles}, through workers. */
+public final class FileValueStore implements ValueStore {
+  private final ValueFiles files;
+  private final Worker loader;
+
+  /** The loader needs a thread of its own. */
+  public FileValueStore(ValueFiles files, Worker loader) {
+    this.files = files;
+    this.loader = reading(loader);
+  }
+
+  @Override
+  public Pin pin() {
+    return files.references().pin();
+  }
+
+  @Override
+  public Worker reading(Worker worker) {
+    return task -> {
+      Pin pin = pin();
+      worker.execute(
+          () -> {
+            try {
+              ValueScope.run(files::read, task);
+            } finally {
+              pin.release();
+            }
+          });
+    };
+  }
+
+  @Override
+  public Worker loader() {
+    return loader;
+  }
+
+  @Override
+  public @Nullable ValueHandle pollStored() {
+    return files.stored.poll();
+  }
+
+  @Override
+  public long fileBytes() {
+    return files.totalBytes();
+  }
+
+  @Override
+  public boolean hasExcess(long liveBytes, boolean diskFull) {
+    return ReclaimPolicy.hasExcess(files, liveBytes, diskFull);
+  }
+
+  @Override
+  public void onDamage(Consumer<ValueHandle> listener) {
+    files.onDamage(listener);
+  }
+}

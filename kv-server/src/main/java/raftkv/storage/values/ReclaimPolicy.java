@@ -1,0 +1,62 @@
+package raftkv.storage.values;
+
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+
+/** Trades disk space against copying: the more garbage is tolerated, the less data has to move. */
+final class ReclaimPolicy {
+  /** Under uniform updates, this copies about half a byte per byte written. */
+  private static final double SPACE_FACTOR = 1.6;
+
+  private static final double TIGHT_SPACE_FACTOR = 1.15;
+
+  /** Garbage of this many files is never worth copying for, unless the disk is nearly full. */
+  private static final long SPARE_FILES = 4;
+
+  /** Regular checkpoints stay within twice the live data and this many files. */
+  private static final long EXCESS_FILES = 16;
+
+  private ReclaimPolicy() {}
+
+  static boolean hasExcess(ValueFiles files, long liveBytes, boolean diskFull) {
+    return diskFull
+        ? files.totalBytes() > TIGHT_SPACE_FACTOR * liveBytes
+        : files.totalBytes() > 2 * liveBytes + EXCESS_FILES * files.fileBytes();
+  }
+
+  /**
+   * Chooses the files to evacuate, emptiest first.
+   *
+   * @param liveBytes the bytes in use, by file
+   * @param freeBytes the disk space that the copies may take
+   */
+  static Set<Long> victims(ValueFiles files, SortedMap<Long, Long> liveBytes, long freeBytes) {
+    record Usage(long file, long size, long live) {}
+    List<Usage> candidates =
+        liveBytes.entrySet().stream()
+            .map(file -> new Usage(file.getKey(), files.sizeOf(file.getKey()), file.getValue()))
+            .filter(usage -> usage.size > 0)
+            .sorted(Comparator.comparingDouble(usage -> (double) usage.live / usage.size))
+            .toList();
+    long size = candidates.stream().mapToLong(Usage::size).sum();
+    long live = candidates.stream().mapToLong(Usage::live).sum();
+    boolean tight = freeBytes < live / 4 + EXCESS_FILES * files.fileBytes();
+    double target =
+        tight ? TIGHT_SPACE_FACTOR * live : SPACE_FACTOR * live + SPARE_FILES * files.fileBytes();
+
+    // Half of the free space is left to the WAL, which keeps growing meanwhile.
+    long budget = Math.max(freeBytes / 2, Math.min(freeBytes, files.fileBytes()));
+    Set<Long> victims = new HashSet<>();
+    for (Usage usage : candidates) {
+      if (size > target && usage.live <= budget && usage.size > TIGHT_SPACE_FACTOR * usage.live) {
+        victims.add(usage.file);
+        size -= usage.size - usage.live;
+        budget -= usage.live;
+      }
+    }
+    return victims;
+  }
+}

@@ -1,0 +1,140 @@
+package raftkv.storage.values;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.StateCapture;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueLocation;
+import raftkv.ports.ValueUnavailable;
+import raftkv.raft.Bytes;
+
+/**
+ * Prepares the values of a captured state for its checkpoint, like a copying garbage collector. The
+ * first pass counts the live bytes of each file. The second copies the values of mostly dead files,
+ * and those that are only in memory, to new files. Runs in steps on the snapshot worker.
+ */
+public final class Reclamation implements AutoCloseable {
+  private static final int STEP_BYTES = 2 << 20;
+  private static final int STEP_BATCHES = 16;
+
+  private record Move(ValueHandle handle, long from, long to) {}
+
+  private final ValueFiles files;
+  private final StateCapture capture;
+  private final long reservedBytes;
+  private final ValueWriter writer;
+  private final Map<Long, long[]> liveBytes = new HashMap<>();
+  private final Set<Long> inUse = new HashSet<>();
+  private final Queue<ValueHandle> toCopy = new ArrayDeque<>();
+  private Iterator<List<ValueHandle>> batches;
+
+  /** The files to evacuate, including file 0 for values without a location. Null while counting. */
+  private @Nullable Set<Long> victims;
+
+  /** {@code reservedBytes} of the disk stay free for the checkpoint. */
+  public Reclamation(ValueFiles files, StateCapture capture, long reservedBytes) {
+    this.files = files;
+    this.capture = capture;
+    this.reservedBytes = reservedBytes;
+    this.writer = new ValueWriter(files);
+    this.batches = capture.valueHandles();
+  }
+
+  /** Does a bounded amount of work, and returns whether more is left. */
+  public boolean step() throws IOException {
+    if (victims == null) {
+      count();
+    } else {
+      select(victims);
+      copy();
+    }
+    return batches.hasNext() || !toCopy.isEmpty();
+  }
+
+  /** The files that the captured state refers to after the last step. */
+  public Set<Long> filesInUse() {
+    return inUse;
+  }
+
+  private void count() {
+    for (int i = 0; i < STEP_BATCHES && batches.hasNext(); i++) {
+      for (ValueHandle handle : batches.next()) {
+        long file = ValueLocation.file(handle.location());
+        liveBytes.computeIfAbsent(file, any -> new long[1])[0] += handle.length();
+      }
+    }
+    if (!batches.hasNext() && !liveBytes.isEmpty()) {
+      chooseVictims();
+    }
+  }
+
+  private void chooseVictims() {
+    SortedMap<Long, Long> live = new TreeMap<>();
+    liveBytes.forEach((file, bytes) -> live.put(file, bytes[0]));
+    long free = files.disk().freeSpaceBytes() - reservedBytes;
+    victims = ReclaimPolicy.victims(files, live, free);
+    if (live.containsKey(ValueLocation.file(ValueLocation.NONE))) {
+      victims.add(ValueLocation.file(ValueLocation.NONE));
+    }
+    inUse.addAll(live.keySet());
+    inUse.removeAll(victims);
+    if (!victims.isEmpty()) {
+      batches = capture.valueHandles();
+    }
+  }
+
+  private void select(Set<Long> evacuated) {
+    int limit = toCopy.isEmpty() ? STEP_BATCHES : 0;
+    for (int i = 0; i < limit && batches.hasNext(); i++) {
+      for (ValueHandle handle : batches.next()) {
+        if (evacuated.contains(ValueLocation.file(handle.location()))) {
+          toCopy.add(handle);
+        }
+      }
+    }
+  }
+
+  private void copy() throws IOException {
+    List<Move> moves = new ArrayList<>();
+    long bytes = 0;
+    while (bytes < STEP_BYTES && !toCopy.isEmpty()) {
+      ValueHandle handle = toCopy.remove();
+      long from = handle.location();
+      bytes += handle.length();
+      try {
+        moves.add(new Move(handle, from, writer.append(Bytes.wrap(files.read(handle)))));
+      } catch (ValueUnavailable unreadable) {
+        // The read has reported any damage. The value stays where it is until it is repaired.
+        inUse.add(ValueLocation.file(from));
+      }
+    }
+    writer.sync();
+    moves.forEach(this::publish);
+  }
+
+  private void publish(Move move) {
+    if (inUse.add(ValueLocation.file(move.to))) {
+      files.references().addLive(ValueLocation.file(move.to));
+    }
+    move.handle.move(move.from, move.to);
+    if (move.from == ValueLocation.NONE) {
+      files.stored.add(move.handle);
+    }
+  }
+
+  @Override
+  public void close() {
+    writer.close();
+  }
+}

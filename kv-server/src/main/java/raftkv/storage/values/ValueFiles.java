@@ -1,0 +1,213 @@
+package raftkv.storage.values;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import raftkv.ports.Disk;
+import raftkv.ports.DiskFile;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueLocation;
+import raftkv.ports.ValueUnavailable;
+import raftkv.raft.Bytes;
+import raftkv.storage.IoCause;
+import raftkv.storage.Shortages;
+
+/** The value files of a data directory: reads, adopts and deletes them. For any worker thread. */
+public final class ValueFiles {
+  private static final int DEFAULT_FILE_BYTES = 16 << 20;
+
+  private final Disk disk;
+  private final FileReferences references = new FileReferences();
+  private final OpenFiles open = new OpenFiles(this::openFile);
+  private final AtomicLong totalBytes = new AtomicLong();
+
+  /** The size of each value file. Segments that the log still owns are not listed. */
+  private final Map<Long, Long> sizes = new ConcurrentSkipListMap<>();
+
+  /** Values that were only in memory and are now on disk, until the loop evicts them. */
+  final Queue<ValueHandle> stored = new ConcurrentLinkedQueue<>();
+
+  private volatile int fileBytes = DEFAULT_FILE_BYTES;
+  private volatile Consumer<ValueHandle> damageListener = handle -> {};
+
+  public ValueFiles(Disk disk) {
+    this.disk = disk;
+  }
+
+  /** Sets the size of new files, and the number of files that are kept open. */
+  public void configure(int newFileBytes, int maxOpen) {
+    fileBytes = newFileBytes;
+    open.limit(maxOpen);
+  }
+
+  /** Registers the value files among the names in the directory. Called at startup. */
+  public void discover(List<String> names) throws IOException {
+    for (String name : names) {
+      long id = ValueNames.idOf(name);
+      if (id > 0) {
+        resize(id, sizeOf(name));
+      }
+    }
+  }
+
+  public Disk disk() {
+    return disk;
+  }
+
+  public FileReferences references() {
+    return references;
+  }
+
+  /** The size of a full file. */
+  public int fileBytes() {
+    return fileBytes;
+  }
+
+  /** The size of all value files. */
+  public long totalBytes() {
+    return totalBytes.get();
+  }
+
+  /** The size of a value file; 0 if it is missing or still part of the log. */
+  long sizeOf(long id) {
+    return sizes.getOrDefault(id, 0L);
+  }
+
+  private long sizeOf(String name) throws IOException {
+    try (DiskFile file = disk.open(name)) {
+      return file.sizeBytes();
+    }
+  }
+
+  void resize(long id, long bytes) {
+    references.taken(id);
+    Long before = sizes.put(id, bytes);
+    totalBytes.addAndGet(bytes - (before == null ? 0 : before));
+  }
+
+  void onDamage(Consumer<ValueHandle> listener) {
+    damageListener = listener;
+  }
+
+  /**
+   * Reads and verifies a value. Blocks.
+   *
+   * @throws ValueUnavailable if that fails
+   */
+  public byte[] read(ValueHandle handle) {
+    while (true) {
+      long location = handle.location();
+      try {
+        byte[] value = location == ValueLocation.NONE ? handle.cached() : readAt(location, handle);
+        if (value != null) {
+          return value;
+        }
+      } catch (ValueUnavailable failure) {
+        // Only a value that was moved or repaired during the read is tried again.
+        if (handle.location() == location) {
+          if (failure.isDamaged()) {
+            damageListener.accept(handle);
+          }
+          throw failure;
+        }
+      }
+    }
+  }
+
+  private byte[] readAt(long location, ValueHandle handle) {
+    OpenFiles.Loan loan;
+    try {
+      loan = open.borrow(ValueLocation.file(location));
+    } catch (NoSuchFileException missing) {
+      throw unavailable(
+          location, "the file is missing", references.isNeeded(ValueLocation.file(location)));
+    } catch (IOException denied) {
+      throw unavailable(location, IoCause.of(denied), false);
+    }
+    try {
+      byte[] value = new byte[handle.length()];
+      int count = loan.file().read(ByteBuffer.wrap(value), ValueLocation.offset(location));
+      if (count != value.length || ValueHandle.checksumOf(Bytes.wrap(value)) != handle.checksum()) {
+        throw unavailable(location, "checksum mismatch", true);
+      }
+      return value;
+    } catch (IOException unreadable) {
+      throw unavailable(location, IoCause.of(unreadable), Shortages.of(unreadable) == null);
+    } finally {
+      open.giveBack(loan);
+    }
+  }
+
+  private ValueUnavailable unavailable(long location, String cause, boolean damaged) {
+    String file = disk.describe(nameOf(ValueLocation.file(location)));
+    return new ValueUnavailable(
+        "cannot read the value in "
+            + file
+            + " at offset "
+            + ValueLocation.offset(location)
+            + ": "
+            + cause,
+        damaged);
+  }
+
+  /** The present name of a file. */
+  public String nameOf(long id) {
+    return id % 2 == 0 && !sizes.containsKey(id) ? ValueNames.inLog(id) : ValueNames.of(id);
+  }
+
+  private DiskFile openFile(long id) throws IOException {
+    try {
+      return disk.open(nameOf(id));
+    } catch (NoSuchFileException renamedMeanwhile) {
+      return disk.open(ValueNames.of(id));
+    }
+  }
+
+  /**
+   * Takes over a segment that the log no longer needs, if values in it are in use. The caller syncs
+   * the directory.
+   *
+   * @return false if the caller may dispose of the segment
+   */
+  public boolean adopt(long segment) throws IOException {
+    long id = ValueLocation.fileOfSegment(segment);
+    if (!references.claimSegment(id)) {
+      open.invalidate(id);
+      return false;
+    }
+    long bytes = sizeOf(ValueNames.inLog(id));
+    disk.rename(ValueNames.inLog(id), ValueNames.of(id));
+    resize(id, bytes);
+    return true;
+  }
+
+  /** Deletes the files that nothing refers to. A deletion that a crash undoes is repeated later. */
+  public void sweep() throws IOException {
+    deleteUnused(sizes.keySet());
+  }
+
+  void deleteUnused(Set<Long> ids) throws IOException {
+    for (long id : ids) {
+      if (!references.isNeeded(id)) {
+        open.invalidate(id);
+        if (disk.exists(ValueNames.of(id))) {
+          disk.delete(ValueNames.of(id));
+        }
+        resize(id, 0);
+        sizes.remove(id);
+      }
+    }
+  }
+
+  public void close() {
+    open.close();
+  }
+}

@@ -1,0 +1,43 @@
+package raftkv.node;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueStore;
+import raftkv.ports.Worker;
+
+/** The value store of a state machine without large values. */
+final class NoValues implements ValueStore {
+  @Override
+  public Pin pin() {
+    return () -> {};
+  }
+
+  @Override
+  public Worker reading(Worker worker) {
+    return worker;
+  }
+
+  @Override
+  public Worker loader() {
+    return Runnable::run;
+  }
+
+  @Override
+  public @Nullable ValueHandle pollStored() {
+    return null;
+  }
+
+  @Override
+  public long fileBytes() {
+    return 0;
+  }
+
+  @Override
+  public boolean hasExcess(long liveBytes, boolean diskFull) {
+    return false;
+  }
+
+  @Override
+  public void onDamage(Consumer<ValueHandle> listener) {}
+}
