@@ -1,6 +1,7 @@
 package raftkv.ports;
 
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,9 @@ public interface Disk {
   /** Creates an empty file for reading and writing; fails if it exists. */
   DiskFile create(String name) throws IOException;
 
-  /** Opens a file for reading and writing; fails if it does not exist. */
+  /**
+   * Opens a file for reading and writing; throws {@link NoSuchFileException} if it does not exist.
+   */
   DiskFile open(String name) throws IOException;
 
   /** Renames a file atomically; replaces a file that has the new name. */

@@ -32,6 +32,9 @@ public interface ValueStore {
   /** Whether a checkpoint is worth writing only to reclaim space, given the bytes still in use. */
   boolean hasExcess(long liveBytes, boolean diskFull);
 
+  /** Keeps the log from taking the disk space for a checkpoint of this size and one value file. */
+  void reserve(long checkpointBytes);
+
   /** Sets who is told, on any thread, of each read that finds a damaged value. */
   void onDamage(Consumer<ValueHandle> listener);
 }

@@ -40,4 +40,7 @@ final class NoValues implements ValueStore {
 
   @Override
   public void onDamage(Consumer<ValueHandle> listener) {}
+
+  @Override
+  public void reserve(long checkpointBytes) {}
 }

@@ -110,6 +110,7 @@ class SnapshotTransferTest {
     cluster.await("the term ends", () -> laggard.status().snapshots().arrivingBytes() == 0);
 
     cluster.await("the other's", () -> laggard.snapshots.arrived == 1);
+    cluster.await("it is loaded", () -> laggard.machine.get("k9") != null);
     assertThat(laggard.machine.get("k9")).isEqualTo("149");
   }
 

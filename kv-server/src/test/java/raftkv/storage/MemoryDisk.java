@@ -1,9 +1,9 @@
 package raftkv.storage;
 
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -301,10 +301,10 @@ public final class MemoryDisk implements Disk {
     unforcedChanges.add(change);
   }
 
-  private MemoryFile found(String name) throws FileNotFoundException {
+  private MemoryFile found(String name) throws NoSuchFileException {
     MemoryFile file = names.get(name);
     if (file == null) {
-      throw new FileNotFoundException(name);
+      throw new NoSuchFileException(name);
     }
     return file;
   }

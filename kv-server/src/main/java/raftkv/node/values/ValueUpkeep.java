@@ -36,6 +36,10 @@ public final class ValueUpkeep {
     ValueCache cache = ports.machine().valueCache();
     cache.place(ports.log());
     cache.trim(ports.valueCacheBytes());
+    if (ports.machine().level() >= ValueHandle.FIRST_LEVEL) {
+      // A checkpoint is smaller than the index in memory.
+      ports.values().reserve(ports.machine().heapBytes());
+    }
     for (int i = 0; i < EVICTIONS_PER_TURN; i++) {
       ValueHandle stored = ports.values().pollStored();
       if (stored == null) {

@@ -23,6 +23,9 @@ public final class FileReferences {
   private long generation;
   private long highest;
 
+  /** Stays false below level 3, where the directory must not get value files. */
+  private boolean everUsed;
+
   FileReferences() {}
 
   /** Sets the files that a checkpoint, a transfer or a writer needs. */
@@ -45,6 +48,7 @@ public final class FileReferences {
 
   /** Keeps a file at least until the next generation. */
   public synchronized void addLive(long file) {
+    everUsed = true;
     lastUsed.put(file, generation);
   }
 
@@ -69,7 +73,7 @@ public final class FileReferences {
 
   /** A reader of an earlier generation may hold values that no checkpoint has ever seen. */
   synchronized boolean claimSegment(long file) {
-    if (oldestGeneration() < generation) {
+    if (everUsed && oldestGeneration() < generation) {
       lastUsed.putIfAbsent(file, generation - 1);
     }
     return isNeeded(file);

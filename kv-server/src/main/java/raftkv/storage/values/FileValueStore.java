@@ -62,4 +62,9 @@ public final class FileValueStore implements ValueStore {
   public void onDamage(Consumer<ValueHandle> listener) {
     files.onDamage(listener);
   }
+
+  @Override
+  public void reserve(long checkpointBytes) {
+    files.reserve(checkpointBytes);
+  }
 }

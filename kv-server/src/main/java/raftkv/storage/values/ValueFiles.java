@@ -35,6 +35,7 @@ public final class ValueFiles {
   /** Values that were only in memory and are now on disk, until the loop evicts them. */
   final Queue<ValueHandle> stored = new ConcurrentLinkedQueue<>();
 
+  private volatile long checkpointBytes;
   private volatile int fileBytes = DEFAULT_FILE_BYTES;
   private volatile Consumer<ValueHandle> damageListener = handle -> {};
 
@@ -91,6 +92,15 @@ public final class ValueFiles {
     references.taken(id);
     Long before = sizes.put(id, bytes);
     totalBytes.addAndGet(bytes - (before == null ? 0 : before));
+  }
+
+  void reserve(long bytes) {
+    checkpointBytes = bytes;
+  }
+
+  /** The free disk space that the log may use. The rest lets deletes free a full disk. */
+  public long unreservedBytes() {
+    return disk.freeSpaceBytes() - checkpointBytes - (sizes.isEmpty() ? 0 : fileBytes);
   }
 
   void onDamage(Consumer<ValueHandle> listener) {

@@ -8,8 +8,10 @@ import raftkv.ports.Disk;
 import raftkv.ports.Shortage;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
+import raftkv.storage.DataDirectory;
 import raftkv.storage.IoCause;
 import raftkv.storage.Shortages;
+import raftkv.storage.values.ValueFiles;
 
 /**
  * Prepares segments on the file worker. After a shortage it tries again later, with a new file, and
@@ -17,6 +19,7 @@ import raftkv.storage.Shortages;
  */
 final class SegmentPreparer {
   private final Disk disk;
+  private final ValueFiles values;
   private final WalConfig config;
   private final Worker fileWorker;
   private final WalTimer timer;
@@ -38,12 +41,13 @@ final class SegmentPreparer {
 
   /** Creates the preparer; {@code prepared} and {@code failed} are called on the file worker. */
   SegmentPreparer(
-      Disk disk,
+      DataDirectory directory,
       WalConfig config,
       SegmentedWal.Dependencies dependencies,
       LongConsumer prepared,
       Consumer<StorageFailure> failed) {
-    this.disk = disk;
+    this.disk = directory.disk();
+    this.values = directory.values();
     this.config = config;
     this.fileWorker = dependencies.fileWorker();
     this.timer = dependencies.timer();
@@ -80,13 +84,13 @@ final class SegmentPreparer {
     try {
       // An unfinished file of the last attempt may take the space that this one needs.
       Segments.deleteUnfinished(disk, number);
-      freeBytes = disk.freeSpaceBytes();
+      freeBytes = values.unreservedBytes();
       if (freeBytes < config.segmentSizeBytes()) {
         retry(number, file, Shortage.ROOM, "the disk is full");
         return;
       }
       Segments.prepare(disk, number, config.segmentSizeBytes());
-      freeBytes = disk.freeSpaceBytes();
+      freeBytes = values.unreservedBytes();
     } catch (IOException e) {
       afterError(number, file, e);
       return;

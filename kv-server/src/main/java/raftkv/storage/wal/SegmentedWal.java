@@ -102,7 +102,7 @@ public final class SegmentedWal implements LogStore {
     groupCommit = new GroupCommit(config, writer, queue, listener);
     preparer =
         new SegmentPreparer(
-            directory.disk(),
+            directory,
             config,
             dependencies,
             number -> diskWorker.execute(() -> onPrepared(number)),

@@ -1,0 +1,243 @@
+package raftkv.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.ports.LogCapacity;
+import raftkv.ports.SnapshotFile;
+import raftkv.ports.SnapshotSource;
+import raftkv.ports.SnapshotStore;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueLocation;
+import raftkv.ports.ValueStore;
+import raftkv.ports.ValueUnavailable;
+import raftkv.ports.ValuesNotLoaded;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.KvValue;
+import raftkv.storage.snapshot.SnapshotDump;
+
+/** Where large values are stored, how they travel, and when their space comes back. */
+final class ValueStorageTest {
+  private static final int VALUE_BYTES = 1_800;
+
+  private final MemoryDisk disk = new MemoryDisk();
+  private final ValueNode node = ValueNode.formed(disk, 3);
+
+  private static void fill(ValueNode target, int keys) {
+    for (int key = 0; key < keys; key++) {
+      target.put(key, VALUE_BYTES);
+    }
+  }
+
+  private void overwriteAndReclaim(int keys) {
+    fill(node, keys);
+    node.dropHistory();
+    node.checkpoint();
+    node.checkpoint();
+  }
+
+  /** Leaves one live value in each of several adopted segments. */
+  private void fragment() {
+    for (int i = 0; i < 40; i++) {
+      node.put(i % 7 == 0 ? i : 0, VALUE_BYTES);
+    }
+    node.dropHistory();
+    node.checkpoint();
+  }
+
+  @Test
+  void onlyValuesFromTheThresholdOnLeaveMemory() {
+    node.put(1, ValueHandle.MIN_BYTES - 1);
+    node.put(2, ValueHandle.MIN_BYTES);
+
+    assertThat(node.machine.get(ValueNode.key(1)).value()).isEqualTo(ValueNode.value(3, 511));
+    KvEntry large = node.machine.get(ValueNode.key(2));
+    assertThatThrownBy(large::value).isInstanceOf(ValuesNotLoaded.class);
+    assertThat(KvValue.bytes(node.files.read(large.handle()))).isEqualTo(ValueNode.value(4, 512));
+  }
+
+  @Test
+  void aCheckpointDoesNotWriteLiveValuesAgain() {
+    fill(node, 100);
+    node.checkpoint();
+
+    assertThat(disk.trace()).noneMatch(call -> call.startsWith("write values-"));
+    assertThat(node.node.snapshots.newestStoredBytes()).isLessThan(100 * VALUE_BYTES / 10);
+    assertThat(new ValueNode(disk.afterKill()).readAll()).isEqualTo(node.machine.hash());
+  }
+
+  @Test
+  void levelTwoWritesOnlyReleasedFormats() throws IOException {
+    MemoryDisk other = new MemoryDisk();
+    ValueNode old = ValueNode.formed(other, 2);
+    fill(old, 30);
+    old.values.pin();
+    old.checkpoint();
+
+    assertThat(other.list()).noneMatch(name -> name.startsWith("values-"));
+    assertThat(old.stream()).isEqualTo(other.contents(SnapshotDump.names(other).get(0)));
+  }
+
+  @Test
+  void spaceAndCopyingStayBoundedUnderRandomUpdates() {
+    fill(node, 400);
+    Random random = new Random(1);
+    for (int round = 0; round < 60; round++) {
+      random.ints(40, 0, 400).forEach(key -> node.put(key, VALUE_BYTES));
+      node.dropHistory();
+      node.checkpoint();
+      assertThat(node.files.totalBytes()).isLessThan(2 * 400 * VALUE_BYTES);
+    }
+
+    long copied =
+        disk.trace().stream()
+            .filter(call -> call.startsWith("write values-"))
+            .mapToLong(call -> Long.parseLong(call.substring(call.indexOf('+') + 1)))
+            .sum();
+    assertThat(copied).isBetween(1L, 60L * 40 * VALUE_BYTES);
+    assertThat(node.readAll()).isEqualTo(node.machine.hash());
+  }
+
+  @Test
+  void aReaderKeepsAValueThatNoCheckpointHasSeen() {
+    node.put(0, VALUE_BYTES);
+    ValueHandle first = node.machine.get(ValueNode.key(0)).handle();
+    ValueStore.Pin pin = node.values.pin();
+    fill(node, 20);
+    overwriteAndReclaim(20);
+    assertThat(KvValue.bytes(node.files.read(first))).isEqualTo(ValueNode.value(3, VALUE_BYTES));
+
+    pin.release();
+    node.checkpoint();
+    assertThatThrownBy(() -> node.files.read(first))
+        .isInstanceOfSatisfying(
+            ValueUnavailable.class, gone -> assertThat(gone.isDamaged()).isFalse());
+  }
+
+  @Test
+  void aTransferKeepsItsValuesWhileTheyAreOverwritten() {
+    fill(node, 60);
+    node.checkpoint();
+    SnapshotFile offered = node.node.snapshots.newest();
+    SnapshotSource source = node.node.snapshots.open(offered);
+    overwriteAndReclaim(60);
+
+    ValueNode follower = ValueNode.formed(new MemoryDisk(), 3);
+    follower.install(offered, node.drain(source));
+    assertThat(follower.readAll()).isEqualTo(offered.hash());
+  }
+
+  @Test
+  void aLaggingFollowerStoresOnlyTheValuesThatItLacks() {
+    ValueNode leader = ValueNode.formed(new MemoryDisk(), 3);
+    fill(leader, 50);
+    fill(node, 50);
+    leader.put(7, 900);
+    leader.checkpoint();
+
+    node.install(leader.node.snapshots.newest(), leader.stream());
+
+    assertThat(disk.trace())
+        .filteredOn(call -> call.startsWith("write values-"))
+        .singleElement()
+        .asString()
+        .endsWith("0+900");
+    assertThat(new ValueNode(disk.afterKill()).readAll()).isEqualTo(leader.machine.hash());
+  }
+
+  @Test
+  void aPeerCannotSendHandles() throws IOException {
+    fill(node, 3);
+    node.checkpoint();
+    byte[] checkpoint = disk.contents(SnapshotDump.names(disk).get(0));
+
+    assertThat(
+            ValueNode.formed(new MemoryDisk(), 3).install(node.node.snapshots.newest(), checkpoint))
+        .asString()
+        .contains("refers to values");
+  }
+
+  @Test
+  void aFlipInAnyByteOfAValueIsReportedAndNeverServedOrSent() {
+    fragment();
+    node.checkpoint();
+    ValueHandle handle = node.machine.get(ValueNode.key(7)).handle();
+    String name = node.files.nameOf(ValueLocation.file(handle.location()));
+    byte[] intact = disk.contents(name);
+    List<ValueHandle> reported = new ArrayList<>();
+    node.values.onDamage(reported::add);
+
+    for (int i = 0; i < VALUE_BYTES; i++) {
+      byte[] flipped = intact.clone();
+      flipped[(int) ValueLocation.offset(handle.location()) + i] ^= (byte) (1 << (i % 8));
+      disk.damage(name, flipped);
+      assertThatThrownBy(() -> node.files.read(handle)).isInstanceOf(ValueUnavailable.class);
+    }
+
+    assertThat(reported).hasSize(VALUE_BYTES);
+    assertThat((long) node.stream().length).isLessThan(node.node.snapshots.newest().sizeBytes());
+  }
+
+  @Test
+  void aFlipInAnyByteOfACheckpointIsDetected() throws IOException {
+    fill(node, 2);
+    node.checkpoint();
+    String name = SnapshotDump.names(disk).get(0);
+
+    for (int i = 0; i < disk.contents(name).length; i++) {
+      MemoryDisk copy = disk.afterKill();
+      byte[] flipped = disk.contents(name).clone();
+      flipped[i] ^= (byte) (1 << (i % 8));
+      copy.damage(name, flipped);
+      assertThatThrownBy(() -> new ValueNode(copy))
+          .as("byte %d", i)
+          .hasMessageContaining("damaged");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "create values-",
+        "write values-",
+        "force values-",
+        "write snapshot-",
+        "force snapshot-",
+        "rename snapshot-"
+      })
+  void aFullDiskDuringReclamationLosesNothing(String call) {
+    fragment();
+    long before = node.files.totalBytes();
+    disk.guard(MemoryDisk.Guard.fail(call, "No space left on device"));
+    assertThat(node.checkpoint()).isInstanceOf(SnapshotStore.Saved.RanOut.class);
+    disk.guard(any -> {});
+    disk.evict();
+    assertThat(node.readAll()).isEqualTo(node.machine.hash());
+
+    node.checkpoint();
+    assertThat(node.files.totalBytes()).isLessThan(before / 2);
+    assertThat(new ValueNode(disk.crash(PowerCutOutcome.none())).readAll())
+        .isEqualTo(node.machine.hash());
+  }
+
+  @Test
+  void theLogLeavesSpaceForACheckpoint() {
+    disk.freeSpace(1 << 20);
+    fill(node, 10);
+    assertThat(node.node.wal.room(0)).isEqualTo(LogCapacity.FREE);
+
+    node.values.reserve(1 << 20);
+    for (int i = 0; i < 20 && node.node.wal.room(0) == LogCapacity.FREE; i++) {
+      node.put(i, VALUE_BYTES);
+    }
+    assertThat(node.node.wal.room(0)).isEqualTo(LogCapacity.RESERVE);
+    assertThat(node.checkpoint()).isInstanceOf(SnapshotStore.Saved.Durable.class);
+  }
+}
