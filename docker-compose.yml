@@ -22,8 +22,8 @@ x-environment: &environment
   KV_LISTEN: 0.0.0.0
   KV_PEERS: 1=node1:9001,2=node2:9002,3=node3:9003
   KV_ENDPOINTS: node1:9001,node2:9002,node3:9003
-  KV_HEAP: ${KV_HEAP:-256m}
   # Without a value here: passed on if set.
+  KV_HEAP:
   KV_LOG_LEVEL:
   KV_JAVA_OPTS:
   KV_ELECTION_TIMEOUT_MIN_MS:

@@ -171,6 +171,7 @@ public final class Cli {
     commands.put("status", StatusCommand::new);
     commands.put("members", MembersCommand::new);
     commands.put("transfer", TransferCommand::new);
+    commands.put("limits", LimitsCommand::new);
     commands.put("upgrade", UpgradeCommand::new);
     commands.put("diagnose", DiagnoseCommand::new);
     commands.put("hash", HashCommand::new);

@@ -28,7 +28,7 @@ import raftkv.client.session.Outcome;
       "Several keys are removed one by one, not all or none: each is reported, and the exit"
           + " code is that of the worst: 1 if a key was not found.",
       "",
-      "Up to 10,000 keys of a --prefix are removed at once, all or none. More are removed"
+      "A --prefix is removed atomically, up to the keys per delete of kv-cli limits. More are removed"
           + " in steps: others see some of them gone before the rest.",
     })
 final class DelCommand implements Callable<Integer> {

@@ -164,6 +164,7 @@ final class StatusCommand implements Callable<Integer> {
         .with("snapshot_index", row.stored().snapshotIndex())
         .with("snapshot_bytes", row.stored().snapshotBytes())
         .with("log_bytes", row.stored().logBytes())
+        .with("history_age_ms", row.stored().historyAgeMs())
         .with("loop_lateness_ms", row.timing().latenessMs())
         .with("election_timeout_max_ms", row.timing().electionTimeoutMaxMs());
   }

@@ -50,8 +50,13 @@ final class StatusRows {
    * @param standing member, learner, recovering, or empty if unknown
    */
   record Stored(
-      String standing, long firstIndex, long snapshotIndex, long snapshotBytes, long logBytes) {
-    static final Stored UNKNOWN = new Stored("", 0, 0, 0, 0);
+      String standing,
+      long firstIndex,
+      long snapshotIndex,
+      long snapshotBytes,
+      long logBytes,
+      long historyAgeMs) {
+    static final Stored UNKNOWN = new Stored("", 0, 0, 0, 0, 0);
 
     static Stored of(StatusResponse status) {
       return new Stored(
@@ -59,7 +64,8 @@ final class StatusRows {
           status.getFirstLogIndex(),
           status.getSnapshotIndex(),
           status.getSnapshotBytes(),
-          status.getStoredLogBytes());
+          status.getStoredLogBytes(),
+          status.getUsage().getHistoryAgeMs());
     }
   }
 

@@ -10,14 +10,19 @@ import java.util.function.Consumer;
 import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.RequestKind;
+import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.BackupResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.DiagnoseRequest;
 import raftkv.proto.kv.v1.DiagnoseResponse;
 import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
+import raftkv.proto.kv.v1.GetLimitsRequest;
+import raftkv.proto.kv.v1.GetLimitsResponse;
 import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
+import raftkv.proto.kv.v1.SetLimitsRequest;
+import raftkv.proto.kv.v1.SetLimitsResponse;
 import raftkv.proto.kv.v1.SnapshotRequest;
 import raftkv.proto.kv.v1.SnapshotResponse;
 import raftkv.proto.kv.v1.StateHashRequest;
@@ -32,9 +37,9 @@ import raftkv.proto.kv.v1.TransferLeadershipResponse;
  * cluster.proto} describes.
  *
  * <p>Each request goes to one endpoint, once, because its answer is about that node; only {@link
- * #transferLeadership} and {@link #finishUpgrade} find the leader by themselves. An endpoint is
- * given by its place in {@link #endpoints}, from 0. A future completes with a {@link KvException}
- * if the node does not answer in time, or refuses.
+ * #transferLeadership}, {@link #finishUpgrade} and the calls about limits find the leader by
+ * themselves. An endpoint is given by its place in {@link #endpoints}, from 0. A future completes
+ * with a {@link KvException} if the node does not answer in time, or refuses.
  *
  * <pre>{@code
  * ClusterCalls cluster = client.cluster();
@@ -153,6 +158,34 @@ public final class ClusterCalls {
             null,
             FinishUpgradeRequest.getDefaultInstance(),
             FinishUpgradeResponse::getHeader,
+            response -> response),
+        CallStyle.UNARY);
+  }
+
+  /** The cluster's adjustable limits, and how much of them is used. */
+  public CompletableFuture<GetLimitsResponse> limits() {
+    return engine.submit(
+        new Operation<>(
+            ClusterServiceGrpc.getGetLimitsMethod(),
+            RequestKind.READ,
+            null,
+            GetLimitsRequest.getDefaultInstance(),
+            GetLimitsResponse::getHeader,
+            response -> response),
+        CallStyle.UNARY);
+  }
+
+  /**
+   * Changes the limits that are set in {@code change}, on all nodes. With TLS, for operators only.
+   */
+  public CompletableFuture<SetLimitsResponse> setLimits(AdjustableLimits change) {
+    return engine.submit(
+        new Operation<>(
+            ClusterServiceGrpc.getSetLimitsMethod(),
+            RequestKind.ONCE,
+            null,
+            SetLimitsRequest.newBuilder().setLimits(change).build(),
+            SetLimitsResponse::getHeader,
             response -> response),
         CallStyle.UNARY);
   }

@@ -251,7 +251,7 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Deletes keys, all at once. The cluster limits their number to 10,000.
+   * Deletes keys, all at once. The cluster limits their number: {@link ClusterCalls#limits}.
    *
    * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
    */

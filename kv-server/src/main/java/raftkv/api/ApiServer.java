@@ -18,7 +18,6 @@ import raftkv.service.KvService;
 import raftkv.service.watch.WatchLimits;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
-import raftkv.state.model.KvLimits;
 
 /** The gRPC server of a node. It serves all services on one port. */
 public final class ApiServer {
@@ -39,7 +38,6 @@ public final class ApiServer {
    * @param connections the limit of client connections
    * @param callers who has opened a connection
    * @param endpoints the addresses of the members for clients
-   * @param limits the size limits, checked before a request is queued
    * @param electionNanos the approximate duration of an election
    * @param version the program's version
    * @param diagnostics for an engineer after an incident
@@ -52,7 +50,6 @@ public final class ApiServer {
       ConnectionLimit connections,
       CallerIdentity.Lookup callers,
       Endpoints endpoints,
-      KvLimits limits,
       long electionNanos,
       String version,
       Diagnostics diagnostics,

@@ -12,6 +12,7 @@ import raftkv.node.contract.Requests;
 import raftkv.node.integrity.HashRing;
 import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.leases.Leases;
+import raftkv.node.limits.LimitMonitor;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.AfterTurn;
@@ -75,6 +76,7 @@ public final class RaftRuntime {
   private final TurnClock turnClock;
   private final AfterTurn afterTurn;
   private final Leases leases;
+  private final LimitMonitor limits;
   private final ApplyLoader loader;
   private final ValueUpkeep values;
   private final Requests requests;
@@ -104,8 +106,15 @@ public final class RaftRuntime {
     this.level = new StateLevel(context, ports);
     this.stopping = new StopSequence(context, routers);
     this.turnClock = new TurnClock(context);
+    this.limits = new LimitMonitor(context, ports, routers.writes::begin);
     StatusReport report =
-        new StatusReport(context, ports, diskWatch, turnClock, snapshots, level, notices.leaders);
+        new StatusReport(
+            context,
+            ports,
+            new StatusReport.Monitors(diskWatch, turnClock, limits),
+            snapshots,
+            level,
+            notices.leaders);
     this.afterTurn = new AfterTurn(inbox);
     this.leases = new Leases(context, ports, routers, random);
     this.requests =
@@ -207,6 +216,7 @@ public final class RaftRuntime {
     loader.check();
     snapshots.watch();
     level.watch();
+    limits.check();
     notices.watch();
     stopping.advance();
     if (context.isEnded()) {

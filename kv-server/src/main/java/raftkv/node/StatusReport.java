@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
+import raftkv.node.limits.LimitMonitor;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.DiskWatch;
 import raftkv.node.turn.NodeContext;
@@ -21,25 +22,25 @@ import raftkv.raft.NodeView;
 final class StatusReport {
   private final NodeContext context;
   private final NodePorts ports;
-  private final DiskWatch diskWatch;
-  private final TurnClock turnClock;
+  private final Monitors monitors;
   private final Snapshots snapshots;
   private final StateLevel level;
   private final LeaderHistory leaders;
   private final long startedNanos;
 
+  /** The parts that observe the node in each turn. */
+  record Monitors(DiskWatch disk, TurnClock turns, LimitMonitor limits) {}
+
   StatusReport(
       NodeContext context,
       NodePorts ports,
-      DiskWatch diskWatch,
-      TurnClock turnClock,
+      Monitors monitors,
       Snapshots snapshots,
       StateLevel level,
       LeaderHistory leaders) {
     this.context = context;
     this.ports = ports;
-    this.diskWatch = diskWatch;
-    this.turnClock = turnClock;
+    this.monitors = monitors;
     this.snapshots = snapshots;
     this.level = level;
     this.leaders = leaders;
@@ -64,7 +65,8 @@ final class StatusReport {
         context.openRequests(),
         members(view),
         snapshots.status(),
-        turnClock.status());
+        monitors.turns.status(),
+        monitors.limits.status());
   }
 
   /** Raises the level of the state as soon as all programs know it. */
@@ -105,15 +107,14 @@ final class StatusReport {
     if (!inContact) {
       return "no contact with the leader";
     }
-    if (diskWatch.isLate()) {
+    if (monitors.disk.isLate()) {
       return "disk hangs";
     }
     Shortage shortage = context.shortage();
     if (shortage != null) {
       return shortage.condition();
     }
-    boolean full = context.config.snapshots().isFull(ports.machine().dataBytes());
-    return full ? NodeStatus.STORE_FULL : "";
+    return monitors.limits.status().isFull() ? NodeStatus.STORE_FULL : "";
   }
 
   private List<NodeStatus.MemberStatus> members(NodeView view) {

@@ -153,6 +153,14 @@ public record Refusal(
         "the store is full: delete keys, or raise KV_HEAP and restart the nodes one at a time");
   }
 
+  /** The live data exceeds the quota that an operator has set. */
+  public static Refusal quotaExceeded() {
+    return new Refusal(
+        Reason.STORE_FULL,
+        Fate.NOT_APPLIED,
+        "the store is full: delete keys, or raise the quota with kv-cli limits --data-quota");
+  }
+
   /** This replica's state differs from the others', or it is not known which one is right. */
   public static Refusal diverged(Fence fence) {
     return notApplied(

@@ -135,6 +135,11 @@ public interface StateMachine {
     return heapBytes();
   }
 
+  /** The replicated limits; null below level 3. */
+  default @Nullable LimitBook limitBook() {
+    return null;
+  }
+
   /**
    * Tells a copy of a write from all others.
    *

@@ -46,20 +46,14 @@ final class Monitoring implements AutoCloseable {
    *
    * @param own this node's certificate; null without TLS
    * @param disk the data directory's
-   * @param maxDataBytes the size of the data at which only deletes are accepted
    * @throws StartFailure if the port cannot be used
    */
   static Monitoring open(
-      ServerConfig config,
-      @Nullable NodeCertificate own,
-      String version,
-      Disk disk,
-      long maxDataBytes) {
+      ServerConfig config, @Nullable NodeCertificate own, String version, Disk disk) {
     CallMetrics calls = new CallMetrics(MachineClock::nanos);
     DurationHistogram forces = new DurationHistogram();
     MonitoringPages pages =
-        new MonitoringPages(
-            version, new Metrics(calls, forces, maxDataBytes, disk::freeSpaceBytes));
+        new MonitoringPages(version, new Metrics(calls, forces, disk::freeSpaceBytes));
     ServerConfig.Http http = config.http();
     if (http == null) {
       return new Monitoring(calls, pages, disk, null);

@@ -22,7 +22,6 @@ import raftkv.server.runtime.ThreadWorker;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.state.KvStateMachine;
-import raftkv.state.model.KvLimits;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.StoredSnapshot;
 import raftkv.storage.snapshot.WriteThrottle;
@@ -121,7 +120,6 @@ final class NodeHost implements AutoCloseable {
             netty.connections(),
             netty.callers(),
             NodeSettings.endpoints(config),
-            KvLimits.DEFAULTS,
             TimeUnit.MILLISECONDS.toNanos(config.times().electionTimeoutMaxMs()),
             version,
             new DiagnosticTexts(config, version, monitoring.pages::metricsText),

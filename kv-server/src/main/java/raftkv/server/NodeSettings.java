@@ -122,7 +122,7 @@ final class NodeSettings {
     }
   }
 
-  /** Creates the state machine, whose history may take a sixteenth of the heap. */
+  /** Creates the state machine, whose history takes a sixteenth of the heap at level 2. */
   static KvStateMachine machine(ServerConfig config) {
     long historyBytes = Runtime.getRuntime().maxMemory() / 16;
     return new KvStateMachine(RaiseLevel.NEWEST, historyBytes);

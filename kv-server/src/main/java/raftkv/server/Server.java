@@ -167,8 +167,7 @@ public final class Server {
             config,
             security == null ? null : security.own(),
             dependencies.version(),
-            FileDisk.open(config.dataDirectory()),
-            NodeSettings.nodeConfig(config).snapshots().maxStateBytes());
+            FileDisk.open(config.dataDirectory()));
     try {
       return start(config, dependencies, whenLocked, monitoring);
     } catch (StorageFailure | StartFailure failure) {

@@ -8,6 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LeaseBook;
+import raftkv.ports.LimitBook;
 import raftkv.ports.Refusal;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
@@ -40,7 +41,7 @@ import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.MalformedInput;
-import raftkv.state.model.ModelLimits;
+import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.OutcomeQuery;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RequestIdentity;
@@ -247,6 +248,30 @@ public final class KvStateMachine implements StateMachine {
   }
 
   @Override
+  public long storedValueBytes() {
+    return operations.storedValueBytes();
+  }
+
+  /** The size of the present keys, values, leases and sessions, in memory and on disk. */
+  public long liveBytes() {
+    return dataBytes() + (level() >= 3 ? operations.store.storedBytes() : 0);
+  }
+
+  /** The size of the history, in memory and on disk. */
+  public long historyBytes() {
+    History history = operations.history();
+    return history == null ? 0 : history.sizeBytes();
+  }
+
+  @Override
+  public @Nullable LimitBook limitBook() {
+    History history = operations.history();
+    return history == null || level() < 3
+        ? null
+        : new LimitCommands(onlineLimits(), history, liveBytes());
+  }
+
+  @Override
   public int level() {
     return operations.level();
   }
@@ -258,7 +283,7 @@ public final class KvStateMachine implements StateMachine {
 
   @Override
   public Bytes raiseCommand(int level) {
-    return CommandCodec.encode(new RaiseLevel(level, ModelLimits.withHistory(historyBytes)));
+    return CommandCodec.encode(RaiseLevel.withDefaults(level, historyBytes));
   }
 
   @Override
@@ -370,7 +395,22 @@ public final class KvStateMachine implements StateMachine {
 
   /** The cluster's limits. Until SETTINGS is applied, these are the defaults. */
   public KvLimits limits() {
-    return limits;
+    return operations.limits();
+  }
+
+  /** The limits that an operator can change; none below level 3. */
+  public OnlineLimits onlineLimits() {
+    return operations.onlineLimits();
+  }
+
+  /**
+   * The limits that the APIs check. From level 3 on only the leader checks those in force: this
+   * node may lag, and what was stored under a higher limit must stay readable. An empty node may
+   * not have learned its cluster's level yet.
+   */
+  public KvLimits requestLimits() {
+    int expectedLevel = level() == 1 && keyCount() == 0 ? newestLevel : level();
+    return expectedLevel >= 3 ? operations.widestLimits() : limits();
   }
 
   /** The cluster's id, or null until SETTINGS is applied. */

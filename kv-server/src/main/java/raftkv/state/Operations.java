@@ -18,6 +18,7 @@ import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
+import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.TxnEntries;
 import raftkv.state.store.HashSum;
@@ -34,6 +35,7 @@ final class Operations implements Entries {
 
   private final HashSum hash;
   private KvLimits limits = KvLimits.DEFAULTS;
+  private KvLimits widestLimits = limits.widest();
   private int level = 1;
 
   /** Null at level 1. */
@@ -75,13 +77,30 @@ final class Operations implements Entries {
   }
 
   void limit(KvLimits agreed) {
-    limits = agreed;
+    limits = agreed.with(onlineLimits());
+    widestLimits = agreed.widest();
+  }
+
+  /** The limits in force. */
+  KvLimits limits() {
+    return limits;
+  }
+
+  /** Limits that all stored keys and values meet, even if those in force were lowered. */
+  KvLimits widestLimits() {
+    return widestLimits;
+  }
+
+  OnlineLimits onlineLimits() {
+    return modelLimits == null ? OnlineLimits.NONE : modelLimits.online();
   }
 
   private void continueWith(ModelLimits agreed, History past) {
     modelLimits = agreed;
     history = past;
     leases.limit(agreed);
+    past.limit(agreed);
+    limit(limits);
   }
 
   @Override
@@ -99,12 +118,19 @@ final class Operations implements Entries {
 
   /** The approximate heap that entries and leases take. */
   long dataBytes() {
-    return store.heapBytes() + leases.heapBytes();
+    return (level >= 3 ? store.indexBytes() : store.residentBytes()) + leases.heapBytes();
   }
 
   /** The approximate heap that the history takes. */
   long historyBytes() {
-    return history == null ? 0 : history.heapBytes();
+    if (history == null) {
+      return 0;
+    }
+    return level >= 3 ? history.heapBytes() : history.sizeBytes();
+  }
+
+  long storedValueBytes() {
+    return store.storedBytes() + (history == null ? 0 : history.storedBytes());
   }
 
   /** Adds the recomputed hashes of everything here to the sum. */
@@ -132,7 +158,7 @@ final class Operations implements Entries {
 
   /** Returns the refusal of an operation whatever the entries are, or null. */
   KvAnswer.@Nullable Refused refusalOf(KvCommand.Operation operation) {
-    return operation.refusalOf(limits);
+    return operation.refusalOf(level >= 3 && operation.freesSpace() ? widestLimits : limits);
   }
 
   /** Prepares for the operation of a log entry. Throws {@link ValuesNotLoaded} if it must wait. */
@@ -290,5 +316,20 @@ final class Operations implements Entries {
     }
     level = target;
     hash.add(agreed.hash(level));
+    setLimits(proposed.online());
+  }
+
+  @Override
+  public void setLimits(OnlineLimits change) {
+    ModelLimits before = Check.present(modelLimits, "limits need level 2");
+    ModelLimits after = before.with(change);
+    hash.subtract(before.hash(level));
+    hash.add(after.hash(level));
+    continueWith(after, Check.present(history, "the history needs level 2"));
+  }
+
+  @Override
+  public void trimHistory(long oldest) {
+    Check.present(history, "the history needs level 2").trimBefore(oldest);
   }
 }

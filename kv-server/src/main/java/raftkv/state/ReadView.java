@@ -4,8 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.state.model.Compare;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvEntry;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RangeResult;
 import raftkv.state.model.Rejection;
@@ -26,6 +29,9 @@ import raftkv.state.store.RangeScan;
 public final class ReadView {
   /** Undoing a change copies a path of the tree. */
   private static final int UNITS_PER_UNDO = 4;
+
+  /** Searching the history for one key compares only hashes. */
+  private static final int SEARCHED_PER_UNIT = 256;
 
   /** A transaction may visit every key this many times, and {@link #SPARE_KEYS} more. */
   private static final int PASSES_PER_TRANSACTION = 2;
@@ -51,6 +57,7 @@ public final class ReadView {
   private final TxnWork sorted = new TxnWork(TxnWork.FIRST_LEVEL);
 
   private long work;
+  private boolean hasRolledBack;
 
   ReadView(
       KvView now,
@@ -86,6 +93,11 @@ public final class ReadView {
 
   /** The entries after an index. A caller that scans them has to {@link #spend} first. */
   public KvView entriesAt(long index) throws Rejection {
+    return entriesAt(index, KeyRange.ALL);
+  }
+
+  /** The same, but cheaper, for a caller that reads nothing outside a range. */
+  public KvView entriesAt(long index, KeyRange range) throws Rejection {
     if (index == 0 || index >= history().newest()) {
       return now;
     }
@@ -93,17 +105,53 @@ public final class ReadView {
     if (index < changes.oldest) {
       throw new Rejection(Rejection.Reason.COMPACTED, changes.oldest);
     }
-    KvView entries = past.get(index);
-    if (entries == null) {
-      spend(UNITS_PER_UNDO * (changes.end - changes.numberOf(index + 1)));
-      entries = immutableNow.get().rolledBack(changes, index);
-      past.put(index, entries);
+    KvView cached = past.get(index, range);
+    if (cached != null) {
+      return cached;
     }
+    if (range.isOneKey()) {
+      KvEntry entry = entryAt(index, range.from());
+      return KvView.of(entry == null ? List.of() : List.of(entry));
+    }
+    // A transaction with many ranges must not pay for a pass over the history for each.
+    return rollBack(index, hasRolledBack ? KeyRange.ALL : range);
+  }
+
+  private @Nullable KvEntry entryAt(long index, byte[] key) {
+    KvEntry current = now.get(key);
+    if (current != null && current.modIndex() <= index) {
+      return current;
+    }
+    spend(changesAfter(index) / SEARCHED_PER_UNIT);
+    History.Change next = history().nextChange(key, index);
+    return next == null ? null : next.before();
+  }
+
+  /** A narrow range gets a tree of its own, so that the cache does not pin the whole index. */
+  private KvView rollBack(long index, KeyRange range) {
+    long changes = changesAfter(index);
+    spend(UNITS_PER_UNDO * changes);
+    hasRolledBack = true;
+    KvView base =
+        now.count(range) <= Math.min(changes, now.count() / 2)
+            ? KvView.of(now.range(RangeQuery.all(range)).entries())
+            : immutableNow.get();
+    KvView entries = base.rolledBack(history(), index, range);
+    past.put(index, range, entries, history().spareBytes);
     return entries;
+  }
+
+  private long changesAfter(long index) {
+    return history().end - history().numberOf(index + 1);
   }
 
   private History.View history() {
     return Check.present(history, "reads of the past need level 2");
+  }
+
+  /** Reads one key. */
+  public @Nullable KvEntry get(byte[] key, long atIndex) throws Rejection {
+    return (atIndex == 0 ? now : entriesAt(atIndex, KeyRange.only(Bytes.wrap(key)))).get(key);
   }
 
   /** Reads a range. */
@@ -113,7 +161,7 @@ public final class ReadView {
 
   /** Reads as much of a range as fits into {@code maxBytes}, but at least one entry. */
   public RangeResult page(RangeQuery query, long atIndex, long maxBytes) throws Rejection {
-    KvView entries = entriesAt(atIndex);
+    KvView entries = entriesAt(atIndex, query.range());
     spend(query.range().isOneKey() ? 1 : query.visitedKeys(entries.count(query.range())));
     if (query.order().by() == RangeQuery.By.VALUE) {
       requireCaptured();
@@ -159,14 +207,15 @@ public final class ReadView {
     RangeQuery query = step.query();
     if (query.order().by() == RangeQuery.By.VALUE && query.content() != RangeQuery.Content.COUNT) {
       requireCaptured();
-      sorted.sortByValue(entriesAt(step.atIndex()), query.range());
+      sorted.sortByValue(entriesAt(step.atIndex(), query.range()), query.range());
     }
     return step.found(range(query, step.atIndex()));
   }
 
   /** Bounds the worker's time and the heap of the results. */
   private void checkTransactionWork() throws Rejection {
-    long maxKeys = PASSES_PER_TRANSACTION * now.count() + SPARE_KEYS;
+    long undone = hasRolledBack ? UNITS_PER_UNDO * changesAfter(0) : 0;
+    long maxKeys = PASSES_PER_TRANSACTION * (now.count() + undone) + SPARE_KEYS;
     if (work > maxKeys) {
       throw new Rejection(Rejection.Reason.TOO_MANY_KEYS, maxKeys);
     }

@@ -26,6 +26,7 @@ final class AccessRulesTest {
           "kv.v1.ClusterService/Snapshot",
           "kv.v1.ClusterService/Backup",
           "kv.v1.ClusterService/FinishUpgrade",
+          "kv.v1.ClusterService/SetLimits",
           "kv.v1.ClusterService/Diagnose",
           "etcdserverpb.Cluster/MemberAdd",
           "etcdserverpb.Cluster/MemberRemove",

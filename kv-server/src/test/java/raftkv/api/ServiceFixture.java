@@ -36,7 +36,6 @@ import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.KvAnswer;
-import raftkv.state.model.KvLimits;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.RaiseLevel;
 
@@ -118,7 +117,6 @@ final class ServiceFixture implements AutoCloseable {
         new UnlimitedConnections(),
         (local, remote) -> CallerIdentity.PLAIN,
         endpoints,
-        KvLimits.DEFAULTS,
         ELECTION_NANOS,
         "test",
         answer -> answer.accept(Map.of()),

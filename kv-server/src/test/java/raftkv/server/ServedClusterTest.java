@@ -218,8 +218,8 @@ class ServedClusterTest {
             Status.Code.INVALID_ARGUMENT,
             "VALUE_TOO_LARGE");
 
-    assertThat(details).contains("fieldViolations", "at most 1048576 are allowed");
-    call(1, KV + "Put", "{'key':'big','value':'" + "x".repeat(1 << 20) + "'}");
+    assertThat(details).contains("fieldViolations", "at most 1572864 are allowed");
+    call(1, KV + "Put", "{'key':'big','value':'" + "x".repeat(3 << 19) + "'}");
     assertThat(text(call(2, KV + "Get", "{'key':'big'}"), "value")).hasSize(1 << 20);
   }
 

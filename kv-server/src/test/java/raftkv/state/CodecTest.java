@@ -8,6 +8,7 @@ import static raftkv.state.TestLog.windowed;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -30,8 +31,10 @@ import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.LeaseTick;
 import raftkv.state.model.LeaseTimes;
+import raftkv.state.model.Limit;
 import raftkv.state.model.MalformedInput;
 import raftkv.state.model.ModelLimits;
+import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RangeResult;
@@ -39,7 +42,9 @@ import raftkv.state.model.Rejection;
 import raftkv.state.model.RequestOutcome;
 import raftkv.state.model.RevokeLease;
 import raftkv.state.model.SessionKind;
+import raftkv.state.model.SetLimits;
 import raftkv.state.model.SizeLimit;
+import raftkv.state.model.TrimHistory;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnResult;
 
@@ -84,6 +89,9 @@ final class CodecTest {
           new LeaseTimes(List.of(new LeaseTimes.Left(8, 9, 10))),
           new LeaseTick(2_000, new LeaseTimes(List.of(new LeaseTimes.Left(8, 9, 10)))),
           new Compact(simple("c", 8), 99),
+          new SetLimits(OnlineLimits.of(Map.of(Limit.DATA_BYTES, 9L))),
+          new SetLimits(OnlineLimits.ofHeap(2, 1 << 30)),
+          new TrimHistory(99),
           new RaiseLevel(2, ModelLimits.withHistory(1_000)));
 
   private static final List<KvAnswer> ANSWERS =
@@ -108,6 +116,8 @@ final class CodecTest {
           new LeaseTimes.Done(5, false),
           new LeaseTick.Done(5, 3, false),
           new Compact.Done(5, true),
+          new SetLimits.Done(5, false),
+          new TrimHistory.Done(5, false),
           new RaiseLevel.Done(5, false),
           new KvAnswer.Rejected(5, Rejection.Reason.LEASE_NOT_FOUND, 7, true),
           new KvAnswer.SeqNumReused(4),

@@ -1,5 +1,6 @@
 package raftkv.admin.http;
 
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
@@ -7,6 +8,7 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.ports.DurationHistogram;
 import raftkv.ports.Transport;
 import raftkv.raft.NodeView;
+import raftkv.state.model.Limit;
 
 /**
  * All metrics of a node. Names that begin with {@code etcd_} and {@code grpc_server_} are those
@@ -15,11 +17,9 @@ import raftkv.raft.NodeView;
  *
  * @param calls the calls of clients
  * @param forces how long the disk takes to make a file durable
- * @param maxDataBytes the size of the data at which only deletes are accepted
  * @param freeDiskBytes the free space of the data directory's disk
  */
-public record Metrics(
-    CallMetrics calls, DurationHistogram forces, long maxDataBytes, LongSupplier freeDiskBytes) {
+public record Metrics(CallMetrics calls, DurationHistogram forces, LongSupplier freeDiskBytes) {
   private static final double NANOS = 1e9;
 
   /** The text for Prometheus; without a node, only what the process knows. */
@@ -87,24 +87,12 @@ public record Metrics(
     }
   }
 
-  private void addData(PrometheusText text, NodeFacts facts) {
+  private static void addData(PrometheusText text, NodeFacts facts) {
     text.gauge("raftkv_keys", "Keys.").value(facts.keys());
     text.gauge("raftkv_sessions", "Sessions of clients.").value(facts.sessions());
     text.gauge("raftkv_leases", "Leases.").value(facts.leases());
     text.gauge("raftkv_watches", "Open watches on this node.").value(facts.watches());
-    text.gauge("raftkv_data_bytes", "Size of keys, values and sessions in memory.")
-        .value(facts.dataBytes());
-    text.gauge("raftkv_max_data_bytes", "The size at which only deletes are accepted.")
-        .value(maxDataBytes);
-    text.gauge("raftkv_store_full", "1 if the data has reached that size.")
-        .value(facts.dataBytes() > maxDataBytes);
-    text.gauge("raftkv_history_bytes", "Size of the earlier changes that are kept.")
-        .value(facts.historyBytes());
-    text.gauge("etcd_mvcc_db_total_size_in_bytes", "raftkv_data_bytes, as etcd names it.")
-        .value(facts.dataBytes());
-    text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The same.").value(facts.dataBytes());
-    text.gauge("etcd_server_quota_backend_bytes", "raftkv_max_data_bytes, as etcd names it.")
-        .value(maxDataBytes);
+    addSizes(text, facts);
     text.gauge("raftkv_client_connections", "Connected clients.").value(facts.clients());
     if (facts.certificateEndMillis() > 0) {
       text.gauge("raftkv_certificate_end_seconds", "When the certificate ends, since 1970.")
@@ -112,6 +100,30 @@ public record Metrics(
     }
     text.gauge("raftkv_max_client_connections", "The largest allowed number of clients.")
         .value(facts.maxClients());
+  }
+
+  private static void addSizes(PrometheusText text, NodeFacts facts) {
+    NodeStatus.StoreStatus store = facts.status().store();
+    text.gauge("raftkv_data_bytes", "Size of keys, values and sessions in memory.")
+        .value(facts.dataBytes());
+    text.gauge("raftkv_max_data_bytes", "The size at which only deletes are accepted.")
+        .value(store.maxIndexBytes());
+    text.gauge("raftkv_live_bytes", "Size of the live data, in memory and on disk.")
+        .value(facts.liveBytes());
+    text.gauge("raftkv_quota_bytes", "The quota on the live data; 0 if there is none.")
+        .value(facts.limit(Limit.DATA_BYTES));
+    text.gauge("raftkv_store_full", "1 if the data exceeds either limit.").value(store.isFull());
+    text.gauge("raftkv_history_bytes", "Size of the earlier changes that are kept.")
+        .value(facts.historyBytes());
+    text.gauge("raftkv_history_age_seconds", "How far back they reach, at most the uptime.")
+        .value(TimeUnit.NANOSECONDS.toSeconds(store.historyAgeNanos()));
+    text.gauge("raftkv_history_retention_seconds", "How far back they should reach.")
+        .value(facts.limit(Limit.HISTORY_MILLIS) / 1_000);
+    text.gauge("etcd_mvcc_db_total_size_in_bytes", "raftkv_live_bytes, as etcd names it.")
+        .value(facts.liveBytes());
+    text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The same.").value(facts.liveBytes());
+    text.gauge("etcd_server_quota_backend_bytes", "The size at which such data fills the store.")
+        .value(facts.projectedQuotaBytes());
   }
 
   private static void addLog(PrometheusText text, NodeStatus status) {

@@ -1,12 +1,15 @@
 package raftkv.admin.http;
 
 import raftkv.node.contract.NodeStatus;
+import raftkv.state.model.Limit;
+import raftkv.state.model.OnlineLimits;
 
 /**
  * A node and its state at one moment. Taken on the node's loop, written by another thread.
  *
  * @param keys the number of keys
  * @param dataBytes the size of keys, values and sessions in memory
+ * @param liveBytes the same with the values on disk
  * @param historyBytes the size of the kept changes
  * @param clients the number of connected clients
  * @param certificateEndMillis when its certificate ends; 0 without TLS
@@ -18,9 +21,23 @@ record NodeFacts(
     int sessions,
     int leases,
     long dataBytes,
+    long liveBytes,
     long historyBytes,
+    OnlineLimits limits,
     int watches,
     int clients,
     int maxClients,
     long certificateEndMillis,
-    long nowNanos) {}
+    long nowNanos) {
+  /** The value of a limit; 0 if there is none. */
+  long limit(Limit limit) {
+    return limits.values().getOrDefault(limit, 0L);
+  }
+
+  /** The live size at which the store is full, if the sizes of keys and values stay as they are. */
+  long projectedQuotaBytes() {
+    double livePerIndexByte = dataBytes == 0 ? 1 : (double) liveBytes / dataBytes;
+    return Math.min(
+        limits.bound(Limit.DATA_BYTES), (long) (livePerIndexByte * status.store().maxIndexBytes()));
+  }
+}

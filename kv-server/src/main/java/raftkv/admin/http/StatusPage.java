@@ -7,6 +7,7 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.DurationHistogram;
 import raftkv.raft.NodeView;
+import raftkv.state.model.Limit;
 
 /** The page for the first minutes of an incident: one node, its members, and what they do. */
 final class StatusPage {
@@ -100,8 +101,16 @@ final class StatusPage {
         .row(
             "data in memory",
             TextFormat.bytes(facts.dataBytes()),
-            TextFormat.bytes(metrics.maxDataBytes()))
-        .row("earlier changes", TextFormat.bytes(facts.historyBytes()), "")
+            TextFormat.bytes(status.store().maxIndexBytes()))
+        .row(
+            "data in memory and on disk",
+            TextFormat.bytes(facts.liveBytes()),
+            sizeLimit(facts.limit(Limit.DATA_BYTES)))
+        .row(
+            "earlier changes",
+            TextFormat.bytes(facts.historyBytes()),
+            sizeLimit(facts.limit(Limit.HISTORY_BYTES)))
+        .row("their age, at least", TextFormat.seconds(status.store().historyAgeNanos()), "")
         .row("leases", TextFormat.count(facts.leases()), "")
         .row("watches", TextFormat.count(facts.watches()), "")
         .row("sessions", TextFormat.count(facts.sessions()), "")
@@ -173,5 +182,9 @@ final class StatusPage {
     }
     long minutes = seconds / 60;
     return minutes < 120 ? minutes + " min" : minutes / 60 + " h";
+  }
+
+  private static String sizeLimit(long bytes) {
+    return bytes == 0 ? "" : TextFormat.bytes(bytes);
   }
 }

@@ -30,7 +30,6 @@ import raftkv.service.lock.LockService;
 import raftkv.service.lock.Place;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvEntry;
-import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Txn;
 
@@ -41,14 +40,15 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
   private static final Status LEADER_MISSING =
       Status.UNKNOWN.withDescription("\"leader\" field must be provided");
 
+  /** An observer keeps its name on the heap, and only the number of observers is limited. */
+  private static final int MAX_OBSERVED_NAME_BYTES = 4 << 10;
+
   private final EtcdNode node;
   private final LockService locks;
-  private final KvLimits limits;
 
-  ElectionCalls(EtcdNode node, LockService locks, KvLimits limits) {
+  ElectionCalls(EtcdNode node, LockService locks) {
     this.node = node;
     this.locks = locks;
-    this.limits = limits;
   }
 
   @Override
@@ -126,7 +126,8 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
     // The stream keeps its name in memory.
-    if (request.getName().size() > limits.maxKeyBytes()) {
+    if (request.getName().size()
+        > Math.min(MAX_OBSERVED_NAME_BYTES, node.machine.requestLimits().maxKeyBytes())) {
       observer.onError(EtcdErrors.TOO_LARGE.status());
       return;
     }

@@ -24,14 +24,14 @@ public final class EtcdServices {
     List<ServerServiceDefinition> services =
         guarded(
             server,
-            new KvCalls(node, server.limits()).bindService(),
+            new KvCalls(node).bindService(),
             new WatchCalls(node, shared).bindService(),
             new LeaseCalls(node).bindService(),
             new ClusterCalls(node, server.endpoints()).bindService(),
             new MaintenanceCalls(node, server.loop()).bindService(),
             new AuthCalls(node).bindService(),
             new LockCalls(node, locks).bindService(),
-            new ElectionCalls(node, locks, server.limits()).bindService());
+            new ElectionCalls(node, locks).bindService());
     return new ApiServer.Api(services, () -> {});
   }
 

@@ -27,7 +27,6 @@ import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.TxnRequest;
 import raftkv.state.model.Compact;
 import raftkv.state.model.KvAnswer;
-import raftkv.state.model.KvLimits;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
@@ -38,11 +37,9 @@ import raftkv.state.model.TxnStep;
 /** etcd's service KV. */
 final class KvCalls implements KVGrpc.AsyncService, BindableService {
   private final EtcdNode node;
-  private final KvLimits limits;
 
-  KvCalls(EtcdNode node, KvLimits limits) {
+  KvCalls(EtcdNode node) {
     this.node = node;
-    this.limits = limits;
   }
 
   @Override
@@ -124,7 +121,8 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
     refusing(
         caller,
         () -> {
-          TxnBranches branches = KvMessages.branches(request, limits.maxBatchOperations());
+          TxnBranches branches =
+              KvMessages.branches(request, node.machine.limits().maxBatchOperations());
           if (branches.canWrite()) {
             write(branches, caller, RangeResponses::transaction);
           } else {
@@ -164,7 +162,7 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
   }
 
   private void check(TxnBranches branches) {
-    KvAnswer.Refused refused = TxnRules.refusalOf(branches, limits);
+    KvAnswer.Refused refused = TxnRules.refusalOf(branches, node.machine.requestLimits());
     if (refused != null) {
       throw EtcdErrors.of(refused.refusal());
     }

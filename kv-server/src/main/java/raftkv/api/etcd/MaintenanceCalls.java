@@ -58,7 +58,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
 
   private StatusResponse status(NodeStatus status) {
     NodeView raft = status.raft();
-    long bytes = node.machine.heapBytes();
+    long bytes = node.machine.liveBytes() + node.machine.historyBytes();
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(node.header())

@@ -14,8 +14,10 @@ import raftkv.api.InvalidRequest;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.TransferRequest;
+import raftkv.node.contract.WriteRequest;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Outcome;
@@ -29,11 +31,14 @@ import raftkv.proto.kv.v1.DiagnoseRequest;
 import raftkv.proto.kv.v1.DiagnoseResponse;
 import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
-import raftkv.proto.kv.v1.Limits;
+import raftkv.proto.kv.v1.GetLimitsRequest;
+import raftkv.proto.kv.v1.GetLimitsResponse;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.Role;
+import raftkv.proto.kv.v1.SetLimitsRequest;
+import raftkv.proto.kv.v1.SetLimitsResponse;
 import raftkv.proto.kv.v1.SnapshotRequest;
 import raftkv.proto.kv.v1.SnapshotResponse;
 import raftkv.proto.kv.v1.StateHashRequest;
@@ -44,8 +49,8 @@ import raftkv.proto.kv.v1.TransferLeadershipRequest;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
+import raftkv.service.KvService;
 import raftkv.state.KvStateMachine;
-import raftkv.state.model.KvLimits;
 
 /**
  * The service for operators. Handlers run on gRPC's thread; responses are made on the node's loop.
@@ -57,13 +62,15 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   private final KvStateMachine machine;
   private final ConnectionLimit connections;
   private final Endpoints endpoints;
+  private final DataRequests data;
   private final Errors errors;
   private final EventLoop loop;
   private final String version;
   private final Diagnostics diagnostics;
   private final LongSupplier certificateEndMillis;
 
-  ClusterCalls(ApiServer.Node node, Errors errors) {
+  ClusterCalls(ApiServer.Node node, DataRequests data) {
+    this.data = data;
     this.requests = node.requests();
     this.machine = node.machine();
     this.connections = node.connections();
@@ -71,7 +78,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     this.version = node.version();
     this.diagnostics = node.diagnostics();
     this.certificateEndMillis = node.certificateEndMillis();
-    this.errors = errors;
+    this.errors = data.errors();
     this.loop = node.loop();
   }
 
@@ -127,7 +134,8 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
         .setLevel(machine.level())
         .setLevelHeldBack(status.levelHeldBack())
         .setCertificateEndMs(certificateEndMillis.getAsLong())
-        .setLimits(limits(machine.limits()));
+        .setUsage(LimitMessages.usage(machine, status.store()))
+        .setLimits(LimitMessages.limits(machine.limits()));
   }
 
   @Override
@@ -214,6 +222,41 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
               .setHeldBack(outcome.get())
               .build());
     }
+  }
+
+  @Override
+  public void getLimits(GetLimitsRequest request, StreamObserver<GetLimitsResponse> observer) {
+    Call<GetLimitsResponse> call = Call.of(request, observer);
+    data.service()
+        .whenReadable(
+            new ReadRequest(new ReadRequest.Linearizable(), Call.answerBy(requests.nowNanos())),
+            KvService.ANY_LEVEL,
+            data.responder(call),
+            () ->
+                requests.status(
+                    status -> errors.answer(call::fail, () -> call.succeed(limits(status)))));
+  }
+
+  private GetLimitsResponse limits(NodeStatus status) {
+    return GetLimitsResponse.newBuilder()
+        .setHeader(data.header())
+        .setLimits(LimitMessages.adjustable(machine.onlineLimits()))
+        .setUsage(LimitMessages.usage(machine, status.store()))
+        .build();
+  }
+
+  @Override
+  public void setLimits(SetLimitsRequest request, StreamObserver<SetLimitsResponse> observer) {
+    Call<SetLimitsResponse> call = Call.of(request, observer);
+    errors.answer(
+        call::fail,
+        () ->
+            data.write(
+                LimitMessages.command(request.getLimits()),
+                WriteRequest.Routing.ANY,
+                Call.answerBy(requests.nowNanos()),
+                call,
+                (done, header) -> SetLimitsResponse.newBuilder().setHeader(header).build()));
   }
 
   @Override
@@ -311,17 +354,5 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
       case CANDIDATE -> Role.ROLE_CANDIDATE;
       case LEADER -> Role.ROLE_LEADER;
     };
-  }
-
-  private static Limits limits(KvLimits limits) {
-    return Limits.newBuilder()
-        .setMaxKeyBytes(limits.maxKeyBytes())
-        .setMaxValueBytes(limits.maxValueBytes())
-        .setMaxPageEntries(limits.maxPageEntries())
-        .setMaxPageBytes(limits.maxPageBytes())
-        .setMaxSessions(limits.maxSessions())
-        .setSessionWindow(limits.sessionWindow())
-        .setMaxStoredAnswerBytes(limits.maxStoredAnswerBytes())
-        .build();
   }
 }

@@ -29,7 +29,7 @@ final class CountMethod extends DataMethod<CountRequest, CountResponse> {
         (view, header) ->
             CountResponse.newBuilder()
                 .setHeader(header)
-                .setCount(view.entriesAt(atIndex).count(keys))
+                .setCount(view.entriesAt(atIndex, keys).count(keys))
                 .setIndex(isNew ? ListMethod.indexOfState(atIndex, header) : 0)
                 .build());
   }

@@ -39,7 +39,7 @@ final class DataRequests {
     this.machine = node.machine();
     this.headers = new Headers(node.endpoints());
     this.errors = shared.errors();
-    this.fields = new RequestFields(node.limits());
+    this.fields = new RequestFields(machine);
     this.readErrors = refusal -> errors.of(refusal, requests::header);
     this.writeErrors = refusal -> errors.ofWrite(refusal, requests::header);
   }

@@ -26,8 +26,7 @@ final class GetMethod extends DataMethod<GetRequest, GetResponse> {
         request.getRead(),
         answerBy,
         caller,
-        (view, header) ->
-            response(view.entriesAt(atIndex).get(key), header).setAtIndex(atIndex).build());
+        (view, header) -> response(view.get(key, atIndex), header).setAtIndex(atIndex).build());
   }
 
   private static GetResponse.Builder response(@Nullable KvEntry found, ResponseHeader header) {

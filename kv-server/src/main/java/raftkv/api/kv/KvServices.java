@@ -15,7 +15,7 @@ public final class KvServices {
     return new ApiServer.Api(
         List.of(
             new KvCalls(node.requests(), data, pipelines, watches).bindService(),
-            new ClusterCalls(node, shared.errors()).bindService()),
+            new ClusterCalls(node, data).bindService()),
         pipelines::stop);
   }
 }

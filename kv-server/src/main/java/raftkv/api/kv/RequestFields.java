@@ -10,6 +10,7 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.proto.kv.v1.ReadOptions;
 import raftkv.proto.kv.v1.Routing;
 import raftkv.raft.Bytes;
+import raftkv.state.KvStateMachine;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvLimits;
@@ -18,19 +19,19 @@ import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.SizeLimit;
 import raftkv.state.model.ValueKind;
 
-/** Reads and checks the fields that several requests share. Thread-safe. */
+/** Reads and checks the fields that several requests share. Used on the loop. */
 final class RequestFields {
-  /** The maximum size of a request: a value, its key and the other fields. */
-  static final int MAX_REQUEST_BYTES = 5 << 18;
+  /** What a request may have besides the largest value: its key and the other fields. */
+  private static final int SPARE_REQUEST_BYTES = 256 << 10;
 
   private static final int DEFAULT_PAGE = 100;
   private static final long MILLISECOND = 1_000_000;
   private static final long MAX_STALENESS_MS = Long.MAX_VALUE / MILLISECOND;
 
-  private final KvLimits limits;
+  private final KvStateMachine machine;
 
-  RequestFields(KvLimits limits) {
-    this.limits = limits;
+  RequestFields(KvStateMachine machine) {
+    this.machine = machine;
   }
 
   static WriteRequest.Routing routing(Routing routing) {
@@ -68,18 +69,18 @@ final class RequestFields {
   }
 
   KvLimits limits() {
-    return limits;
+    return machine.requestLimits();
   }
 
   /** Returns the key after checking its size. */
   Bytes key(String key) {
     InvalidRequest.unless(!key.isEmpty(), "KEY_EMPTY", "key", "key is empty");
-    return sized(utf8(key), "KEY_TOO_LARGE", "key", limits.maxKeyBytes());
+    return sized(utf8(key), "KEY_TOO_LARGE", "key", limits().maxKeyBytes());
   }
 
   /** Returns the prefix after checking its size. An empty prefix matches all keys. */
   Bytes prefix(String prefix) {
-    return sized(utf8(prefix), "PREFIX_TOO_LARGE", "prefix", limits.maxKeyBytes());
+    return sized(utf8(prefix), "PREFIX_TOO_LARGE", "prefix", limits().maxKeyBytes());
   }
 
   /**
@@ -87,12 +88,12 @@ final class RequestFields {
    * next key after another one ends with a zero byte.
    */
   Bytes bound(String key, String field) {
-    return sized(utf8(key), "KEY_TOO_LARGE", field, limits.maxKeyBytes() + 1);
+    return sized(utf8(key), "KEY_TOO_LARGE", field, limits().maxKeyBytes() + 1);
   }
 
   /** Returns the number of entries of a page, which has a default and a limit. */
   int pageSize(int asked) {
-    int max = limits.maxPageEntries();
+    int max = limits().maxPageEntries();
     InvalidRequest.unless(
         asked >= 0 && asked <= max,
         "PAGE_SIZE_INVALID",
@@ -133,7 +134,9 @@ final class RequestFields {
   }
 
   private KvValue value(ValueKind kind, byte[] bytes, String field) {
-    return new KvValue(kind, sized(bytes, "VALUE_TOO_LARGE", field, limits.maxValueBytes()));
+    // The error names the limit in force, which may be lower than the one checked here.
+    KvLimits named = bytes.length > limits().maxValueBytes() ? machine.limits() : limits();
+    return new KvValue(kind, sized(bytes, "VALUE_TOO_LARGE", field, named.maxValueBytes()));
   }
 
   static @Nullable RequestIdentity identity(
@@ -184,11 +187,12 @@ final class RequestFields {
   /**
    * Checks the size of the whole request. A value and an expected value can be too large together.
    */
-  static void checkSize(MessageLite request) {
+  void checkSize(MessageLite request) {
+    int maxBytes = limits().maxValueBytes() + SPARE_REQUEST_BYTES;
     int size = request.getSerializedSize();
-    if (size > MAX_REQUEST_BYTES) {
+    if (size > maxBytes) {
       throw new InvalidRequest(
-          "REQUEST_TOO_LARGE", "request", SizeLimit.sentence("request", size, MAX_REQUEST_BYTES));
+          "REQUEST_TOO_LARGE", "request", SizeLimit.sentence("request", size, maxBytes));
     }
   }
 }

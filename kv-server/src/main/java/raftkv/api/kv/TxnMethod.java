@@ -38,7 +38,7 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
       write(txn, request, data, answerBy, caller);
       return;
     }
-    RequestFields.checkSize(request);
+    data.fields().checkSize(request);
     data.scan(
         new ReadRequest(RequestFields.consistency(request.getRead()), answerBy),
         KvService.HISTORY_LEVEL,

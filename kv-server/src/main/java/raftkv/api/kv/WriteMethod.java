@@ -47,7 +47,7 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
 
   final void write(
       KvCommand command, Q request, DataRequests data, long answerBy, Caller<A> caller) {
-    RequestFields.checkSize(request);
+    data.fields().checkSize(request);
     WriteRequest.Routing routing = RequestFields.routing(routing(request));
     data.write(command, routing, answerBy, caller, this::responseTo);
   }

@@ -44,8 +44,9 @@ public record NodeStatus(
     int waitingRequests,
     List<MemberStatus> members,
     SnapshotStatus snapshots,
-    TurnStatus turns) {
-  /** The condition of a node whose data has reached the limit that its heap sets. */
+    TurnStatus turns,
+    StoreStatus store) {
+  /** The condition of a node whose data has reached the cap on the index, or the quota. */
   public static final String STORE_FULL = "store is full";
 
   /** "member", or "learner" or "recovering" if the node is not a full member yet. */
@@ -144,4 +145,15 @@ public record NodeStatus(
    * @param slowTurns the number of turns that took more than 50 ms
    */
   public record TurnStatus(long turns, long totalNanos, long longestNanos, long slowTurns) {}
+
+  /**
+   * The capacity of the store.
+   *
+   * @param maxIndexBytes the size of the data in memory above which the store is full
+   * @param historyAgeNanos how far back the history reaches, at least
+   */
+  public record StoreStatus(long maxIndexBytes, boolean isFull, long historyAgeNanos) {
+    /** Before the state is loaded. */
+    public static final StoreStatus UNKNOWN = new StoreStatus(0, false, 0);
+  }
 }

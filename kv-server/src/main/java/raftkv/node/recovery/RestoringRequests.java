@@ -129,7 +129,8 @@ final class RestoringRequests implements Requests {
         0,
         List.copyOf(members),
         new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
-        new NodeStatus.TurnStatus(0, 0, 0, 0));
+        new NodeStatus.TurnStatus(0, 0, 0, 0),
+        NodeStatus.StoreStatus.UNKNOWN);
   }
 
   private NodeView view() {

@@ -2,6 +2,7 @@ package raftkv.node.requests;
 
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.node.limits.StoreCapacity;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.LogCapacity;
@@ -33,8 +34,10 @@ final class WriteAdmission {
     if (command.level() > ports.machine().level()) {
       return Refusal.levelTooLow();
     }
-    if (!command.freesSpace() && context.config.snapshots().isFull(ports.machine().dataBytes())) {
-      return Refusal.storeFull();
+    Refusal full =
+        command.freesSpace() ? null : new StoreCapacity(context, ports.machine()).refusal();
+    if (full != null) {
+      return full;
     }
     return hasDiskSpace(command, sizeBytes) ? null : shortage();
   }

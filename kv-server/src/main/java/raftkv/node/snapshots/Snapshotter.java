@@ -76,8 +76,6 @@ public final class Snapshotter {
 
   private long rewriteFrom;
 
-  /** Whether the state is so large that only deletes are accepted. */
-  private boolean full;
 
   /** Whether a peer's snapshot is arriving. No snapshot is written meanwhile. */
   private boolean held;
@@ -193,23 +191,6 @@ public final class Snapshotter {
     }
     maybeKeepNothing();
     maybeCompact();
-    watchSize();
-  }
-
-  private void watchSize() {
-    // Has a margin, so that not every put and delete near the limit logs a line.
-    long bytes = ports.machine().dataBytes();
-    long margin = full ? bytes / 16 : 0;
-    if (policy().isFull(bytes + margin) == full) {
-      return;
-    }
-    full = !full;
-    String size = TextFormat.bytes(bytes);
-    if (full) {
-      LOG.warn("the state takes {} of the heap: only deletes are taken {}", size, place());
-    } else {
-      LOG.info("the state takes {} of the heap: all writes are taken {}", size, place());
-    }
   }
 
   private SnapshotPolicy policy() {

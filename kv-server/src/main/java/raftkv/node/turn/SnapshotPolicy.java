@@ -130,19 +130,6 @@ public record SnapshotPolicy(
     return Math.min(overloadLogBytes, Math.max(room, leastLogBytes()));
   }
 
-  /**
-   * Whether the state is so large that only deletes are accepted, because a snapshot would not
-   * help.
-   */
-  public boolean isFull(long stateBytes) {
-    return stateBytes > maxStateBytes();
-  }
-
-  /** The size of the state above which only deletes are accepted. */
-  public long maxStateBytes() {
-    return heapBytes / 4 * 3 - 2 * leastLogBytes();
-  }
-
   private long leastLogBytes() {
     return heapBytes / 16;
   }

@@ -24,7 +24,7 @@ record ModelHead(
     ModelHead head =
         new ModelHead(
             level,
-            ModelLimits.read(reader),
+            ModelLimits.read(reader, level),
             reader.eightBytes(),
             reader.eightBytes(),
             reader.eightBytes(),

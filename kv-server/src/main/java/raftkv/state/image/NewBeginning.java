@@ -49,7 +49,7 @@ public final class NewBeginning {
     ModelCapture more = old.model();
     if (more != null) {
       sessions.limit(more.limits());
-      model = model(more.level(), more.limits(), index, sum);
+      model = model(more.level(), more.limits().withoutHeaps(), index, sum);
     }
     KvImage.Parts parts = new KvImage.Parts(KvStore.bulkLoad(entries), sessions, sum, model);
     return new KvImage(index, sum.value(), members, old.limits(), parts);

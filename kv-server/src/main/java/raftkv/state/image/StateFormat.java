@@ -13,7 +13,7 @@ package raftkv.state.image;
  *     4 + n limits (KvLimits)  16 cluster id            1 number of members
  *     for each, ascending:     1 node id, 16 incarnation, 1 if named by ADMIT else 0
  *     from level 2 on:
- *     28 limits (ModelLimits)  8 number of leases       8 number of changes
+ *     n limits (ModelLimits)   8 number of leases       8 number of changes
  *     8 start of the history   8 compacted
  *     8 sum of all lease ticks in ms, from level 3 on   8 number of users and roles, 0
  *   lease (5), by ascending id:

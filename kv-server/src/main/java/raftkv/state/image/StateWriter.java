@@ -20,7 +20,7 @@ import raftkv.state.store.History;
 /** Writes a captured state in {@link StateFormat}, one piece at a time. For one thread. */
 final class StateWriter implements Iterator<Bytes> {
   private static final int ENTRY_FIELD_BYTES = 2 * Integer.BYTES + 1 + 3 * Long.BYTES;
-  private static final int MODEL_HEAD_BYTES = 28 + 5 * Long.BYTES;
+  private static final int MODEL_HEAD_BYTES = 5 * Long.BYTES;
   private static final byte[] FIRST_KEY = {};
 
   private final KvCapture state;
@@ -143,7 +143,9 @@ final class StateWriter implements Iterator<Bytes> {
             + sized(limits)
             + 1
             + 18 * membership.members().size()
-            + (model == null ? 0 : MODEL_HEAD_BYTES + tickBytes()));
+            + (model == null
+                ? 0
+                : model.limits().encode(model.level()).length() + MODEL_HEAD_BYTES + tickBytes()));
     piece.put((byte) (model == null ? 1 : model.level()));
     piece.putLong(state.index()).putLong(state.evictedThrough());
     piece.putLong(state.entries().count()).putLong(sessions.size());
@@ -156,7 +158,7 @@ final class StateWriter implements Iterator<Bytes> {
       piece.put((byte) (member.byAdmission() ? 1 : 0));
     }
     if (model != null) {
-      Bytes more = model.limits().encode();
+      Bytes more = model.limits().encode(model.level());
       History.View history = model.history();
       piece.put(more.array(), more.offset(), more.length());
       piece.putLong(leases.size()).putLong(history.end - history.first);

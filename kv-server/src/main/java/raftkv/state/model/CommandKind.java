@@ -20,7 +20,9 @@ public enum CommandKind {
   LEASE_TIMES(9, 2, "times of leases", LeaseTimes::read, LeaseTimes.Done::read),
   COMPACT(10, 2, "compact", Compact::read, Compact.Done::read),
   RAISE_LEVEL(11, 1, "raise level", RaiseLevel::read, RaiseLevel.Done::read),
-  LEASE_TICK(12, 3, "lease tick", LeaseTick::read, LeaseTick.Done::read);
+  LEASE_TICK(12, 3, "lease tick", LeaseTick::read, LeaseTick.Done::read),
+  SET_LIMITS(13, 3, "set limits", SetLimits::read, SetLimits.Done::read),
+  TRIM_HISTORY(14, 3, "trim history", TrimHistory::read, TrimHistory.Done::read);
 
   private static final CommandKind[] BY_CODE = values();
 

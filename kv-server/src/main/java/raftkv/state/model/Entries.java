@@ -41,4 +41,10 @@ public interface Entries {
 
   /** Raises the state to at least that level. The limits of the first raise stay in force. */
   void raise(int level, ModelLimits limits);
+
+  /** Changes some limits. Requires level 3. */
+  void setLimits(OnlineLimits change);
+
+  /** Drops the changes before the index, except the newest. */
+  void trimHistory(long oldest);
 }

@@ -12,6 +12,9 @@ import raftkv.raft.Bytes;
  * </pre>
  */
 public final class KeyRange {
+  /** All keys. */
+  public static final KeyRange ALL = prefix(Bytes.EMPTY);
+
   private static final int ONE_KEY = 0;
   private static final int WITH_END = 1;
   private static final int WITHOUT_END = 2;
@@ -96,6 +99,12 @@ public final class KeyRange {
   public boolean contains(byte[] key) {
     return Arrays.compareUnsigned(key, from) >= 0
         && (end == null || Arrays.compareUnsigned(key, end) < 0);
+  }
+
+  /** Whether the other range lies within this one. */
+  public boolean encloses(KeyRange other) {
+    return Arrays.compareUnsigned(from, other.from) <= 0
+        && (end == null || (other.end != null && Arrays.compareUnsigned(other.end, end) <= 0));
   }
 
   /** Whether the ranges have a possible key in common. */

@@ -55,14 +55,38 @@ public record KvLimits(
 
   /** Checks the ranges. */
   public KvLimits {
-    inRange(maxKeyBytes, 1, 1 << 16, "max key bytes");
-    inRange(maxValueBytes, 1, 1 << 20, "max value bytes");
+    inRange(maxKeyBytes, 1, Limit.KEY_BYTES.max, "max key bytes");
+    inRange(maxValueBytes, 1, Limit.VALUE_BYTES.max, "max value bytes");
     inRange(maxBatchOperations, 1, 1 << 10, "max batch operations");
     inRange(maxPageEntries, 1, 1 << 16, "max page entries");
     inRange(maxPageBytes, 1, 2 << 20, "max page bytes");
     inRange(maxSessions, MIN_SESSIONS, 1 << 20, "max sessions");
     inRange(sessionWindow, 1, 1 << 16, "session window");
     inRange(maxStoredAnswerBytes, 0, 1L << 40, "max stored answer bytes");
+  }
+
+  /** Returns these limits with the sizes that level 3 overrides. */
+  public KvLimits with(OnlineLimits online) {
+    return withSizes(
+        online.orElse(Limit.KEY_BYTES, maxKeyBytes),
+        online.orElse(Limit.VALUE_BYTES, maxValueBytes));
+  }
+
+  /** Returns these limits with the largest sizes that an operator can allow. */
+  public KvLimits widest() {
+    return withSizes((int) Limit.KEY_BYTES.max, (int) Limit.VALUE_BYTES.max);
+  }
+
+  private KvLimits withSizes(int keyBytes, int valueBytes) {
+    return new KvLimits(
+        keyBytes,
+        valueBytes,
+        maxBatchOperations,
+        maxPageEntries,
+        maxPageBytes,
+        maxSessions,
+        sessionWindow,
+        maxStoredAnswerBytes);
   }
 
   public KvLimits withMaxSessions(int sessions) {

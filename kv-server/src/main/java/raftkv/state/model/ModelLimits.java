@@ -8,6 +8,7 @@ import raftkv.raft.Bytes;
  *
  * <pre>
  *   8 maxHistoryBytes   4 maxLeases   4 maxLeaseKeys   4 maxTouchedKeys   8 maxLargeAnswerBytes
+ *   from level 3 on: OnlineLimits
  * </pre>
  *
  * @param maxHistoryBytes the maximum size of the history, by the count of the store's history
@@ -16,13 +17,15 @@ import raftkv.raft.Bytes;
  * @param maxTouchedKeys the maximum number of keys that a command deletes or looks at
  * @param maxLargeAnswerBytes the maximum size of the stored answers above {@value
  *     #LARGE_ANSWER_BYTES} bytes
+ * @param online what level 3 adds or overrides
  */
 public record ModelLimits(
     long maxHistoryBytes,
     int maxLeases,
     int maxLeaseKeys,
     int maxTouchedKeys,
-    long maxLargeAnswerBytes) {
+    long maxLargeAnswerBytes,
+    OnlineLimits online) {
   /** Larger answers have a budget of their own, so that they do not push out all others. */
   public static final int LARGE_ANSWER_BYTES = 16 << 10;
 
@@ -40,34 +43,74 @@ public record ModelLimits(
     MalformedInput.unless(maxLargeAnswerBytes >= 0, "max large answer bytes is negative");
   }
 
+  /** The limits of level 2. */
+  public ModelLimits(
+      long maxHistoryBytes,
+      int maxLeases,
+      int maxLeaseKeys,
+      int maxTouchedKeys,
+      long maxLargeAnswerBytes) {
+    this(
+        maxHistoryBytes,
+        maxLeases,
+        maxLeaseKeys,
+        maxTouchedKeys,
+        maxLargeAnswerBytes,
+        OnlineLimits.NONE);
+  }
+
+  /** Returns the limits after a change. */
+  public ModelLimits with(OnlineLimits change) {
+    return replacing(online.with(change));
+  }
+
+  /** Returns the limits for a restored cluster, whose members have yet to report their heaps. */
+  public ModelLimits withoutHeaps() {
+    return replacing(OnlineLimits.of(online.values()));
+  }
+
+  private ModelLimits replacing(OnlineLimits all) {
+    return new ModelLimits(
+        maxHistoryBytes,
+        maxLeases,
+        all.orElse(Limit.LEASE_KEYS, maxLeaseKeys),
+        all.orElse(Limit.TOUCHED_KEYS, maxTouchedKeys),
+        maxLargeAnswerBytes,
+        all);
+  }
+
   /** Reads what {@link #writeTo} wrote. */
-  public static ModelLimits read(ByteReader reader) {
+  public static ModelLimits read(ByteReader reader, int level) {
     return new ModelLimits(
         reader.eightBytes(),
         reader.fourBytes(),
         reader.fourBytes(),
         reader.fourBytes(),
-        reader.eightBytes());
+        reader.eightBytes(),
+        level >= 3 ? OnlineLimits.read(reader) : OnlineLimits.NONE);
   }
 
-  void writeTo(ByteWriter writer) {
+  void writeTo(ByteWriter writer, int level) {
     writer
         .eightBytes(maxHistoryBytes)
         .fourBytes(maxLeases)
         .fourBytes(maxLeaseKeys)
         .fourBytes(maxTouchedKeys)
         .eightBytes(maxLargeAnswerBytes);
+    if (level >= 3) {
+      online.writeTo(writer);
+    }
   }
 
   /** The part of the state hash that covers the level and its limits. */
   public ItemHash hash(int level) {
-    return new ItemHash(ItemHash.LEVEL).number(level).bytes(encode());
+    return new ItemHash(ItemHash.LEVEL).number(level).bytes(encode(level));
   }
 
   /** The encoded limits. */
-  public Bytes encode() {
-    ByteWriter writer = new ByteWriter(ByteWriter.sizeOf(this::writeTo));
-    writeTo(writer);
+  public Bytes encode(int level) {
+    ByteWriter writer = new ByteWriter(ByteWriter.sizeOf(sizer -> writeTo(sizer, level)));
+    writeTo(writer, level);
     return writer.bytes();
   }
 }

@@ -7,11 +7,17 @@ import raftkv.raft.Bytes;
  * Raises the level of the state, once every member runs a program that knows it. Only the leader
  * proposes it. It changes no entry, may skip levels, and never lowers the level.
  *
- * @param limits take effect only if the state is still at level 1
+ * @param limits take effect only if the state is still at level 1, except for their online part
  */
 public record RaiseLevel(int level, ModelLimits limits) implements KvCommand.Operation {
   /** The newest level that this version knows. */
   public static final int NEWEST = 3;
+
+  /** Returns the raise to a level with that level's default limits. */
+  public static RaiseLevel withDefaults(int level, long historyBytes) {
+    ModelLimits limits = ModelLimits.withHistory(historyBytes);
+    return new RaiseLevel(level, level >= 3 ? limits.with(OnlineLimits.DEFAULTS) : limits);
+  }
 
   static RaiseLevel read(@Nullable RequestIdentity identity, int flags, ByteReader reader) {
     MalformedInput.unless(identity == null, "the raise of a level has no client");
@@ -20,7 +26,7 @@ public record RaiseLevel(int level, ModelLimits limits) implements KvCommand.Ope
       throw MalformedInput.newer("level of the state", level, NEWEST);
     }
     MalformedInput.unless(level > 1, "the state cannot be raised to level " + level);
-    return new RaiseLevel(level, ModelLimits.read(reader));
+    return new RaiseLevel(level, ModelLimits.read(reader, level));
   }
 
   @Override
@@ -35,17 +41,17 @@ public record RaiseLevel(int level, ModelLimits limits) implements KvCommand.Ope
 
   @Override
   public int bodyBytes() {
-    return 1 + limits.encode().length();
+    return 1 + limits.encode(level).length();
   }
 
   @Override
   public void writeTo(ByteWriter writer) {
-    limits.writeTo(writer.oneByte(level));
+    limits.writeTo(writer.oneByte(level), level);
   }
 
   @Override
   public void addTo(ItemHash fingerprint) {
-    fingerprint.number(level).bytes(limits.encode());
+    fingerprint.number(level).bytes(limits.encode(level));
   }
 
   @Override

@@ -29,7 +29,7 @@ public final class HashSum {
     return new StateHash(high, low);
   }
 
-  private void add(long itemHigh, long itemLow) {
+  void add(long itemHigh, long itemLow) {
     low += itemLow;
     high += itemHigh + (Long.compareUnsigned(low, itemLow) < 0 ? 1 : 0);
   }

@@ -1,17 +1,19 @@
 package raftkv.state.store;
 
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.HeapShares;
 import raftkv.raft.Check;
 import raftkv.state.model.ItemHash;
 import raftkv.state.model.KvEntry;
+import raftkv.state.model.Limit;
+import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Rejection;
 
 /**
  * The newest changes of the entries, in log order. A part of the replicated state, so that any node
  * can read the past and tell what has changed. It refers to the entries themselves and copies none.
- * Records lie in chunks that belong to an epoch, so it can be captured in O(1) (ADR 0010). Owned by
- * the loop; a captured {@link View} may be read by any thread.
+ * Capturing it takes constant time, and dropping records logarithmic time ({@link Records}). Owned
+ * by the loop; a captured {@link View} may be read by any thread.
  *
  * <p>Its size is bounded. The oldest records go first, and the changes of one index stay together.
  * The size is counted by fixed numbers, because it decides what the state contains. Changes that
@@ -21,32 +23,20 @@ public final class History {
   private static final long RECORD_BYTES = 64;
   private static final long ENTRY_BYTES = 128;
 
+  /** A record's share of a {@link Chunk}. */
+  private static final long RECORD_HEAP_BYTES = 72;
+
   private final HashSum hash;
-  private final long maxBytes;
-
-  /** {@code chunks[i]} has the records from {@code (firstChunk + i) * Chunk.SIZE} on. */
-  private @Nullable Chunk[] chunks = new Chunk[4];
-
-  private long firstChunk;
-  private long epoch = 1;
-  private long chunksEpoch = 1;
-
+  private final Records records = new Records();
   private final Hold hold = new Hold();
 
-  /** The number of the oldest record in memory. Those before {@link #first} are only held. */
-  private long firstHeld;
+  private long maxBytes;
+  private long maxHeapBytes = Long.MAX_VALUE;
+  private long spareBytes;
 
-  /** The heap that the records from {@link #firstHeld} on added when they were applied. */
-  private long writtenBytes;
-
-  /** The number of the oldest record. Records are numbered as they come, from 0. */
+  /** The number of the oldest record of the state. Earlier ones are only held. */
   private long first;
 
-  /** The number of the next record. */
-  private long next;
-
-  private long bytes;
-  private long heapBytes;
   private long start;
   private long compacted;
   private long completeFrom;
@@ -80,24 +70,26 @@ public final class History {
       return RECORD_BYTES + (before == null ? 0 : ENTRY_BYTES + before.sizeBytes());
     }
 
+    /** Includes the key: after a snapshot is loaded, each version has its own copy. */
     long heapBytes() {
-      return RECORD_BYTES + (before == null ? 0 : before.heapBytes());
+      return RECORD_HEAP_BYTES + (before == null ? 0 : Footprint.indexBytes(before));
+    }
+
+    long storedBytes() {
+      return before == null ? 0 : Footprint.storedBytes(before);
     }
 
     long writtenBytes() {
-      return RECORD_BYTES + (after == null ? 0 : after.heapBytes());
+      return RECORD_BYTES + (after == null ? 0 : Footprint.residentBytes(after));
     }
-  }
-
-  private static Chunk chunk(@Nullable Chunk[] chunks, long firstChunk, long number) {
-    Chunk chunk = chunks[(int) (number / Chunk.SIZE - firstChunk)];
-    return Check.present(chunk, "a change between the first and the end is there");
   }
 
   /** The changes at one log index, by number. Immutable if it was captured. */
   public static final class View {
-    private final @Nullable Chunk[] chunks;
-    private final long firstChunk;
+    private final Records.Table table;
+
+    /** The heap that a node may spend on held changes, and again on caches of the past. */
+    public final long spareBytes;
 
     /** The number of the oldest change. */
     public final long first;
@@ -128,12 +120,12 @@ public final class History {
 
     private View(History history) {
       this.completeFrom = history.completeFrom;
-      this.firstHeld = history.firstHeld;
+      this.firstHeld = history.records.first();
       this.hold = history.hold;
-      this.chunks = history.chunks;
-      this.firstChunk = history.firstChunk;
+      this.table = history.records.table();
+      this.spareBytes = history.spareBytes;
       this.first = history.first;
-      this.end = history.next;
+      this.end = history.records.end();
       this.start = history.start;
       this.oldest = history.oldest();
       this.compacted = history.compacted;
@@ -146,27 +138,27 @@ public final class History {
 
     /** Returns a change by its number. */
     public Change at(long number) {
-      return chunk(chunks, firstChunk, number).change(number);
+      return table.chunkOf(number).change(number);
     }
 
     /** Returns the index of a change by its number. */
     public long indexOf(long number) {
-      return chunk(chunks, firstChunk, number).get(number, Chunk.INDEX);
+      return table.get(number, Chunk.INDEX);
     }
 
     /** Returns the number of the first change at or above the index. */
     public long numberOf(long index) {
-      long low = first;
-      long high = end;
-      while (low < high) {
-        long middle = (low + high) >>> 1;
-        if (indexOf(middle) < index) {
-          low = middle + 1;
-        } else {
-          high = middle;
-        }
+      return table.search(Chunk.INDEX, index, first, end);
+    }
+
+    /** Returns the first change of a key after an index, or null. Scans four bytes per record. */
+    public @Nullable Change nextChange(byte[] key, long index) {
+      int keyHash = Chunk.hashOf(key);
+      Change found = null;
+      for (long from = numberOf(index + 1); found == null && from < end; from = Chunk.endOf(from)) {
+        found = table.chunkOf(from).find(key, keyHash, from, Math.min(end, Chunk.endOf(from)));
       }
-      return low;
+      return found;
     }
   }
 
@@ -179,6 +171,7 @@ public final class History {
   public History(HashSum hash, long maxBytes, long start, long compacted) {
     this.hash = hash;
     this.maxBytes = maxBytes;
+    this.spareBytes = maxBytes;
     this.start = start;
     this.compacted = compacted;
     this.completeFrom = start;
@@ -190,44 +183,54 @@ public final class History {
     return new History(hash, maxBytes, index, 0);
   }
 
+  /** Sets the limits. Until a member has reported its heap, the size of level 2 applies. */
+  public void limit(ModelLimits limits) {
+    maxBytes = limits.online().bound(Limit.HISTORY_BYTES);
+    if (limits.online().heaps().isEmpty()) {
+      maxBytes = Math.min(maxBytes, limits.maxHistoryBytes());
+    } else {
+      maxHeapBytes = HeapShares.maxHistory(limits.online().smallestHeap());
+      spareBytes = HeapShares.minHistory(limits.online().smallestHeap());
+    }
+  }
+
   /** Adds a change, whose index is not below the newest one, and its hash. */
   public void add(Change change) {
     ItemHash item = change.hash();
     hash.add(item);
-    admit(change, item);
+    records.add(change, item);
   }
 
   /** Adds a change from a snapshot, whose hash is already in the sum. */
   public void admit(Change change) {
-    admit(change, change.hash());
-  }
-
-  private void admit(Change change, ItemHash item) {
-    owned(next / Chunk.SIZE).set(next, change, item);
-    next++;
-    bytes += change.sizeBytes();
-    heapBytes += change.heapBytes();
-    writtenBytes += change.writtenBytes();
+    records.add(change, change.hash());
   }
 
   /** Counts growth of the state that changes no key, such as leases, against the {@link Hold}. */
   public void countWritten(long growthBytes) {
-    if (growthBytes > 0 && firstHeld < next) {
-      owned((next - 1) / Chunk.SIZE).addWritten(next - 1, growthBytes);
-      writtenBytes += growthBytes;
-    }
+    records.addWritten(Math.max(0, growthBytes));
   }
 
   /** Drops the oldest changes until the rest fits. Called after each applied entry. */
   public void trim() {
+    trimBefore(oldestWithin(maxBytes, maxHeapBytes));
+    release();
+  }
+
+  /** The index before which changes have to go for the rest to fit. The newest always stay. */
+  public long oldestWithin(long totalBytes, long heapBytes) {
+    long kept = records.firstWithin(Chunk.BYTES, totalBytes, first);
+    kept = records.firstWithin(Chunk.HEAP_BYTES, heapBytes, kept);
+    return kept == first ? oldest() : Math.min(indexOf(kept - 1) + 1, newest());
+  }
+
+  /** Drops the changes before an index, except the newest. This is not a client's compaction. */
+  public void trimBefore(long index) {
     long before = first;
-    while (bytes > maxBytes && indexOf(first) < newest()) {
-      forgetBefore(indexOf(first) + 1);
-    }
+    forgetBefore(Math.min(index, newest()));
     if (first > before) {
       bounds(indexOf(first), compacted);
     }
-    release();
   }
 
   /** Forgets what is in front of the index, because a client has asked for it. */
@@ -252,32 +255,25 @@ public final class History {
   }
 
   private void forgetBefore(long index) {
-    while (first < next && indexOf(first) < index) {
-      Chunk chunk = chunk(chunks, firstChunk, first);
-      hash.subtract(chunk.get(first, Chunk.HASH_HIGH), chunk.get(first, Chunk.HASH_LOW));
-      bytes -= chunk.get(first, Chunk.BYTES);
-      heapBytes -= chunk.get(first, Chunk.HEAP_BYTES);
-      completeFrom = chunk.get(first, Chunk.INDEX) + 1;
-      first++;
+    long kept = records.table().search(Chunk.INDEX, index, first, records.end());
+    if (kept > first) {
+      records.subtractHashes(first, kept, hash);
+      completeFrom = indexOf(kept - 1) + 1;
+      first = kept;
     }
   }
 
   /** Frees the records that have left the state, unless they are held. */
   private void release() {
-    while (firstHeld < first && (!hold.covers(firstHeld) || writtenBytes > maxBytes)) {
-      Chunk chunk = owned(firstHeld / Chunk.SIZE);
-      writtenBytes -= chunk.get(firstHeld, Chunk.WRITTEN_BYTES);
-      chunk.forget(firstHeld);
-      firstHeld++;
-      if (firstHeld % Chunk.SIZE == 0) {
-        dropFirstChunk();
-      }
-    }
+    long wanted = Math.max(records.first(), hold.from());
+    long held =
+        wanted < first ? records.firstWithin(Chunk.WRITTEN_BYTES, spareBytes, wanted) : first;
+    records.freeBefore(Math.min(held, first));
   }
 
   /** The index of the newest change; of the beginning of the history if there is none. */
   public long newest() {
-    return first == next ? oldest() : indexOf(next - 1);
+    return first == records.end() ? oldest() : indexOf(records.end() - 1);
   }
 
   /** The oldest index that can be read. */
@@ -287,8 +283,8 @@ public final class History {
 
   /** Adds the recomputed hashes of all changes and of the bounds to the sum. */
   public void addTo(HashSum sum) {
-    for (long number = first; number < next; number++) {
-      sum.add(chunk(chunks, firstChunk, number).change(number).hash());
+    for (long number = first; number < records.end(); number++) {
+      sum.add(records.table().chunkOf(number).change(number).hash());
     }
     sum.add(hashOfBounds(start, compacted));
   }
@@ -298,9 +294,19 @@ public final class History {
     return new ItemHash(ItemHash.HISTORY).number(start).number(compacted);
   }
 
-  /** The heap that the changes take, with the entries that only they hold. */
+  /** The size of the changes, with the keys and values that they replaced. */
+  public long sizeBytes() {
+    return records.sumFrom(first, Chunk.BYTES);
+  }
+
+  /** The heap that the changes take if large values are on disk. */
   public long heapBytes() {
-    return heapBytes;
+    return records.sumFrom(first, Chunk.HEAP_BYTES);
+  }
+
+  /** The total length of those large values. */
+  public long storedBytes() {
+    return records.sumFrom(first, Chunk.STORED_BYTES);
   }
 
   /** Returns a view of the changes. It is valid on the loop until the next change. */
@@ -310,36 +316,11 @@ public final class History {
 
   /** Captures the changes. After this, chunks are copied before they change. */
   public View capture() {
-    epoch++;
+    records.capture();
     return new View(this);
   }
 
   private long indexOf(long number) {
-    return chunk(chunks, firstChunk, number).get(number, Chunk.INDEX);
-  }
-
-  private Chunk owned(long number) {
-    int at = (int) (number - firstChunk);
-    if (chunksEpoch != epoch || at >= chunks.length) {
-      chunks = Arrays.copyOf(chunks, at < chunks.length ? chunks.length : 2 * chunks.length);
-      chunksEpoch = epoch;
-    }
-    Chunk chunk = chunks[at];
-    if (chunk == null) {
-      chunk = new Chunk(epoch);
-      chunks[at] = chunk;
-    } else if (chunk.epoch != epoch) {
-      chunk = chunk.copy(epoch);
-      chunks[at] = chunk;
-    }
-    return chunk;
-  }
-
-  private void dropFirstChunk() {
-    @Nullable Chunk[] rest = new Chunk[chunks.length];
-    System.arraycopy(chunks, 1, rest, 0, chunks.length - 1);
-    chunks = rest;
-    chunksEpoch = epoch;
-    firstChunk++;
+    return records.table().get(number, Chunk.INDEX);
   }
 }

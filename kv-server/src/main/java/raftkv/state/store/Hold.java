@@ -5,9 +5,9 @@ package raftkv.state.store;
  * watches have read them. Without it, one large delete would push out changes that are only
  * microseconds old. It is local: no hash, result or snapshot depends on it. Owned by the loop.
  *
- * <p>A change is held only while the data written since then fits the history's size limit. Deletes
+ * <p>A change is held only while the data written since then fits a sixteenth of the heap. Deletes
  * write next to nothing, so they can be of any size. Entries and held changes together never take
- * more than an earlier state plus that limit, which is the bound that the history has anyway.
+ * more than an earlier state plus that share.
  */
 public final class Hold {
   private long from = Long.MAX_VALUE;
@@ -24,7 +24,7 @@ public final class Hold {
     from = Long.MAX_VALUE;
   }
 
-  boolean covers(long number) {
-    return number >= from;
+  long from() {
+    return from;
   }
 }

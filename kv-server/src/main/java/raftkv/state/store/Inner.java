@@ -9,7 +9,7 @@ import raftkv.state.model.KvEntry;
 /**
  * An inner node: children in key order, and the number of entries below. A separator stands before
  * each child except the first. It is not larger than any key in the child, and larger than all keys
- * before the child. Its key may have been removed.
+ * before the child. It is always a live key, because nothing would account for a removed one.
  */
 public final class Inner extends Node {
   final Node[] children;
@@ -101,6 +101,9 @@ public final class Inner extends Node {
     Node child = inner.children[at].remove(key, edit);
     inner.children[at] = child;
     inner.count--;
+    if (Arrays.equals(inner.separators[at], key)) {
+      inner.separators[at] = child.firstKey();
+    }
     if (child.size < MIN && inner.size > 1) {
       inner.balance(at > 0 ? at - 1 : 0, edit.epoch);
     }

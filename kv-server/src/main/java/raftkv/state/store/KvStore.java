@@ -20,7 +20,9 @@ public final class KvStore {
   private @Nullable Leaf foundIn;
 
   private int foundAt;
-  private long heapBytes;
+  private long residentBytes;
+  private long indexBytes;
+  private long storedBytes;
 
   public KvStore() {
     root = new Leaf(edit.epoch);
@@ -37,7 +39,7 @@ public final class KvStore {
   public static KvStore bulkLoad(List<KvEntry> ascending) {
     KvStore store = new KvStore();
     for (KvEntry entry : ascending) {
-      store.heapBytes += entry.heapBytes();
+      store.account(entry, 1);
     }
     List<Node> level = new ArrayList<>();
     for (List<KvEntry> part : parts(ascending)) {
@@ -60,9 +62,25 @@ public final class KvStore {
     return root.count();
   }
 
-  /** The heap that the current entries take. Older entries that a capture holds are not counted. */
-  public long heapBytes() {
-    return heapBytes;
+  /** The heap that the current entries take with all values in memory. */
+  public long residentBytes() {
+    return residentBytes;
+  }
+
+  /** The heap that the current entries take if large values are on disk. */
+  public long indexBytes() {
+    return indexBytes;
+  }
+
+  /** The total length of those large values. */
+  public long storedBytes() {
+    return storedBytes;
+  }
+
+  private void account(KvEntry entry, int sign) {
+    residentBytes += sign * Footprint.residentBytes(entry);
+    indexBytes += sign * Footprint.indexBytes(entry);
+    storedBytes += sign * Footprint.storedBytes(entry);
   }
 
   @Nullable
@@ -81,7 +99,10 @@ public final class KvStore {
   @Nullable
   public KvEntry put(KvEntry entry) {
     KvEntry previous = place(entry);
-    heapBytes += entry.heapBytes() - (previous == null ? 0 : previous.heapBytes());
+    account(entry, 1);
+    if (previous != null) {
+      account(previous, -1);
+    }
     return previous;
   }
 
@@ -113,7 +134,7 @@ public final class KvStore {
       return null;
     }
     foundIn = null;
-    heapBytes -= found.heapBytes();
+    account(found, -1);
     root = root.remove(key, edit);
     if (root.size == 1 && root instanceof Inner inner) {
       root = inner.children[0];

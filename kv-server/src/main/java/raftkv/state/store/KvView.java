@@ -1,5 +1,6 @@
 package raftkv.state.store;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KeyRange;
@@ -88,11 +89,20 @@ public final class KvView implements EntrySource {
    * @param history the changes up to this view, which must be one of the live store
    */
   public KvView rolledBack(History.View history, long index) {
+    return rolledBack(history, index, KeyRange.ALL);
+  }
+
+  /** The same for one range. The result must not be read outside it. */
+  public KvView rolledBack(History.View history, long index, KeyRange range) {
     KvStore past = new KvStore(root);
     long first = history.numberOf(index + 1);
     for (long number = history.end - 1; number >= first; number--) {
       History.Change change = history.at(number);
       KvEntry before = change.before();
+      boolean hasEarlierChange = before != null && before.modIndex() > index;
+      if (hasEarlierChange || !range.contains(change.key())) {
+        continue;
+      }
       if (before == null) {
         past.remove(change.key());
       } else {
@@ -100,6 +110,11 @@ public final class KvView implements EntrySource {
       }
     }
     return past.current();
+  }
+
+  /** Returns a view of these entries alone. Their keys have to ascend. */
+  public static KvView of(List<KvEntry> ascending) {
+    return KvStore.bulkLoad(ascending).current();
   }
 
   /** Visits all entries. */

@@ -1,11 +1,14 @@
 package raftkv.state.store;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import raftkv.raft.Bytes;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
 
@@ -17,13 +20,16 @@ public final class Overlay implements EntrySource {
   private final NavigableMap<byte[], Change> changes = new TreeMap<>(Arrays::compareUnsigned);
   private final EntrySource below;
 
+  /** Changes are sorted only when they are read, which those of a plain range delete never are. */
+  private final List<Change> unsorted = new ArrayList<>();
+
   /**
    * How the overlay differs at a key.
    *
    * @param entry the entry to see; null if there is none
    * @param existsBelow whether the entries below contain the key
    */
-  private record Change(@Nullable KvEntry entry, boolean existsBelow) {
+  private record Change(Bytes key, @Nullable KvEntry entry, boolean existsBelow) {
     int countDifference() {
       return (entry == null ? 0 : 1) - (existsBelow ? 1 : 0);
     }
@@ -35,11 +41,19 @@ public final class Overlay implements EntrySource {
 
   /** Sets the entry of a key; null removes it. */
   public void set(byte[] key, @Nullable KvEntry entry, boolean existsBelow) {
-    changes.put(key, new Change(entry, existsBelow));
+    unsorted.add(new Change(Bytes.wrap(key), entry, existsBelow));
+  }
+
+  private void sort() {
+    for (Change change : unsorted) {
+      changes.put(change.key.array(), change);
+    }
+    unsorted.clear();
   }
 
   @Override
   public @Nullable KvEntry get(byte[] key) {
+    sort();
     Change change = changes.get(key);
     return change == null ? below.get(key) : change.entry;
   }
@@ -61,6 +75,7 @@ public final class Overlay implements EntrySource {
   }
 
   private NavigableMap<byte[], Change> within(KeyRange range) {
+    sort();
     byte[] end = range.end();
     if (range.isEmpty()) {
       return new TreeMap<>(Arrays::compareUnsigned);

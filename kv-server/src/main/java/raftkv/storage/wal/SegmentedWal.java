@@ -189,6 +189,11 @@ public final class SegmentedWal implements LogStore {
   }
 
   @Override
+  public long freeDiskBytes() {
+    return preparer.freeBytes();
+  }
+
+  @Override
   public @Nullable Shortage shortage() {
     Shortage stalled = stalledBy;
     return stalled == null ? preparer.shortage() : stalled;

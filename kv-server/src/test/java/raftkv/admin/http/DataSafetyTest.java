@@ -102,6 +102,7 @@ class DataSafetyTest {
         0,
         List.of(members),
         new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
-        new NodeStatus.TurnStatus(0, 0, 0, 0));
+        new NodeStatus.TurnStatus(0, 0, 0, 0),
+        NodeStatus.StoreStatus.UNKNOWN);
   }
 }

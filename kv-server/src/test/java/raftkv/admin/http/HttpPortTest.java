@@ -36,7 +36,7 @@ class HttpPortTest {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             Set.of("kv1.Example"),
             RequestThreads.of("http-test", 4),
-            new MonitoringPages("1.2", new Metrics(new CallMetrics(() -> 0), forces, 7, () -> 9)),
+            new MonitoringPages("1.2", new Metrics(new CallMetrics(() -> 0), forces, () -> 9)),
             null);
   }
 

@@ -42,7 +42,7 @@ class SecuredPortTest {
             Set.of(),
             RequestThreads.of("http-test", 4),
             new MonitoringPages(
-                "1.2", new Metrics(new CallMetrics(() -> 0), new DurationHistogram(), 7, () -> 9)),
+                "1.2", new Metrics(new CallMetrics(() -> 0), new DurationHistogram(), () -> 9)),
             one);
   }
 

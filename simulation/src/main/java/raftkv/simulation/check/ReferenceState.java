@@ -27,13 +27,17 @@ import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.LeaseTick;
 import raftkv.state.model.LeaseTimes;
+import raftkv.state.model.Limit;
 import raftkv.state.model.ModelLimits;
+import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RangeResult;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.RevokeLease;
+import raftkv.state.model.SetLimits;
+import raftkv.state.model.TrimHistory;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnResult;
@@ -72,6 +76,7 @@ final class ReferenceState {
   private int first;
   private int counted;
   private long historyBytes;
+  private long historyHeapBytes;
   private long raisedAt;
   private long oldest;
   private long compacted;
@@ -129,6 +134,11 @@ final class ReferenceState {
       return compact(compact.oldest());
     } else if (command instanceof RaiseLevel raise) {
       return raise(raise.level(), raise.limits());
+    } else if (command instanceof SetLimits set) {
+      limits = modelLimits().with(set.change());
+      return new SetLimits.Done(index, false);
+    } else if (command instanceof TrimHistory trim) {
+      return trim(trim.oldest());
     }
     throw new IllegalStateException("no model of " + command);
   }
@@ -531,6 +541,9 @@ final class ReferenceState {
   }
 
   private RaiseLevel.Done raise(int target, ModelLimits agreed) {
+    if (limits != null && target > level) {
+      limits = limits.with(agreed.online());
+    }
     level = Math.max(level, target);
     if (limits == null) {
       limits = agreed;
@@ -540,6 +553,13 @@ final class ReferenceState {
       counted = first;
     }
     return new RaiseLevel.Done(index, false);
+  }
+
+  private TrimHistory.Done trim(long wanted) {
+    while (first < changes.size() && changes.get(first).index() < Math.min(wanted, newest())) {
+      forgetOldest();
+    }
+    return new TrimHistory.Done(index, false);
   }
 
   private Compact.Done compact(long wanted) throws Rejection {
@@ -575,16 +595,39 @@ final class ReferenceState {
     for (; counted < changes.size(); counted++) {
       leave(changes.get(counted));
       historyBytes += sizeBytes(changes.get(counted));
+      historyHeapBytes += heapBytes(changes.get(counted));
     }
-    while (historyBytes > agreed.maxHistoryBytes() && changes.get(first).index() < newest()) {
-      forgetBefore(changes.get(first).index() + 1);
-      oldest = changes.get(first).index();
+    while (isHistoryTooLarge(agreed) && changes.get(first).index() < newest()) {
+      forgetOldest();
     }
+  }
+
+  private boolean isHistoryTooLarge(ModelLimits agreed) {
+    OnlineLimits online = agreed.online();
+    return historyBytes > online.bound(Limit.HISTORY_BYTES)
+        || (online.heaps().isEmpty() && historyBytes > agreed.maxHistoryBytes())
+        || online.heaps().values().stream().anyMatch(heap -> historyHeapBytes > heap / 4);
+  }
+
+  /** The fixed sizes of ADR 62. */
+  private static long heapBytes(History.Change change) {
+    KvEntry before = change.before();
+    if (before == null) {
+      return 72;
+    }
+    int valueBytes = before.value().bytes().length();
+    return 72L + 112 + before.key().length() + (valueBytes < 512 ? valueBytes : 32);
+  }
+
+  private void forgetOldest() {
+    forgetBefore(changes.get(first).index() + 1);
+    oldest = changes.get(first).index();
   }
 
   private void forgetBefore(long wanted) {
     for (; first < changes.size() && changes.get(first).index() < wanted; first++) {
       historyBytes -= sizeBytes(changes.get(first));
+      historyHeapBytes -= heapBytes(changes.get(first));
     }
   }
 

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LeaseBook;
+import raftkv.ports.LimitBook;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateImage;
@@ -20,7 +21,6 @@ import raftkv.raft.NodeId;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvValue;
-import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
 
@@ -139,7 +139,7 @@ final class ObservedStateMachine implements StateMachine {
 
   @Override
   public Bytes raiseCommand(int level) {
-    return CommandCodec.encode(new RaiseLevel(level, ModelLimits.withHistory(HISTORY_BYTES)));
+    return CommandCodec.encode(RaiseLevel.withDefaults(level, HISTORY_BYTES));
   }
 
   @Override
@@ -165,6 +165,16 @@ final class ObservedStateMachine implements StateMachine {
   @Override
   public long dataBytes() {
     return machine.dataBytes();
+  }
+
+  @Override
+  public long storedValueBytes() {
+    return machine.storedValueBytes();
+  }
+
+  @Override
+  public @Nullable LimitBook limitBook() {
+    return machine.limitBook();
   }
 
   @Override

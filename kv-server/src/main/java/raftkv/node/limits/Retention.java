@@ -1,0 +1,41 @@
+package raftkv.node.limits;
+
+import raftkv.ports.HeapShares;
+import raftkv.ports.LimitBook;
+
+/** The rules for dropping history (ADR 63). Each returns the oldest revision to keep. */
+final class Retention {
+  private static final long UNLIMITED = Long.MAX_VALUE;
+
+  /** Dropping less would not save a disk, and would cancel watches. */
+  private static final long MIN_BYTES_ON_FULL_DISK = 32L << 20;
+
+  /**
+   * Dropped values leave the disk two checkpoints later. Until then the node writes about five
+   * times a checkpoint's size, which is three times the state's heap, and a small state more.
+   */
+  private static final long RESERVE_PER_HEAP_BYTE = 3;
+
+  private static final long MIN_RESERVE_BYTES = 256L << 20;
+
+  /** History shrinks gradually as the free space approaches the reserve. */
+  private static final long HISTORY_PER_FREE_BYTE = 4;
+
+  private Retention() {}
+
+  /** A quiet cluster keeps expired changes, so that yesterday's watch can resume. */
+  static long byAge(LimitBook book, long expiredRevision) {
+    long allowance = HeapShares.minHistory(book.smallestHeap());
+    return Math.min(expiredRevision, book.oldestWithin(allowance, UNLIMITED));
+  }
+
+  static long byMemory(LimitBook book, long indexBytes) {
+    return book.oldestWithin(UNLIMITED, HeapShares.history(book.smallestHeap(), indexBytes));
+  }
+
+  static long byDisk(LimitBook book, long freeBytes, long stateHeapBytes) {
+    long spare = freeBytes - MIN_RESERVE_BYTES - RESERVE_PER_HEAP_BYTE * stateHeapBytes;
+    long allowed = Math.min(spare, UNLIMITED / HISTORY_PER_FREE_BYTE) * HISTORY_PER_FREE_BYTE;
+    return book.oldestWithin(Math.max(MIN_BYTES_ON_FULL_DISK, allowed), UNLIMITED);
+  }
+}

@@ -1,0 +1,37 @@
+package raftkv.ports;
+
+import raftkv.raft.Bytes;
+import raftkv.raft.NodeId;
+
+/**
+ * The replicated limits and the history, from level 3 on, as far as a node acts on them. Used on
+ * the loop, and valid until the next entry is applied.
+ */
+public interface LimitBook {
+  /** The heap that a member reported last; 0 if it never did. */
+  long heapOf(NodeId member);
+
+  /** The smallest reported heap; {@link Long#MAX_VALUE} before the first report. */
+  long smallestHeap();
+
+  /** Whether the live data exceeds the quota that an operator has set. */
+  boolean exceedsQuota();
+
+  /** How long history is kept. */
+  long historyNanos();
+
+  /** The oldest revision that can be read. */
+  long oldestRevision();
+
+  /** The revision of the newest change. */
+  long newestRevision();
+
+  /** The oldest revision that remains if history is cut to a total size and a size on the heap. */
+  long oldestWithin(long totalBytes, long heapBytes);
+
+  /** The command that records a member's heap. */
+  Bytes reportCommand(NodeId member, long heapBytes);
+
+  /** The command that drops the history before a revision. */
+  Bytes trimCommand(long oldestRevision);
+}

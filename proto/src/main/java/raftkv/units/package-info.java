@@ -1,0 +1,5 @@
+/** How sizes are written in the options of server and command line. Knows neither of them. */
+@NullMarked
+package raftkv.units;
+
+import org.jspecify.annotations.NullMarked;
