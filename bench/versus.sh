@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # Compares the throughput of small puts and gets with that of another version, in interleaved pairs.
 #
-#   bench/versus.sh [--pairs N] [--seconds N] [--warm-up N] TREE
+#   bench/versus.sh [--pipelined] [--pairs N] [--seconds N] [--warm-up N] TREE
 #
-#   TREE       a built source tree of the other version
-#   --pairs    pairs per operation (default 5, which takes about four minutes)
-#   --seconds  length of each measurement (default 4)
-#   --warm-up  seconds of puts per cluster before the first pair, after half as many of gets (default 30)
+#   TREE         a built source tree of the other version, such as "$(demo/build-release.sh fb9f2d8)"
+#   --pipelined  compare pipelined puts with 256 in flight, instead of unary puts and gets with 64
+#   --pairs      pairs per operation (default 5, which takes about four minutes)
+#   --seconds    length of each measurement (default 4)
+#   --warm-up    seconds of puts per cluster before the first pair, after half as many of gets (default 30)
 #
-# Both clusters stay up, and this tree's client loads one at a time with 64 requests in flight. Prints the
+# Both clusters stay up, and this tree's client loads one at a time with 256-byte values. Prints the
 # ratio of this version to the other for each pair, and the medians. The output is also in bench_versus.log.
 set -euo pipefail
 
@@ -20,11 +21,14 @@ warm_up=30
 other=
 keys=100000
 value_bytes=256
+operations=(put get)
+client=(--target raftkv-client --in-flight 64)
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
 while [ $# -gt 0 ]; do
   case $1 in
+    --pipelined) operations=(put) client=(--target raftkv-pipeline --in-flight 256) ;;
     --pairs) pairs=${2:?}; shift ;;
     --seconds) seconds=${2:?}; shift ;;
     --warm-up) warm_up=${2:?}; shift ;;
@@ -58,7 +62,7 @@ start_version() {
 
 # load NAME OPERATION OPTION...
 load() {
-  KV_ENDPOINTS=${endpoints[$1]} put_load "$1" --target raftkv-client --in-flight 64 --operation "${@:2}"
+  KV_ENDPOINTS=${endpoints[$1]} put_load "$1" "${client[@]}" --operation "${@:2}"
   rate[$1]=$(line_of "$1" result | sed 's/,//g; s/ .*//')
 }
 
@@ -70,11 +74,11 @@ start_version this "$home" 0
 start_version other "$other" 3
 for name in this other; do
   load $name put --ops $keys
-  load $name get --seconds $(((warm_up + 1) / 2))
+  if [ "${operations[-1]}" = get ]; then load $name get --seconds $(((warm_up + 1) / 2)); fi
   load $name put --seconds "$warm_up"
 done
 
-for operation in put get; do
+for operation in "${operations[@]}"; do
   ratios=()
   for ((pair = 1; pair <= pairs; pair++)); do
     if ((pair % 2)); then order='this other'; else order='other this'; fi
