@@ -68,10 +68,10 @@ port_is_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
 # free_ports COUNT: sets ports, numbered from 1.
 free_ports() {
-  local port=9201
+  local port=${first_port:-9201}
   ports=()
   while [ ${#ports[@]} -lt "$1" ]; do
-    if [ $port -gt 9999 ]; then echo "no free ports from 9201 on" >&2; return 1; fi
+    if [ $port -gt 9999 ]; then echo "no free ports below 10000" >&2; return 1; fi
     if port_is_free $port; then ports[${#ports[@]} + 1]=$port; fi
     port=$((port + 1))
   done
@@ -114,6 +114,15 @@ system_up() {
   for id in "${client_ports[@]}"; do addresses+=("127.0.0.1:$id"); done
   endpoints=$(joined , "${addresses[@]}")
 }
+
+# system_prepare NAME: starts nothing, but writes a start script for each node and the endpoints to $work.
+# etcd gets ports of its own, so that a stopped cluster of another system can start again beside it.
+system_prepare() (
+  if [ "$1" = etcd ]; then first_port=9601; else first_port=9501; fi
+  spawn() { echo "exec $(printf '%q ' "${@:2}")" >"$work/node$1.sh"; }
+  system_up "$1"
+  echo "$endpoints" >"$work/endpoints"
+)
 
 # Kills what system_up started, and removes its data: nothing of it is needed any more.
 system_down() {

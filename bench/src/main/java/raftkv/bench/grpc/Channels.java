@@ -9,6 +9,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
@@ -17,7 +18,7 @@ import raftkv.bench.target.Failure;
 /** Connections with the settings that every gRPC target has, those of kv-client. */
 public final class Channels implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 4 * 1024 * 1024;
-  private static final int FIXED_WINDOW_BYTES = 512 * 1024;
+  private static final int CANCEL_TIMEOUT_SECONDS = 60;
 
   private final MultiThreadIoEventLoopGroup loop =
       new MultiThreadIoEventLoopGroup(
@@ -35,11 +36,14 @@ public final class Channels implements AutoCloseable {
    * A connection that accepts responses of any size. Its flow-control window is fixed, so what the
    * caller does not read stays on the server.
    */
-  public ManagedChannel openForLargeResponses(String endpoint) {
+  public ManagedChannel openForLargeResponses(String endpoint, int windowBytes) {
     return build(
-        builder(endpoint)
-            .maxInboundMessageSize(Integer.MAX_VALUE)
-            .flowControlWindow(FIXED_WINDOW_BYTES));
+        builder(endpoint).maxInboundMessageSize(Integer.MAX_VALUE).flowControlWindow(windowBytes));
+  }
+
+  /** The thread of all connections. */
+  public ScheduledExecutorService loop() {
+    return loop;
   }
 
   private NettyChannelBuilder builder(String endpoint) {
@@ -63,6 +67,18 @@ public final class Channels implements AutoCloseable {
   static Failure failure(Throwable thrown) {
     Status status = Status.fromThrowable(thrown);
     return Failure.unknown(status.getCode().name());
+  }
+
+  /** Like {@link #close}, but keeps the thread until the calls in flight are cancelled. */
+  public void closeAfterCancellingCalls() {
+    try {
+      for (ManagedChannel channel : channels) {
+        channel.shutdownNow().awaitTermination(CANCEL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    close();
   }
 
   @Override

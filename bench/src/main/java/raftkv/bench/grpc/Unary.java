@@ -7,13 +7,14 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.bench.target.Target;
 
 /** Unary gRPC calls with deadlines. */
-final class Unary {
+public final class Unary {
   private static final long TIMEOUT_SECONDS = 10;
 
   private Unary() {}
@@ -27,6 +28,31 @@ final class Unary {
       Target.Ending ending) {
     ClientCall<Q, A> call = channel.newCall(method, options());
     ClientCalls.asyncUnaryCall(call, question, new Answer<>(value, ending));
+  }
+
+  /** Starts a call. The future completes on the connection's thread. */
+  public static <Q, R> CompletableFuture<R> send(
+      ManagedChannel channel, MethodDescriptor<Q, R> method, Q request, long timeoutSeconds) {
+    CompletableFuture<R> response = new CompletableFuture<>();
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS);
+    ClientCalls.asyncUnaryCall(
+        channel.newCall(method, options),
+        request,
+        new StreamObserver<>() {
+          @Override
+          public void onNext(R value) {
+            response.complete(value);
+          }
+
+          @Override
+          public void onError(Throwable failure) {
+            response.completeExceptionally(failure);
+          }
+
+          @Override
+          public void onCompleted() {}
+        });
+    return response;
   }
 
   /** Makes a call and waits for its answer. */

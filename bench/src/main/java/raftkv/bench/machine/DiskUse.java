@@ -49,11 +49,11 @@ public final class DiskUse implements AutoCloseable {
   }
 
   /** The total size of the files. Files that are deleted meanwhile count as empty. */
-  private static long bytesIn(Path directory) {
+  public static long bytesIn(Path directory) {
     File[] files = directory.toFile().listFiles();
     long bytes = 0;
     for (File file : files == null ? new File[0] : files) {
-      bytes += file.length();
+      bytes += file.isDirectory() ? bytesIn(file.toPath()) : file.length();
     }
     return bytes;
   }

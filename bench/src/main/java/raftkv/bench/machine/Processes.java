@@ -72,7 +72,7 @@ public final class Processes implements AutoCloseable {
   }
 
   /** Removes a directory and its contents, if it exists. */
-  static void remove(Path directory) {
+  public static void remove(Path directory) {
     if (!Files.exists(directory)) {
       return;
     }

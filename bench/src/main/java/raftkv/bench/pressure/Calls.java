@@ -6,46 +6,28 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import raftkv.bench.grpc.Channels;
+import raftkv.bench.grpc.Unary;
 
 /** Makes gRPC calls on a connection with its own thread. Thread-safe. */
 final class Calls implements AutoCloseable {
   /** Bounds every wait in this package. */
   static final long TIMEOUT_SECONDS = 60;
 
+  private static final int WINDOW_BYTES = 512 * 1024;
+
   private final Channels channels = new Channels();
   private final ManagedChannel channel;
 
   Calls(String endpoint) {
-    channel = channels.openForLargeResponses(endpoint);
+    channel = channels.openForLargeResponses(endpoint, WINDOW_BYTES);
   }
 
   <Q, R> CompletableFuture<R> unary(MethodDescriptor<Q, R> method, Q request) {
-    CompletableFuture<R> response = new CompletableFuture<>();
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    ClientCalls.asyncUnaryCall(
-        channel.newCall(method, options),
-        request,
-        new StreamObserver<>() {
-          @Override
-          public void onNext(R value) {
-            response.complete(value);
-          }
-
-          @Override
-          public void onError(Throwable failure) {
-            response.completeExceptionally(failure);
-          }
-
-          @Override
-          public void onCompleted() {}
-        });
-    return response;
+    return Unary.send(channel, method, request, TIMEOUT_SECONDS);
   }
 
   /** Opens a stream that reads all responses and is expected to stay open. */
@@ -99,15 +81,6 @@ final class Calls implements AutoCloseable {
 
   @Override
   public void close() {
-    if (channel.isShutdown()) {
-      return;
-    }
-    try {
-      // Cancelling the calls needs the connection's thread.
-      channel.shutdownNow().awaitTermination(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    channels.close();
+    channels.closeAfterCancellingCalls();
   }
 }

@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Locale;
 
 /** Tables in Markdown, and figures as they stand there: three digits that mean something. */
-final class Markdown {
+public final class Markdown {
   /** Where nothing was measured. */
   static final String NOTHING = "–";
 
   private Markdown() {}
 
   /** A heading, and a table with a line for each row. */
-  static List<String> table(String title, List<String> head, List<List<String>> rows) {
+  public static List<String> table(String title, List<String> head, List<List<String>> rows) {
     List<String> lines = new ArrayList<>(List.of("", "### " + title, "", row(head)));
     lines.add(row(Collections.nCopies(head.size(), "---")));
     rows.forEach(row -> lines.add(row(row)));
@@ -24,7 +24,7 @@ final class Markdown {
     return "| " + String.join(" | ", cells) + " |";
   }
 
-  static String number(double value) {
+  public static String number(double value) {
     double size = Math.abs(value);
     if (size >= 100 || value == Math.rint(value)) {
       return String.format(Locale.ROOT, "%,.0f", value);

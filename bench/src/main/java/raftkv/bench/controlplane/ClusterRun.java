@@ -1,0 +1,120 @@
+package raftkv.bench.controlplane;
+
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.util.Set;
+
+/** Runs the phases on one cluster. After a failed phase, it restarts what is down and continues. */
+record ClusterRun(Settings settings, String system, Size size, Results results) {
+  /** The phases that fail on a rejected write or an election. The others only report them. */
+  private static final Set<Phase> STEADY =
+      Set.of(Phase.COLD, Phase.WARM_UP, Phase.UPDATES, Phase.WATCHERS, Phase.LIST, Phase.HISTORY);
+
+  /** An estimate per node for the log and the history. */
+  private static final double OVERHEAD_GB = 2;
+
+  void runIn(Path parent) {
+    Path directory = parent.resolve(system);
+    try {
+      if (!Nodes.existIn(directory)) {
+        checkFreeDisk(parent);
+      }
+      try (Cluster cluster = Cluster.open(settings, system, directory)) {
+        runPhases(cluster);
+      }
+    } catch (IOException | RuntimeException failure) {
+      Figures figures = new Figures();
+      figures.fail(describe(failure));
+      results.add(system, size.name(), "setup", figures);
+    }
+  }
+
+  private void checkFreeDisk(Path parent) throws IOException {
+    double dataGb = Math.min(settings.diskCapGb, size.keys() / 1e9 * settings.valueBytes);
+    double nodeGb = Math.min(settings.diskCapGb, 2 * dataGb + OVERHEAD_GB);
+    long neededGb = Math.round(nodeGb * (settings.has(Phase.BACKUP) ? 4 : 3));
+    long freeGb = parent.toFile().getUsableSpace() / 1_000_000_000;
+    if (freeGb < neededGb) {
+      throw new IOException(
+          parent + " has " + freeGb + " GB free, and " + neededGb + " GB are needed");
+    }
+  }
+
+  private void runPhases(Cluster cluster) throws IOException {
+    boolean ours = system.equals(Settings.RAFTKV);
+    if (settings.has(Phase.COLD)) {
+      cluster.nodes.kill(cluster.nodes.ids());
+    }
+    if (ours && settings.historySize != null) {
+      cluster.startAll();
+      cluster.cli("limits", "--history-size", settings.historySize);
+    }
+    for (Phase.Step step : settings.steps()) {
+      if (ours || !step.phase().isRecovery()) {
+        results.add(system, size.name(), step.phase().label(), measure(cluster, step));
+      }
+    }
+  }
+
+  private Figures measure(Cluster cluster, Phase.Step step) throws IOException {
+    Figures figures = new Figures();
+    long start = System.nanoTime();
+    boolean usesNodes = step.phase() != Phase.RESTORE;
+    try {
+      if (usesNodes) {
+        cluster.startAll();
+        long term = cluster.term();
+        run(cluster, step, figures);
+        figures.put(Figures.ELECTIONS, (double) (cluster.term() - term));
+      } else {
+        run(cluster, step, figures);
+      }
+    } catch (IOException | RuntimeException failure) {
+      figures.fail(describe(failure));
+    }
+    if (usesNodes) {
+      cluster.report(figures);
+    }
+    if (STEADY.contains(step.phase())) {
+      figures.failUnlessZero(Figures.REJECTED);
+      figures.failUnlessZero(Figures.ELECTIONS);
+    }
+    figures.note("took " + Math.round(Figures.secondsSince(start)) + " s");
+    return figures;
+  }
+
+  private void run(Cluster cluster, Phase.Step step, Figures figures) throws IOException {
+    if (cluster.pods.count() == 0 && step.phase() != Phase.COLD && step.phase() != Phase.LOAD) {
+      throw new IllegalStateException("there are no keys: run the phase load first");
+    }
+    WritePhases writes = new WritePhases(cluster, figures);
+    ReadPhases reads = new ReadPhases(cluster, figures);
+    RestartPhases restarts = new RestartPhases(cluster, figures);
+    RecoveryPhases recovery = new RecoveryPhases(cluster, figures);
+    switch (step.phase()) {
+      case COLD -> writes.cold();
+      case LOAD -> writes.load(size);
+      case WARM_UP, UPDATES -> writes.updates(step.seconds());
+      case WATCHERS -> writes.watchers(step.seconds());
+      case LIST -> reads.list(step.seconds());
+      case HISTORY -> reads.history(step.seconds());
+      case VERIFY -> reads.verifyAll();
+      case SIGTERM -> restarts.sigterm();
+      case RESTART -> restarts.restartFollower();
+      case RESTART_ALL -> restarts.restartAll();
+      case CRASH -> recovery.crash();
+      case LAG -> recovery.lag(step.seconds());
+      case LAG_SNAPSHOT -> recovery.lagBeyondLog();
+      case WIPE -> recovery.wipe();
+      case BACKUP -> recovery.backup();
+      case RESTORE -> recovery.restore();
+    }
+  }
+
+  /** The message of a file system's exception is only a path. */
+  private static String describe(Exception failure) {
+    String message = failure.getMessage();
+    return message == null || failure instanceof FileSystemException ? failure.toString() : message;
+  }
+}

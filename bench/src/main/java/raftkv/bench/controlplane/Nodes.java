@@ -1,0 +1,228 @@
+package raftkv.bench.controlplane;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import raftkv.bench.machine.Processes;
+
+/**
+ * The processes of one cluster. Their directory holds a start script, a process id, the output and
+ * the data of each, so that a later run can take them over. Thread-safe, because a shutdown hook
+ * closes it.
+ */
+final class Nodes implements AutoCloseable {
+  private static final long ETCD_QUOTA_BYTES = 32L << 30;
+  private static final String PREPARE =
+      """
+      set -eu
+      home=$1 work=$2 nodes=$4 ETCD_OPTS="--quota-backend-bytes $6 ${ETCD_OPTS:-}"
+      . "$home/bench/systems.sh"
+      system_is_there "$3" || { echo "no $3: run bench/peers.sh $3" >&2; exit 1; }
+      home=$5 system_prepare "$3"
+      """;
+
+  final Path directory;
+  final List<String> endpoints;
+  private final Settings settings;
+  private final Map<Integer, ProcessHandle> running = new TreeMap<>();
+  private final List<Process> tools = new ArrayList<>();
+  private boolean closed;
+
+  /** Prepares a new cluster, or finds the one in the directory. Starts no node. */
+  Nodes(Settings settings, String system, int count, Path directory) throws IOException {
+    this.settings = settings;
+    this.directory = directory;
+    if (!existIn(directory)) {
+      prepare(system, count);
+    }
+    endpoints = List.of(Files.readString(directory.resolve("endpoints")).strip().split(",", -1));
+    if (settings.heap != null) {
+      Files.writeString(heapFile(), settings.heap);
+    }
+    for (int id = 1; id <= count; id++) {
+      adopt(id);
+    }
+  }
+
+  /** Prepares a raftkv cluster of one node with the same heap, beside this one. */
+  Nodes singleSibling(String name) throws IOException {
+    Nodes sibling = new Nodes(settings, Settings.RAFTKV, 1, directory.resolveSibling(name));
+    if (Files.exists(heapFile())) {
+      Files.writeString(sibling.heapFile(), Files.readString(heapFile()));
+    }
+    return sibling;
+  }
+
+  static boolean existIn(Path directory) {
+    return Files.exists(directory.resolve("endpoints"));
+  }
+
+  private void prepare(String system, int count) throws IOException {
+    // Fails if the directory exists, because closing deletes it.
+    Files.createDirectory(directory);
+    List<String> command =
+        Stream.of(
+                "bash",
+                "-c",
+                PREPARE,
+                "bash",
+                settings.home,
+                directory,
+                system,
+                count,
+                settings.programs(),
+                ETCD_QUOTA_BYTES)
+            .map(String::valueOf)
+            .toList();
+    if (new ProcessBuilder(command).inheritIO().start().onExit().join().exitValue() != 0) {
+      Processes.remove(directory);
+      throw new IOException("cannot prepare a cluster of " + system);
+    }
+  }
+
+  /** The process id may belong to another program by now. */
+  private void adopt(int id) throws IOException {
+    if (Files.exists(file(id, ".pid"))) {
+      ProcessHandle.of(Long.parseLong(Files.readString(file(id, ".pid"))))
+          .filter(process -> process.info().commandLine().orElse("").contains(data(id).toString()))
+          .ifPresent(process -> running.put(id, process));
+    }
+  }
+
+  List<Integer> ids() {
+    return IntStream.rangeClosed(1, endpoints.size()).boxed().toList();
+  }
+
+  Path data(int id) {
+    return file(id, "");
+  }
+
+  Path output(int id) {
+    return file(id, ".out");
+  }
+
+  private Path heapFile() {
+    return directory.resolve("heap");
+  }
+
+  private Path file(int id, String suffix) {
+    return directory.resolve("node" + id + suffix);
+  }
+
+  synchronized List<Long> pids() {
+    return running.values().stream().map(ProcessHandle::pid).toList();
+  }
+
+  /** The nodes that have exited without being stopped. */
+  synchronized List<Integer> exited() {
+    return running.entrySet().stream()
+        .filter(node -> !node.getValue().isAlive())
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  synchronized void startStopped() throws IOException {
+    exited().forEach(running::remove);
+    for (int id : ids()) {
+      if (!running.containsKey(id)) {
+        Process node = builder(List.of("bash", file(id, ".sh").toString()), output(id)).start();
+        running.put(id, node.toHandle());
+        Files.writeString(file(id, ".pid"), Long.toString(node.pid()));
+      }
+    }
+  }
+
+  /** Starts {@code kv-cli} or a tool of {@code kv-server}, without the nodes' profiling options. */
+  synchronized Process startTool(Path output, String program, String... arguments)
+      throws IOException {
+    List<String> command = new ArrayList<>(List.of(arguments));
+    command.add(0, settings.programs().resolve("bin").resolve(program).toString());
+    ProcessBuilder builder = builder(command, output);
+    builder.environment().remove("KV_JAVA_OPTS");
+    Process tool = builder.start();
+    tools.add(tool);
+    return tool;
+  }
+
+  private ProcessBuilder builder(List<String> command, Path output) throws IOException {
+    if (closed) {
+      throw new IOException("the benchmark is shutting down");
+    }
+    ProcessBuilder builder =
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectInput(new File("/dev/null"))
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
+    if (Files.exists(heapFile())) {
+      builder.environment().put("KV_HEAP", Files.readString(heapFile()));
+    }
+    return builder;
+  }
+
+  /** Sends SIGTERM and waits for the exit. Kills the node and throws if that takes a minute. */
+  synchronized void terminate(int id) {
+    ProcessHandle node = running.remove(id);
+    if (node != null) {
+      node.destroy();
+      try {
+        node.onExit().orTimeout(1, TimeUnit.MINUTES).join();
+      } finally {
+        node.destroyForcibly();
+      }
+    }
+  }
+
+  /** Sends SIGKILL and waits for the exits. */
+  synchronized void kill(List<Integer> ids) {
+    List<ProcessHandle> nodes = ids.stream().map(running::remove).filter(Objects::nonNull).toList();
+    nodes.forEach(ProcessHandle::destroyForcibly);
+    nodes.forEach(node -> node.onExit().join());
+  }
+
+  /** Kills all nodes and deletes their data directories. */
+  synchronized void wipeAll() {
+    kill(ids());
+    ids().forEach(id -> Processes.remove(data(id)));
+  }
+
+  @Override
+  public synchronized void close() throws IOException {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    tools.forEach(tool -> tool.destroyForcibly().onExit().join());
+    if (settings.keep() != Settings.Keep.RUNNING) {
+      kill(ids());
+    }
+    if (settings.keepsData()) {
+      return;
+    }
+    try {
+      if (settings.keep() == Settings.Keep.LOGS) {
+        saveLogs();
+      }
+    } finally {
+      Processes.remove(directory);
+    }
+  }
+
+  private void saveLogs() throws IOException {
+    Path logs = Files.createDirectory(Path.of(directory + "-logs-" + System.currentTimeMillis()));
+    try (DirectoryStream<Path> outputs = Files.newDirectoryStream(directory, "*.out")) {
+      for (Path output : outputs) {
+        Files.move(output, logs.resolve(output.getFileName()));
+      }
+    }
+  }
+}

@@ -1,0 +1,50 @@
+package raftkv.bench.controlplane;
+
+import java.util.Locale;
+
+/** The phases that {@link Settings} describes. */
+enum Phase {
+  COLD,
+  LOAD,
+  WARM_UP,
+  UPDATES,
+  WATCHERS,
+  LIST,
+  HISTORY,
+  SIGTERM,
+  RESTART,
+  RESTART_ALL,
+  VERIFY,
+  CRASH,
+  LAG,
+  LAG_SNAPSHOT,
+  WIPE,
+  BACKUP,
+  RESTORE;
+
+  /** A phase and its duration, which phases with a fixed amount of work ignore. */
+  record Step(Phase phase, int seconds) {}
+
+  private static final int HISTORY_SECONDS = 600;
+
+  /** Parses {@code NAME} or {@code NAME:SECONDS}. */
+  static Step parse(String text, int defaultSeconds) {
+    for (Phase phase : values()) {
+      if (text.equals(phase.label())) {
+        return new Step(phase, phase == HISTORY ? HISTORY_SECONDS : defaultSeconds);
+      }
+      if (text.matches(phase.label() + ":[1-9]\\d{0,5}")) {
+        return new Step(phase, Integer.parseInt(text.substring(text.indexOf(':') + 1)));
+      }
+    }
+    throw new IllegalArgumentException("invalid phase '" + text + "'");
+  }
+
+  String label() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  boolean isRecovery() {
+    return compareTo(CRASH) >= 0;
+  }
+}

@@ -1,0 +1,234 @@
+package raftkv.bench.controlplane;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The command line of {@code bench/control-plane.sh}. */
+@Command(
+    name = "bench/control-plane.sh",
+    sortOptions = false,
+    showDefaultValues = true,
+    abbreviateSynopsis = true,
+    usageHelpWidth = 110,
+    description = {
+      "Runs a control plane's workload through etcd's API on three nodes: 64 clients update random keys with"
+          + " 'if mod(key) = r then put else get'. Each round starts a new cluster for each size and system,"
+          + " one at a time, and runs the phases on it.",
+      ""
+    },
+    footer = {
+      "",
+      "Phases run in the given order and may repeat. NAME:N overrides --seconds.",
+      "  cold          create keys one by one on nodes that have just started",
+      "  load          create keys in batches up to the size; 'full' stops at NOSPACE and deletes 1%%",
+      "  warm-up       like updates, but reported separately",
+      "  updates       update while three watchers with prev_kv must receive every event",
+      "  watchers      update as fast as 100 such watchers receive the events",
+      "  list          list all keys in pages of 500 at one revision, repeatedly",
+      "  history       1,000 updates/s without compaction (600 s), then read the first revision",
+      "  sigterm       SIGTERM the leader at 1,000 updates/s; the longest gap between responses",
+      "  restart       SIGTERM a follower; from its start to a linearizable read through it",
+      "  restart-all   SIGKILL all nodes; from their start to a linearizable read",
+      "  verify        check every key and value on every node",
+      "Recovery under load, skipped for etcd. State hashes and a sample of the values are checked.",
+      "  crash         SIGKILL a follower and start it again",
+      "  lag           the same, but it stays down for --seconds",
+      "  lag-snapshot  it stays down until the leader has dropped the log that it needs",
+      "  wipe          it loses its data directory",
+      "  backup        kv-cli backup",
+      "  restore       delete the cluster, restore one node from the backup, and check every value",
+      "",
+      "'bench/peers.sh etcd' or ETCD_BIN provides etcd. Nodes get KV_JAVA_OPTS and ETCD_OPTS, and the client"
+          + " gets BENCH_JAVA_OPTS. The output is appended to bench_control-plane.log. Exits with code 1 if a"
+          + " phase fails."
+    })
+final class Settings {
+  /** What remains of a cluster after its phases. */
+  enum Keep {
+    NOTHING,
+    LOGS,
+    DATA,
+    RUNNING
+  }
+
+  static final String RAFTKV = "raftkv";
+  static final String ETCD = "etcd";
+  private static final int MAX_VALUE_BYTES = 1 << 20;
+
+  @Option(names = "--home", hidden = true)
+  Path home = Path.of("");
+
+  @Option(names = "--systems", split = ",", paramLabel = "NAME", description = "What to measure.")
+  List<String> systems = List.of(RAFTKV, ETCD);
+
+  @Option(
+      names = "--sizes",
+      split = ",",
+      paramLabel = "SIZE",
+      description = "Such as 100m, 2g, 5000keys or full.")
+  private List<String> sizes = List.of("100m");
+
+  @Option(
+      names = "--phases",
+      split = ",",
+      paramLabel = "PHASE",
+      description = "See below; or none.")
+  private List<String> phases =
+      List.of("cold", "load", "warm-up", "updates", "watchers:5", "list:5", "sigterm", "restart");
+
+  @Option(names = "--rounds", paramLabel = "N", description = "The summary has their medians.")
+  int rounds = 1;
+
+  @Option(names = "--seconds", paramLabel = "N", description = "Duration of a phase.")
+  private int seconds = 20;
+
+  @Option(names = "--value-bytes", paramLabel = "N", description = "Size of a value, up to 1 MiB.")
+  int valueBytes = 4096;
+
+  @Option(names = "--cold-writes", paramLabel = "N", description = "Writes of the phase cold.")
+  int coldWrites = 25_000;
+
+  @Option(
+      names = "--compact-seconds",
+      paramLabel = "N",
+      description = "At this interval, compact to the revision of one interval ago.")
+  int compactSeconds = 300;
+
+  @Option(
+      names = "--recovery-rate",
+      paramLabel = "N",
+      description = "Updates/s during recovery; 0 is unlimited.")
+  int recoveryRate;
+
+  @Option(
+      names = "--heap",
+      paramLabel = "SIZE",
+      description = "KV_HEAP. A kept cluster remembers it.")
+  @Nullable String heap;
+
+  @Option(names = "--history-size", paramLabel = "SIZE", description = "Passed to 'kv-cli limits'.")
+  @Nullable String historySize;
+
+  @Option(
+      names = "--disk-cap-gb",
+      paramLabel = "N",
+      description = "A phase fails if a node uses more.")
+  int diskCapGb = 15;
+
+  @Option(
+      names = "--timeout-seconds",
+      paramLabel = "N",
+      description = "Limit for a load, a start or a recovery.")
+  int timeoutSeconds = 900;
+
+  @Option(
+      names = "--programs",
+      paramLabel = "DIR",
+      description = "Use bin/ of another source tree or installation.")
+  private @Nullable Path programs;
+
+  @Option(
+      names = "--dir",
+      paramLabel = "DIR",
+      description =
+          "Where clusters live. One that was kept there is used again, and its stopped nodes are started.")
+  @Nullable Path directory;
+
+  @Option(
+      names = "--keep",
+      paramLabel = "WHAT",
+      description =
+          "nothing, logs, data or running. Default: running with --dir, otherwise nothing.")
+  private @Nullable Keep keep;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Print this help.")
+  boolean help;
+
+  /** Throws {@link IllegalArgumentException} for an invalid command line. */
+  static Settings parse(String... arguments) {
+    Settings settings = new Settings();
+    try {
+      settings.parser().parseArgs(arguments);
+    } catch (CommandLine.ParameterException invalid) {
+      throw new IllegalArgumentException(invalid.getMessage(), invalid);
+    }
+    settings.validate();
+    return settings;
+  }
+
+  CommandLine parser() {
+    return new CommandLine(this)
+        .setExpandAtFiles(false)
+        .setTrimQuotes(false)
+        .setInterpolateVariables(false)
+        .setCaseInsensitiveEnumValuesAllowed(true);
+  }
+
+  private void validate() {
+    require(List.of(RAFTKV, ETCD).containsAll(systems), "--systems accepts raftkv and etcd");
+    require(
+        IntStream.of(
+                    rounds,
+                    seconds,
+                    valueBytes,
+                    coldWrites,
+                    compactSeconds,
+                    diskCapGb,
+                    timeoutSeconds)
+                .allMatch(number -> number > 0)
+            && recoveryRate >= 0,
+        "counts, sizes and durations must be positive");
+    require(valueBytes <= MAX_VALUE_BYTES, "--value-bytes exceeds 1 MiB");
+    require(
+        sizes().size() * rounds == 1 || !keepsData(),
+        "a kept cluster needs one size and one round");
+    List<Phase> order = steps().stream().map(Phase.Step::phase).toList();
+    require(order.lastIndexOf(Phase.COLD) <= 0, "cold must be the first phase");
+    int restore = order.indexOf(Phase.RESTORE);
+    require(
+        restore < 0 || (restore == order.size() - 1 && !keepsData()),
+        "restore deletes the cluster: it must be the last phase, with --keep nothing or logs");
+  }
+
+  private static void require(boolean condition, String message) {
+    if (!condition) {
+      throw new IllegalArgumentException(message);
+    }
+  }
+
+  List<Size> sizes() {
+    return sizes.stream().map(size -> Size.parse(size, valueBytes)).toList();
+  }
+
+  List<Phase.Step> steps() {
+    return phases.stream()
+        .filter(name -> !name.equals("none"))
+        .map(name -> Phase.parse(name, seconds))
+        .toList();
+  }
+
+  boolean has(Phase phase) {
+    return steps().stream().anyMatch(step -> step.phase() == phase);
+  }
+
+  Path programs() {
+    return Objects.requireNonNullElse(programs, home).toAbsolutePath();
+  }
+
+  Keep keep() {
+    return Objects.requireNonNullElse(keep, directory == null ? Keep.NOTHING : Keep.RUNNING);
+  }
+
+  boolean keepsData() {
+    return keep() == Keep.DATA || keep() == Keep.RUNNING;
+  }
+}
