@@ -4,12 +4,14 @@
 #
 #   demo/kubernetes.sh [--megabytes N] [--keep]
 #
-#   --megabytes  total size of the ConfigMaps, 100 KB each (default 275)
+#   --megabytes  total size of the ConfigMaps of 100 KB (default 275). ConfigMaps of 1 MiB, the most that
+#                Kubernetes allows, are added: two, and one more per 50 MB
 #   --keep       keep the directory with logs and data
 #
 # Uses kube-apiserver, kube-controller-manager, kube-scheduler and kubectl from the PATH. If one is missing,
 # micromamba installs them from conda-forge into target/kubernetes. Also needs curl and openssl, and about
-# 6 GB each of memory and disk. There is no kubelet, so pods are created and scheduled but do not run.
+# 3 GB plus 12 times --megabytes each of memory and disk.
+# There is no kubelet, so pods are created and scheduled but do not run.
 #
 # Exits with code 1 at the first check that fails, and with code 3 if a program is not available. The output
 # is also written to demo_step1.log to demo_step5.log in the current directory.
@@ -38,7 +40,14 @@ while [ $# -gt 0 ]; do
   shift
 done
 [[ $megabytes =~ ^[1-9][0-9]{0,5}$ ]] || die 2 "--megabytes needs a positive whole number, not '$megabytes'"
-config_maps=$((megabytes * 10))
+small_maps=$((megabytes * 10))
+large_maps=$((2 + megabytes / 50))
+config_maps=$((small_maps + large_maps))
+timeout_seconds=$((120 + megabytes / 5))
+
+needed_mb=$((3000 + 12 * megabytes))
+free_mb=$(df -Pk "${TMPDIR:-/tmp}" | awk 'NR == 2 {print int($4 / 1000)}')
+[ "$free_mb" -ge $needed_mb ] || die 1 "${TMPDIR:-/tmp} has $free_mb MB free, and $needed_mb MB are needed"
 
 # --- programs
 
@@ -160,11 +169,12 @@ END
 
 scale_deployment() { kubectl scale deployment web --replicas $replicas >/dev/null; }
 
-# Sends each ConfigMap once, four at a time. A rejected write fails the demonstration.
+# store_config_maps NAME COUNT BYTES: sends each once, four at a time. A rejected write fails the demonstration.
 store_config_maps() {
-  printf '{"metadata": {"generateName": "bulk-", "labels": {"demo": "bulk"}}, "data": {"value": "%s"}}' \
-    "$(openssl rand -hex 50000)" >"$work/config-map.json"
-  api "/api/v1/namespaces/default/configmaps?fieldManager=demo-[1-$config_maps]" \
+  openssl rand -hex $(($3 / 2)) >"$work/$1.value"
+  printf '{"metadata": {"generateName": "%s-", "labels": {"demo": "%s"}}, "data": {"value": "%s"}}' \
+    "$1" "$1" "$(<"$work/$1.value")" >"$work/config-map.json"
+  api "/api/v1/namespaces/default/configmaps?fieldManager=demo-[1-$2]" \
     --parallel --parallel-max 4 --fail-early --header 'Content-Type: application/json' \
     --header 'Accept: application/vnd.kubernetes.protobuf' --data-binary "@$work/config-map.json" >/dev/null ||
     fail "a ConfigMap was not stored: $(grep '^E' "$work/kube-apiserver.out" | tail -n 1)"
@@ -187,7 +197,8 @@ eventually() {
   local start=$SECONDS
   until "${@:2}" 2>"$work/attempt.out"; do
     require_running
-    if [ $((SECONDS - start)) -ge 120 ]; then fail "not true after 120 s: $1. $(tail -n 1 "$work/attempt.out")"; fi
+    [ $((SECONDS - start)) -lt $timeout_seconds ] ||
+      fail "not true after $timeout_seconds s: $1. $(tail -n 1 "$work/attempt.out")"
     sleep 0.5
   done
   require_running
@@ -199,7 +210,15 @@ lists() { [ "$(kubectl get --no-headers --request-timeout 60s "${@:2}" | wc -l)"
 
 await_pods() { eventually "pods created and scheduled: $1" lists "$1" pods --field-selector spec.nodeName=worker; }
 
-await_config_maps() { eventually "ConfigMaps listed: $config_maps" lists $config_maps configmaps --selector demo=bulk; }
+await_config_maps() { eventually "ConfigMaps listed: $config_maps" lists $config_maps configmaps --selector demo; }
+
+update_large_maps() { kubectl label configmaps --selector demo=large --overwrite updated=yes >/dev/null; }
+
+large_maps_are_intact() {
+  kubectl get configmaps --selector demo=large,updated=yes --request-timeout 60s \
+    --output 'jsonpath={range .items[*]}{.data.value}{"\n"}{end}' |
+    cmp - <(for _ in $(seq $large_maps); do cat "$work/large.value"; done) >&2
+}
 
 # --- the demonstration
 
@@ -219,13 +238,14 @@ start_controllers
 eventually "a Deployment is created" create_deployment
 await_pods 1
 
-title 2 "store $megabytes MB of ConfigMaps"
+title 2 "store $megabytes MB of ConfigMaps, and $large_maps of 1 MiB"
 storing=$SECONDS
-store_config_maps
+store_config_maps small $small_maps 100000
+store_config_maps large $large_maps $((1024 * 1024))
 say "  ok: every write was accepted ($((SECONDS - storing)) s)"
 await_config_maps
 
-title 3 "restart kube-apiserver, which reads all ConfigMaps in one request"
+title 3 "restart kube-apiserver, which reads up to 10,000 ConfigMaps per request"
 component_kill kube-apiserver
 start_apiserver
 await_config_maps
@@ -237,9 +257,11 @@ unset "pids[ended]"
 successor=$(await_leader)
 say "  ok: node $ended is killed, and node $successor leads"
 
-title 5 "scale the Deployment to $replicas replicas"
+title 5 "scale the Deployment to $replicas replicas, and update the large ConfigMaps"
 eventually "the Deployment is scaled" scale_deployment
 await_pods $replicas
+eventually "the ConfigMaps of 1 MiB are updated" update_large_maps
+eventually "their values are intact" large_maps_are_intact
 await_config_maps
 say "  ok: no other node has exited"
 say "passed in $((SECONDS - started)) s"
