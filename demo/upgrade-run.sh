@@ -1,18 +1,27 @@
 #!/bin/sh
-# A rolling upgrade under load: `demo/upgrade-run.sh [--tls] [REVISION]`. Builds an earlier release and starts
+# A rolling upgrade under load: `demo/upgrade-run.sh [--tls | --full] [REVISION]`. Builds an earlier release and starts
 # three nodes of it. Then replaces them one by one by the current version while eight clients write and read. If
 # the release has leases, watches and transactions, a ninth client uses them. At the end, every answer is checked.
+# Some values have several KiB, and one node is rolled back before the level is raised.
 # Without a revision, each release in config/releases.txt gets a run; with --tls, only the first.
 # The exit code is not zero if a write was lost or applied twice, a read was stale, or a replica differs.
 # With --tls, the cluster moves to TLS with the same restarts.
+# With --full, the release first fills its store and takes a backup; 5% of the keys are then deleted, so that the
+# clients can write. Every key is checked in the upgraded cluster and in a restore of that backup. The first
+# release has neither a limit nor backups: it gets 100 MB, and a node's directory is copied.
+# KV_HEAP sets the nodes' heap (default 192m).
 set -eu
 self=$(readlink -f "$0")
 cd "${self%/*}/.."
 run=UpgradeRun
+full=false
 revisions=$(cat config/releases.txt)
 if [ "${1:-}" = --tls ]; then
   run=TlsUpgradeRun
   revisions=$(sed -n 1p config/releases.txt)
+  shift
+elif [ "${1:-}" = --full ]; then
+  full=true
   shift
 fi
 released=
@@ -20,4 +29,4 @@ for revision in ${1:-$revisions}; do
   released=${released:+$released:}$(demo/build-release.sh "$revision")
 done
 exec mvn -B verify -pl e2e -am -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false \
-  -Dit.test=$run -Dfailsafe.failIfNoSpecifiedTests=false -Dreleased="$released"
+  -Dit.test=$run -Dfailsafe.failIfNoSpecifiedTests=false -Dfull=$full -Dreleased="$released"

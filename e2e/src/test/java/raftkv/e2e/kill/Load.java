@@ -45,6 +45,11 @@ final class Load implements AutoCloseable {
 
   /** A second load on the same cluster needs keys with another prefix. */
   static Load start(Cluster cluster, String prefix) {
+    return start(cluster, prefix, 0);
+  }
+
+  /** Every fourth value has at least {@code largeValueBytes}. */
+  static Load start(Cluster cluster, String prefix, int largeValueBytes) {
     Load load = new Load();
     Keys keys = new Keys(prefix, System.nanoTime());
     for (int number = 1; number <= CLIENTS; number++) {
@@ -55,7 +60,9 @@ final class Load implements AutoCloseable {
         singleNodes.add(load.opened(config.withTimeout(SINGLE_NODE_TIMEOUT)));
       }
       var recording = new LoadClient.Recording(load.history, load.tally);
-      var client = new LoadClient(number, keys, own, singleNodes, recording, () -> load.stopping);
+      var client =
+          new LoadClient(
+              number, keys, own, singleNodes, recording, () -> load.stopping, largeValueBytes);
       Thread thread = new Thread(client, "load-" + number);
       thread.setUncaughtExceptionHandler((t, accident) -> load.failures.add(accident));
       load.threads.add(thread);

@@ -41,6 +41,7 @@ final class LoadClient implements Runnable {
   private final History history;
   private final Tally tally;
   private final BooleanSupplier stopping;
+  private final int largeValueBytes;
   private final SplittableRandom random;
   private final Map<String, String> lastSeen = new HashMap<>();
   private long written;
@@ -50,6 +51,7 @@ final class LoadClient implements Runnable {
    *
    * @param anyNode knows all nodes, and is used by this client only
    * @param singleNodes each talks to one node, leader or not; used by this client only
+   * @param largeValueBytes the minimum size of every fourth value
    */
   LoadClient(
       int number,
@@ -57,7 +59,8 @@ final class LoadClient implements Runnable {
       KvClient anyNode,
       List<KvClient> singleNodes,
       Recording recording,
-      BooleanSupplier stopping) {
+      BooleanSupplier stopping,
+      int largeValueBytes) {
     this.number = number;
     this.keys = keys;
     this.anyNode = anyNode;
@@ -65,6 +68,7 @@ final class LoadClient implements Runnable {
     this.history = recording.history();
     this.tally = recording.tally();
     this.stopping = stopping;
+    this.largeValueBytes = largeValueBytes;
     this.random = new SplittableRandom(number);
   }
 
@@ -271,6 +275,7 @@ final class LoadClient implements Runnable {
 
   private String nextValue() {
     written++;
-    return "client" + number + "-" + written;
+    String value = "client" + number + "-" + written;
+    return written % 4 == 0 ? value.repeat(1 + largeValueBytes / value.length()) : value;
   }
 }

@@ -3,6 +3,8 @@ package raftkv.e2e.kill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,8 +33,19 @@ import raftkv.state.model.RaiseLevel;
  * releases vote and get elected. The first node is also downgraded for a while. The level stays
  * until the last node is replaced; then it rises, and the earlier program is refused. If the
  * earlier release has leases, watches and transactions, a {@link FeatureLoad} uses them throughout.
+ *
+ * <p>The release first writes {@link StoredData}, which every node must hold at the end. With the
+ * system property {@code full}, it does so until its store is full and takes a backup, which the
+ * current version must restore.
  */
 class UpgradeRun {
+  private static final boolean FULL = Boolean.getBoolean("full");
+  private static final int STORED_KEYS = 500;
+
+  /** The first release has no limit but its heap. This is about half of the test nodes' heap. */
+  private static final int FULL_KEYS_AT_LEVEL_1 = 12_000;
+
+  private static final int LARGE_VALUE_BYTES = 5_000;
   private static final int WRITES_BETWEEN = 300;
 
   private static final int CANNOT_READ = 13;
@@ -61,9 +74,14 @@ class UpgradeRun {
       cluster.startAll();
       cluster.awaitHealthy();
       int level = initialLevel(cluster);
+      StoredData written = StoredData.write(cluster, keysToStore(level));
+      if (FULL) {
+        backUp(cluster, level);
+      }
+      StoredData kept = written.shrink(cluster);
       String featureReport;
       Verdict verdict;
-      try (Load load = Load.start(cluster);
+      try (Load load = Load.start(cluster, "", LARGE_VALUE_BYTES);
           FeatureLoad features = level == 1 ? null : new FeatureLoad(cluster)) {
         upgrade(cluster, load, level);
         assertNeverFenced(cluster);
@@ -73,11 +91,60 @@ class UpgradeRun {
       }
 
       verdict.report(
-          summary(cluster, level, featureReport, start), "upgrade-run-" + level + ".txt");
+          summary(cluster, level, featureReport, kept, start), "upgrade-run-" + level + ".txt");
       verdict.mustHold();
       assertNeverFenced(cluster);
+      kept.assertIntactIn(cluster);
       assertEarlierCommandLineWorks(cluster);
+      if (FULL) {
+        assertBackupHolds(written);
+      }
     }
+  }
+
+  private static int keysToStore(int level) {
+    if (!FULL) {
+      return STORED_KEYS;
+    }
+    return level == 1 ? FULL_KEYS_AT_LEVEL_1 : Integer.MAX_VALUE;
+  }
+
+  /**
+   * The first release has no backup command: its backup is a copy of a stopped node's directory.
+   */
+  private void backUp(Cluster cluster, int level) {
+    if (level > 1) {
+      assertSucceeded(earlier(cluster, "backup", "backup"));
+      return;
+    }
+    NodeProcess node = cluster.awaitHealthy();
+    node.terminate();
+    assertThat(node.exitCode()).isZero();
+    assertSucceeded(run(cluster, List.of("cp", "-R", node.dataDirectory().toString(), "backup")));
+    node.start();
+    cluster.awaitHealthy();
+  }
+
+  private void assertBackupHolds(StoredData written) throws IOException {
+    try (Cluster restored = Cluster.of(1, Files.createDirectory(directory.resolve("restored")))) {
+      List<String> command =
+          List.of(
+              Installation.launcher("kv-server").toString(),
+              "restore",
+              "backup",
+              "--uncommitted",
+              "--id=1",
+              "--members=1",
+              "--cluster=restored",
+              "--data-dir=" + restored.node(1).dataDirectory());
+      assertSucceeded(run(restored, command));
+      restored.startAll();
+      written.assertIntactIn(restored);
+    }
+  }
+
+  private static void assertSucceeded(Program program) {
+    assertThat(program.exitCode()).as(program.err()).isZero();
   }
 
   private void upgrade(Cluster cluster, Load load, int level) {
@@ -205,7 +272,8 @@ class UpgradeRun {
     return Program.run(directory, environment, Duration.ofSeconds(60), command);
   }
 
-  private static String summary(Cluster cluster, int level, String features, long start) {
+  private static String summary(
+      Cluster cluster, int level, String features, StoredData stored, long start) {
     List<String> versions =
         cluster.nodes().stream().map(node -> statusOf(cluster, node).getVersion()).toList();
     return String.format(
@@ -215,11 +283,13 @@ class UpgradeRun {
           versions      %s
           level         %d to %d
           features      %s
+          stored before %,d keys
         """,
         (System.nanoTime() - start) / 1_000_000_000,
         String.join(", ", versions),
         level,
         RaiseLevel.NEWEST,
-        features);
+        features,
+        stored.keys());
   }
 }
