@@ -337,6 +337,8 @@
               </goals>
               <configuration>
                 <outputFile>${project.build.directory}/${project.artifactId}.jar</outputFile>
+                <!-- The plugin has no property of its own for this. -->
+                <skip>${maven.shade.skip}</skip>
                 <createDependencyReducedPom>false</createDependencyReducedPom>
                 <filters>
                   <filter>
