@@ -51,6 +51,6 @@ public final class NodeAssembly {
             loop::nowNanos,
             inbox::wake);
     context.tick(now);
-    return new RaftRuntime(loop, inbox, context, ports, random::nextLong);
+    return new RaftRuntime(loop, inbox, context, ports, durable.entries(), random::nextLong);
   }
 }

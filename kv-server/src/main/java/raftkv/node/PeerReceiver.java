@@ -13,7 +13,6 @@ import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
-import raftkv.raft.LogReader;
 import raftkv.raft.NodeId;
 
 /** Puts messages and requests from other nodes into the inbox. Can be called from any thread. */
@@ -24,15 +23,12 @@ final class PeerReceiver implements Transport.Receiver {
   private final RequestRouters routers;
   private final LeaseRouter leases;
   private final Snapshots snapshots;
-  private final LogReader log;
 
-  PeerReceiver(
-      Inbox inbox, RequestRouters routers, LeaseRouter leases, Snapshots snapshots, LogReader log) {
+  PeerReceiver(Inbox inbox, RequestRouters routers, LeaseRouter leases, Snapshots snapshots) {
     this.inbox = inbox;
     this.routers = routers;
     this.leases = leases;
     this.snapshots = snapshots;
-    this.log = log;
   }
 
   @Override
@@ -73,8 +69,7 @@ final class PeerReceiver implements Transport.Receiver {
 
   @Override
   public void logAsked(NodeId from, LogQuestion question, Consumer<LogPage> answer) {
-    if (!inbox.offerRequest(
-        QUESTION_BYTES, () -> answer.accept(snapshots.answer(log, from, question)))) {
+    if (!inbox.offerRequest(QUESTION_BYTES, () -> snapshots.pages.answer(from, question, answer))) {
       answer.accept(new LogPage.Unanswered("the queue of requests is full"));
     }
   }

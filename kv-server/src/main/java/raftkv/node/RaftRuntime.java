@@ -37,7 +37,7 @@ import raftkv.raft.ClusterId;
 import raftkv.raft.EntryKind;
 import raftkv.raft.Envelope;
 import raftkv.raft.LogEntry;
-import raftkv.raft.LogReader;
+import raftkv.raft.LogSpan;
 import raftkv.raft.NodeId;
 import raftkv.raft.Notice;
 import raftkv.raft.RaftNode;
@@ -45,6 +45,7 @@ import raftkv.raft.ReadOutcome;
 import raftkv.raft.Ready;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.SnapshotTransfer;
+import raftkv.raft.StoredLog;
 import raftkv.raft.Write;
 
 /**
@@ -87,7 +88,12 @@ public final class RaftRuntime {
   private boolean failed;
 
   RaftRuntime(
-      EventLoop loop, Inbox inbox, NodeContext context, NodePorts ports, LongSupplier random) {
+      EventLoop loop,
+      Inbox inbox,
+      NodeContext context,
+      NodePorts ports,
+      StoredLog log,
+      LongSupplier random) {
     this.loop = loop;
     this.inbox = inbox;
     this.context = context;
@@ -104,6 +110,7 @@ public final class RaftRuntime {
     this.loader = new ApplyLoader(context, ports, inbox);
     this.values = new ValueUpkeep(context, ports, snapshots.own);
     this.level = new StateLevel(context, ports);
+    level.scan(log);
     this.stopping = new StopSequence(context, routers);
     this.turnClock = new TurnClock(context);
     this.limits = new LimitMonitor(context, ports, routers.writes::begin);
@@ -134,9 +141,7 @@ public final class RaftRuntime {
     notices.start();
     new LatenessWatch(context).start();
     level.start();
-    ports
-        .transport()
-        .start(new PeerReceiver(inbox, routers, leases.router, snapshots, LogReader.of(raft)));
+    ports.transport().start(new PeerReceiver(inbox, routers, leases.router, snapshots));
     inbox.onArrival(this::turn);
   }
 
@@ -318,6 +323,9 @@ public final class RaftRuntime {
     if (write != null) {
       diskWatch.written(write.ticket());
       ports.log().append(write);
+    }
+    for (LogSpan span : ready.loads()) {
+      snapshots.loads.load(span);
     }
     level.beforeSending(write);
     announceClusterId();

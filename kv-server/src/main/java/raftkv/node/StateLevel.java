@@ -1,7 +1,7 @@
 package raftkv.node;
 
+import java.util.Iterator;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
@@ -13,10 +13,10 @@ import raftkv.ports.StateMachine;
 import raftkv.ports.Transport;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
-import raftkv.raft.LogReader;
 import raftkv.raft.MemberLevel;
 import raftkv.raft.NodeId;
 import raftkv.raft.ProposeResult;
+import raftkv.raft.StoredLog;
 import raftkv.raft.Write;
 
 /**
@@ -27,7 +27,6 @@ import raftkv.raft.Write;
  */
 final class StateLevel {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
-  private static final int SCAN_BYTES = 1 << 20;
 
   /** In this time, the members of a new cluster tell its leader which levels they know. */
   private static final long NEW_CLUSTER_NANOS = 1_000_000_000L;
@@ -68,17 +67,20 @@ final class StateLevel {
     this.reached = machine.level();
   }
 
-  /** Reads the log that this run begins with. Called before the links are opened. */
-  void start() {
-    LogReader log = LogReader.of(context.raft);
-    long next = 1 + Math.max(log.base().index(), machine.appliedIndex());
-    hasData = next > 1;
-    long last = mayRise() ? context.raft.view().lastIndex() : 0;
-    while (next <= last) {
-      List<LogEntry> some = log.entries(next, last, SCAN_BYTES);
-      some.forEach(this::look);
-      next += some.size();
+  /** Looks for raises in the log that this run begins with. Blocks; called before the loop runs. */
+  void scan(StoredLog log) {
+    hasData = machine.appliedIndex() > 0;
+    long last = context.raft.view().lastIndex();
+    Iterator<LogEntry> entries = log.after(machine.appliedIndex()).iterator();
+    for (long index = machine.appliedIndex();
+        index < last && highestInLog() < machine.newestLevel();
+        index++) {
+      look(entries.next());
     }
+  }
+
+  /** Called before the links are opened. */
+  void start() {
     updateLinks();
   }
 

@@ -31,6 +31,12 @@ final class OutgoingSnapshot {
   private static final Logger LOG = LogManager.getLogger(OutgoingSnapshot.class);
   private static final long SECOND = 1_000_000_000L;
 
+  /** Time lost to reads and late timers is made up for, up to this much. */
+  private static final long BURST_NANOS = 10_000_000L;
+
+  /** The slowest rate at which a receiver is expected to verify and load a complete snapshot. */
+  private static final long INSTALL_BYTES_PER_SECOND = 16 << 20;
+
   private final SnapshotCodec.Route route;
   private final SnapshotFile file;
   private final SnapshotSource source;
@@ -100,6 +106,7 @@ final class OutgoingSnapshot {
     switch (frame.getFrameCase()) {
       case ACCEPTED -> {
         accepted = true;
+        nextPieceNanos = loop.nowNanos();
         await();
         maybeRead();
       }
@@ -145,7 +152,7 @@ final class OutgoingSnapshot {
               .build());
       offset += piece.length();
       nextPieceNanos =
-          Math.max(loop.nowNanos(), nextPieceNanos)
+          Math.max(loop.nowNanos() - BURST_NANOS, nextPieceNanos)
               + piece.length() * SECOND / limits.snapshotBytesPerSecond();
       maybeRead();
     } else if (offset == file.sizeBytes()) {
@@ -160,7 +167,10 @@ final class OutgoingSnapshot {
   /** Restarts the timer that stops the transfer when it makes no progress. */
   private void await() {
     cancel(patience);
-    patience = loop.schedule(() -> end(false, "no progress"), limits.snapshotPatienceNanos());
+    long installNanos = wholeSent ? file.sizeBytes() / INSTALL_BYTES_PER_SECOND * SECOND : 0;
+    patience =
+        loop.schedule(
+            () -> end(false, "no progress"), limits.snapshotPatienceNanos() + installNanos);
   }
 
   private static void cancel(EventLoop.@Nullable Timer timer) {

@@ -74,7 +74,7 @@ public record PeerSettings(
             1_000 * MILLISECOND,
             3,
             256 << 10,
-            64 << 20,
+            256 << 20,
             60_000 * MILLISECOND);
   }
 }

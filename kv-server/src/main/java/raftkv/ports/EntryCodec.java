@@ -2,6 +2,7 @@ package raftkv.ports;
 
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryFormat;
 import raftkv.raft.EntryKind;
@@ -138,5 +139,39 @@ public final class EntryCodec implements EntryFormat {
     crc.update(array, offset, CHECKSUM_OFFSET);
     crc.update(array, offset + HEADER_BYTES, bodyLength);
     return (int) crc.getValue();
+  }
+
+  /**
+   * Verifies an entry without decoding it, for scans of whole segments.
+   *
+   * @return its size, or -1 if {@link #decodeFirst} would reject the bytes up to {@code end}
+   */
+  public static int intactSizeAt(byte[] source, int offset, int end) {
+    int available = end - offset - HEADER_BYTES;
+    int body = available < 0 ? -1 : ByteBuffer.wrap(source).getInt(offset + LENGTH_OFFSET);
+    boolean intact =
+        body >= 0
+            && body <= available
+            && ByteBuffer.wrap(source).getInt(offset + CHECKSUM_OFFSET) == checksum(source, offset, body)
+            && indexAt(source, offset) > 0
+            && termAt(source, offset) > 0
+            && kindAt(source, offset) != null;
+    return intact ? HEADER_BYTES + body : -1;
+  }
+
+  public static long indexAt(byte[] source, int offset) {
+    return ByteBuffer.wrap(source).getLong(offset);
+  }
+
+  public static long termAt(byte[] source, int offset) {
+    return ByteBuffer.wrap(source).getLong(offset + TERM_OFFSET);
+  }
+
+  public static @Nullable EntryKind kindAt(byte[] source, int offset) {
+    return EntryKind.ofCode(source[offset + KIND_OFFSET]);
+  }
+
+  public static int sizeAt(byte[] source, int offset) {
+    return HEADER_BYTES + ByteBuffer.wrap(source).getInt(offset + LENGTH_OFFSET);
   }
 }

@@ -4,6 +4,7 @@ import java.util.List;
 import raftkv.raft.HardState;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.LogSpan;
 
 /**
  * The intact parts of a log that has lost durable entries by damage (safety rule 6.2).
@@ -15,18 +16,35 @@ import raftkv.raft.LogPosition;
  * @param base the position before the first entry
  * @param last the end of the log according to the newest intact header; certain
  * @param positions all certain positions after the base, ascending; the entry itself may be lost
- * @param entries all certain entries, ascending, with gaps where entries are lost
+ * @param intact all certain entries, ascending, with gaps where entries are lost
  * @param doubtful intact entries that a lost record may have replaced, ascending
  * @param hardState the newest intact hard state
  * @param hardStateLost whether a newer hard state was durable and is lost (safety rule 6.3)
  * @param commitIndex an index that is known to be committed; there may be a higher one
+ * @param store holds the intact and the doubtful entries
  */
 public record LogFragments(
     LogPosition base,
     LogPosition last,
-    List<LogPosition> positions,
-    List<LogEntry> entries,
-    List<LogEntry> doubtful,
+    List<LogSpan> positions,
+    List<LogSpan> intact,
+    List<LogSpan> doubtful,
     HardState hardState,
     boolean hardStateLost,
-    long commitIndex) {}
+    long commitIndex,
+    Store store) {
+  /** The entries that are available to a repair. */
+  public interface Store extends LogSource {
+    /**
+     * Adds entries from a peer. Blocks.
+     *
+     * @throws StorageFailure if they cannot be written
+     */
+    void add(List<LogEntry> entries);
+  }
+
+  /** Streams the certain entries. */
+  public Iterable<LogEntry> entries() {
+    return store.entries(intact);
+  }
+}

@@ -1,12 +1,16 @@
 package raftkv.ports;
 
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.LogSpan;
 import raftkv.raft.Write;
 
 /**
  * The node's durable log: hard state and entries in one stream. The implementation opens and
- * recovers it, which gives a {@code DurableState}. After that the store only appends.
+ * recovers it, which gives a {@code DurableState}.
  */
 public interface LogStore extends AutoCloseable {
   /** The encoded size from which {@link #locate} finds an entry. */
@@ -34,6 +38,20 @@ public interface LogStore extends AutoCloseable {
   default long locate(LogPosition position) {
     return -1;
   }
+
+  /**
+   * Reads and verifies about {@code maxBytes} from the start of a durable span. Called on the loop;
+   * does not block.
+   *
+   * @param done called once, on any thread
+   */
+  void load(LogSpan span, int maxBytes, Consumer<Loaded> done);
+
+  /**
+   * Returns the lowest index such that the entries after it, up to {@code throughIndex}, take less
+   * than {@code entryBytes}. May be off by part of a segment. Called on the loop.
+   */
+  long indexBefore(long throughIndex, long entryBytes);
 
   /** The log's files; may be slightly out of date. Called on the loop. */
   LogFiles files();
@@ -66,6 +84,15 @@ public interface LogStore extends AutoCloseable {
    */
   @Override
   void close();
+
+  /**
+   * The result of {@link #load}.
+   *
+   * @param entries a prefix of the span; empty after a failure, or if the span has left the log
+   * @param failure has {@link ExitCode#DAMAGED} if the first entry is lost; any other may be
+   *     transient
+   */
+  record Loaded(List<LogEntry> entries, @Nullable StorageFailure failure) {}
 
   /** Receives completions, on the store's thread. */
   interface Listener {

@@ -17,6 +17,20 @@ public interface SnapshotStore {
   @Nullable SnapshotFile newest();
 
   /**
+   * The size of the newest snapshot on this disk, without values in other files; 0 if there is
+   * none.
+   */
+  default long newestStoredBytes() {
+    SnapshotFile newest = newest();
+    return newest == null ? 0 : newest.sizeBytes();
+  }
+
+  /** The snapshot from which the node would start if the newest were damaged, or null. */
+  default @Nullable SnapshotFile previous() {
+    return null;
+  }
+
+  /**
    * Writes a snapshot, reads it back and compares the hash, then gives the file its final name.
    * Only one snapshot is saved at a time.
    *

@@ -32,7 +32,7 @@ final class ClusterSettings {
    * Refuses options that contradict the data.
    *
    * @param machine the state of the newest snapshot; empty if there is none
-   * @param entries the log's entries, which begin with the settings if there is no snapshot
+   * @param entries the log's control entries, which begin with the settings if there is no snapshot
    * @throws StartFailure if an option contradicts the data
    * @throws StorageFailure with {@link ExitCode#NEWER_FORMAT} if the log's settings have a newer
    *     format

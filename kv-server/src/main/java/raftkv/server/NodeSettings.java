@@ -8,6 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Endpoints;
+import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.peers.NettyLoop;
@@ -24,9 +25,6 @@ import raftkv.tls.TlsFault;
 /** Derives the settings of a node's parts from its options and the size of its heap. */
 final class NodeSettings {
   private static final long MILLISECOND = 1_000_000;
-
-  /** The log that is kept for members that lag takes at most this fraction of the heap. */
-  private static final long RETAINED_PART = 16;
 
   private NodeSettings() {}
 
@@ -48,11 +46,9 @@ final class NodeSettings {
             members,
             new EntryCodec(),
             ClusterSettings.limitsOfNewCluster(config.sessions()).encode());
-    return withTimes(defaults, config.times())
-        .withRetainedLogBytes(
-            Math.min(
-                config.snapshots().retainedLogBytes(),
-                Runtime.getRuntime().maxMemory() / RETAINED_PART));
+    // The cache can grow to four times this size: a sixteenth of the heap.
+    long cacheBytes = Math.min(defaults.cachedLogBytes(), Runtime.getRuntime().maxMemory() / 64);
+    return withTimes(defaults, config.times()).withCachedLogBytes(cacheBytes);
   }
 
   private static RaftConfig withTimes(RaftConfig defaults, ServerConfig.Times times) {
@@ -69,6 +65,7 @@ final class NodeSettings {
     SnapshotPolicy fitting = SnapshotPolicy.DEFAULT.withinHeap(Runtime.getRuntime().maxMemory());
     Long logBytes = config.snapshots().logBytes();
     return NodeConfig.of(raftConfig(config))
+        .withLog(LogPolicy.DEFAULT.withRetainedBytes(config.snapshots().retainedLogBytes()))
         .withUpgradeDelay(config.upgradeDelaySeconds() * 1_000L * MILLISECOND)
         .withSnapshots(logBytes == null ? fitting : fitting.withLogBytes(logBytes));
   }

@@ -163,15 +163,16 @@ final class Options {
       paramLabel = "BYTES",
       converter = ByteSize.class,
       description =
-          "Take a snapshot after this much log. Default: half of the last snapshot's size, from 64"
-              + " to 256 MiB, and no more than an eighth of the heap.")
+          "Take a snapshot after this much log. Default: twice the last snapshot's size on disk,"
+              + " at least 128 MiB.")
   @Nullable Long snapshotLogBytes;
 
   @Option(
       names = "--retained-log-bytes",
       paramLabel = "BYTES",
       converter = ByteSize.class,
-      description = "Keep this much log after a snapshot, for members that lag. Default: 32MiB.")
+      description =
+          "Keep at least this much log before a snapshot, for members that lag. Default: 32MiB.")
   long retainedLogBytes = ServerConfig.Snapshots.DEFAULT_RETAINED_LOG_BYTES;
 
   @Option(

@@ -52,6 +52,7 @@ public final class Server {
   private final NodeHost host;
   private final EventLoop loop;
   private final ThreadWorker diskWorker;
+  private final ThreadWorker logReadWorker;
   private final ThreadWorker fileWorker;
   private final LogStore log;
   private final RaftRuntime runtime;
@@ -118,6 +119,7 @@ public final class Server {
             startup, machine, storage.recovered().hardState().incarnation(), random.nextLong());
     this.loop = host.loop;
     this.diskWorker = dependencies.startWorker(config, "disk");
+    this.logReadWorker = dependencies.startWorker(config, "log-read");
     this.fileWorker = dependencies.startWorker(config, "file");
     NodeAssembly assembly = new NodeAssembly(NodeSettings.nodeConfig(config), loop);
     this.log =
@@ -125,7 +127,7 @@ public final class Server {
             .recovered()
             .start(
                 new SegmentedWal.Dependencies(
-                    diskWorker, fileWorker, new LoopTimer(loop), LOG::warn),
+                    diskWorker, fileWorker, logReadWorker, new LoopTimer(loop), LOG::warn),
                 assembly.completions());
     this.runtime =
         assembly.assemble(
@@ -238,7 +240,7 @@ public final class Server {
       machine.restore(image);
       LOG.info(StartupLog.snapshot(config, newest, machine.summary(), durable));
     }
-    ClusterSettings.check(machine, recovered.entries(), config);
+    ClusterSettings.check(machine, recovered.entries().controlEntries(), config);
     return new Storage(recovered, durable, machine, found.stored());
   }
 
@@ -321,6 +323,7 @@ public final class Server {
   /** Ends the threads and closes the files; releases the lock last. */
   private void close() {
     host.close();
+    logReadWorker.close();
     log.close();
     fileWorker.close();
     diskWorker.close();

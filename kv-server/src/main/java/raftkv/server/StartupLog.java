@@ -47,9 +47,7 @@ final class StartupLog {
   /** The snapshot from which the state was restored, and what happens to the log. */
   static String snapshot(
       ServerConfig config, SnapshotFile snapshot, String summary, DurableState durable) {
-    String log =
-        StartChoice.of(durable.snapshot(), durable.base(), durable.entries())
-            .match(new LogWords(durable));
+    String log = StartChoice.of(durable.snapshot(), durable.entries()).match(new LogWords(durable));
     return "snapshot restored: last="
         + snapshot.meta().lastIncluded()
         + " bytes="

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import raftkv.ports.DiskFile;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LogFragments;
+import raftkv.ports.MemoryFragments;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.DurableState;
 import raftkv.raft.Membership;
@@ -267,15 +268,8 @@ final class RestoreToolTest {
         DataDirectory.open(FileDisk.open(survivor), NodeFiles.NODE, line -> {})) {
       RecoveredLog log = LogRecovery.recover(opened, NodeFiles.SMALL, line -> {});
       LogFragments same =
-          new LogFragments(
-              log.base(),
-              log.entries().get(log.entries().size() - 1).position(),
-              List.of(),
-              log.entries(),
-              List.of(),
-              log.hardState(),
-              false,
-              index);
+          MemoryFragments.of(
+              log.base(), log.entries().toList(), List.of(), log.hardState(), false, index);
       DamagedLog.examine(opened, NodeFiles.SMALL, null).replaceBy(same, line -> {});
     }
   }

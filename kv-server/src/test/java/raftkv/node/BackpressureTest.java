@@ -24,7 +24,15 @@ class BackpressureTest {
       SnapshotFixture.formed(
           214,
           new SnapshotPolicy(
-              1_000, 1_000, 2_000, 1 << 30, HEAP_BYTES, 8, 500_000_000, 100_000_000));
+              1_000,
+              1_000,
+              2_000,
+              1 << 30,
+              HEAP_BYTES,
+              8,
+              500_000_000,
+              100_000_000,
+              new SnapshotPolicy.Checkpoints(1_000, 2)));
   private final ClusterNode leader = cluster.leaderNow();
 
   @BeforeEach
@@ -54,7 +62,15 @@ class BackpressureTest {
         SnapshotFixture.formed(
             215,
             new SnapshotPolicy(
-                900_000, 900_000, 2_000_000, 1 << 30, 4_000_000, 1, 500_000_000, 100_000_000));
+                900_000,
+                900_000,
+                2_000_000,
+                1 << 30,
+                4_000_000,
+                1,
+                500_000_000,
+                100_000_000,
+                new SnapshotPolicy.Checkpoints(900_000, 2)));
     ClusterNode node = large.leaderNow();
     node.snapshots.stepNanos = 1_000_000_000;
     for (int i = 0; i < 8; i++) {

@@ -12,6 +12,7 @@ import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.contract.TransferRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.contract.WriteRequest.Routing;
+import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.Outcome;
@@ -54,7 +55,12 @@ public final class ClusterNode {
     machine = new TextMachine(newestLevel);
     loop = cluster.time.new Loop();
     RaftConfig raft = cluster.configOf(id);
-    NodeAssembly assembly = new NodeAssembly(cluster.tuning.apply(NodeConfig.of(raft)), loop);
+    NodeAssembly assembly =
+        new NodeAssembly(
+            cluster.tuning.apply(
+                NodeConfig.of(raft)
+                    .withLog(LogPolicy.DEFAULT.withRetainedBytes(cluster.retainedLogBytes))),
+            loop);
     StateMachine driven = cluster.machines.apply(this);
     StateImage image = snapshots.image(driven);
     SnapshotFile newest = snapshots.newest();

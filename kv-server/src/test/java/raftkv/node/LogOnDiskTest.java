@@ -25,7 +25,8 @@ class LogOnDiskTest {
           Long.MAX_VALUE,
           ENTRIES_A_FILE,
           500_000_000,
-          200_000_000);
+          200_000_000,
+          new SnapshotPolicy.Checkpoints(64 * MIB, 2));
 
   private static MemoryCluster quiet(long seed) {
     MemoryCluster cluster = new MemoryCluster(3, seed);

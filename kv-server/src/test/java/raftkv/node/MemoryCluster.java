@@ -31,6 +31,8 @@ public final class MemoryCluster {
   /** The size of the log that is kept from before a snapshot. */
   long retainedLogBytes = 32L << 20;
 
+  long cachedLogBytes = 4L << 20;
+
   private final List<ClusterNode> nodes = new ArrayList<>();
   private final List<NodeId> members = new ArrayList<>();
 
@@ -59,7 +61,7 @@ public final class MemoryCluster {
         of.limits(),
         of.elections(),
         of.flow(),
-        retainedLogBytes,
+        cachedLogBytes,
         100 * MILLI,
         of.newestLevel(),
         true);

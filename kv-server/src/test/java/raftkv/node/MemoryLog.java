@@ -2,8 +2,10 @@ package raftkv.node;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.ExitCode;
 import raftkv.ports.LogCapacity;
 import raftkv.ports.LogFiles;
 import raftkv.ports.LogStore;
@@ -13,6 +15,7 @@ import raftkv.raft.DurableState;
 import raftkv.raft.HardState;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.LogSpan;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.Write;
 
@@ -46,6 +49,12 @@ public final class MemoryLog {
 
   /** Whether forces hang. */
   public boolean hangs;
+
+  /** The index of an entry that cannot be loaded, or 0. */
+  long damagedIndex;
+
+  /** The duration of a load, which returns up to ten entries. */
+  long loadNanos = 100_000;
 
   private Store current;
 
@@ -165,6 +174,31 @@ public final class MemoryLog {
       while (!entries.isEmpty() && entries.get(0).index() <= throughIndex) {
         base = entries.remove(0).position();
       }
+    }
+
+    @Override
+    public void load(LogSpan span, int maxBytes, Consumer<Loaded> done) {
+      List<LogEntry> page =
+          entries.stream()
+              .filter(entry -> span.contains(entry.position()))
+              .takeWhile(entry -> entry.index() != damagedIndex)
+              .limit(10)
+              .toList();
+      StorageFailure failure =
+          page.isEmpty() ? new StorageFailure(ExitCode.DAMAGED, "the log is damaged") : null;
+      time.after(loadNanos, () -> done.accept(new Loaded(page, failure)));
+    }
+
+    @Override
+    public long indexBefore(long throughIndex, long entryBytes) {
+      long bytes = 0;
+      for (int i = (int) Math.min(entries.size(), throughIndex - base.index()) - 1; i >= 0; i--) {
+        bytes += entries.get(i).sizeBytes();
+        if (bytes >= entryBytes) {
+          return entries.get(i).index();
+        }
+      }
+      return base.index();
     }
 
     @Override

@@ -117,6 +117,11 @@ public final class MemorySnapshots {
     }
 
     @Override
+    public @Nullable SnapshotFile previous() {
+      return stored.size() < 2 ? null : stored.firstEntry().getValue().file();
+    }
+
+    @Override
     public void hurry() {
       hurried++;
     }

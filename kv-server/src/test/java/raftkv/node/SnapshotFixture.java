@@ -16,7 +16,8 @@ final class SnapshotFixture {
           Long.MAX_VALUE,
           8,
           500 * VirtualTime.MILLI,
-          200 * VirtualTime.MILLI);
+          200 * VirtualTime.MILLI,
+          new SnapshotPolicy.Checkpoints(1_000, 2));
 
   private SnapshotFixture() {}
 

@@ -35,7 +35,17 @@ class SnapshotTest {
 
   @Test
   void membersTakeTurnsAndTheLeaderIsLast() {
-    SnapshotPolicy policy = new SnapshotPolicy(800, 4_000, 9_000, 1 << 30, Long.MAX_VALUE, 1, 1, 1);
+    SnapshotPolicy policy =
+        new SnapshotPolicy(
+            800,
+            4_000,
+            9_000,
+            1 << 30,
+            Long.MAX_VALUE,
+            1,
+            1,
+            1,
+            new SnapshotPolicy.Checkpoints(800, 2));
 
     assertThat(policy.dueBytes(0, 0, 0)).isEqualTo(800);
     assertThat(policy.dueBytes(0, 2, 0)).isEqualTo(1_000);
@@ -44,7 +54,16 @@ class SnapshotTest {
     MemoryCluster cluster =
         SnapshotFixture.formed(
             202,
-            new SnapshotPolicy(1_600, 1_600, 9_000, 1 << 30, Long.MAX_VALUE, 1, 500_000_000, 1));
+            new SnapshotPolicy(
+                1_600,
+                1_600,
+                9_000,
+                1 << 30,
+                Long.MAX_VALUE,
+                1,
+                500_000_000,
+                1,
+                new SnapshotPolicy.Checkpoints(1_600, 2)));
     ClusterNode leader = cluster.leaderNow();
     while (cluster.running().stream().noneMatch(node -> node.snapshots.taken > 0)) {
       SnapshotFixture.fill(cluster, 1);
@@ -126,7 +145,7 @@ class SnapshotTest {
 
     long index = taken.meta().lastIncluded().index();
     assertThat(index).isGreaterThanOrEqualTo(applied);
-    assertThat((long) leader.log.durable().entries().size()).isGreaterThanOrEqualTo(index);
+    assertThat(leader.log.durable().entries().size()).isGreaterThanOrEqualTo(index);
   }
 
   @Test
@@ -153,7 +172,15 @@ class SnapshotTest {
         SnapshotFixture.formed(
             214,
             new SnapshotPolicy(
-                1_000, 1_000, 2_000, 1 << 30, Long.MAX_VALUE, 8, 500_000_000, 100_000_000));
+                1_000,
+                1_000,
+                2_000,
+                1 << 30,
+                Long.MAX_VALUE,
+                8,
+                500_000_000,
+                100_000_000,
+                new SnapshotPolicy.Checkpoints(1_000, 2)));
     cluster.running().forEach(node -> node.snapshots.full = true);
     ClusterNode leader = cluster.leaderNow();
     Outcome<Written> outcome = Outcome.refused(Refusal.noLeader());
@@ -176,7 +203,16 @@ class SnapshotTest {
     MemoryCluster cluster =
         SnapshotFixture.formed(
             219,
-            new SnapshotPolicy(1_000, 1_000, 2_000, 1 << 30, 64_000, 8, 500_000_000, 100_000_000));
+            new SnapshotPolicy(
+                1_000,
+                1_000,
+                2_000,
+                1 << 30,
+                64_000,
+                8,
+                500_000_000,
+                100_000_000,
+                new SnapshotPolicy.Checkpoints(1_000, 2)));
     ClusterNode leader = cluster.leaderNow();
     Outcome<Written> full = Outcome.refused(Refusal.storeFull());
     Outcome<Written> outcome = Outcome.refused(Refusal.noLeader());
@@ -211,7 +247,15 @@ class SnapshotTest {
     MemoryCluster cluster = new MemoryCluster(7, 220);
     SnapshotPolicy policy =
         new SnapshotPolicy(
-            1_000, 1_000, 2_000, 1 << 30, Long.MAX_VALUE, 1_000_000, 500_000_000, 100_000_000);
+            1_000,
+            1_000,
+            2_000,
+            1 << 30,
+            Long.MAX_VALUE,
+            1_000_000,
+            500_000_000,
+            100_000_000,
+            new SnapshotPolicy.Checkpoints(1_000, 2));
     cluster.tuning = config -> config.withSnapshots(policy);
     cluster.startAll();
     cluster.awaitLeader();
@@ -232,7 +276,15 @@ class SnapshotTest {
         SnapshotFixture.formed(
             216,
             new SnapshotPolicy(
-                1_000, 1_000, 4_000, 1 << 30, Long.MAX_VALUE, 8, 500_000_000, 100_000_000));
+                1_000,
+                1_000,
+                4_000,
+                1 << 30,
+                Long.MAX_VALUE,
+                8,
+                500_000_000,
+                100_000_000,
+                new SnapshotPolicy.Checkpoints(1_000, 2)));
     ClusterNode slow = cluster.otherThan(cluster.leaderNow());
     slow.snapshots.stepNanos = 3_600_000 * VirtualTime.MILLI;
     SnapshotFixture.fill(cluster, 50);

@@ -12,6 +12,7 @@ import raftkv.node.recovery.LogRestoration;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.LogFragments;
+import raftkv.ports.MemoryFragments;
 import raftkv.ports.Refusal.Reason;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
@@ -180,13 +181,11 @@ class SnapshotTransferTest {
     ClusterNode alone = Collections.max(cluster.running(), bySnapshot);
     ClusterNode damaged = Collections.min(cluster.running(), bySnapshot);
     cluster.running().stream().filter(node -> node != alone).forEach(ClusterNode::kill);
-    List<LogEntry> text = List.copyOf(damaged.log.durable().entries());
+    List<LogEntry> text = damaged.log.durable().entries().toList();
     LogPosition anchor = text.get(0).position();
     LogFragments found =
-        new LogFragments(
+        MemoryFragments.of(
             LogPosition.ZERO,
-            text.get(text.size() - 1).position(),
-            text.stream().map(LogEntry::position).toList(),
             text,
             List.of(),
             damaged.log.durable().hardState(),

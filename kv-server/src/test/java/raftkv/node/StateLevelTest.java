@@ -187,7 +187,7 @@ class StateLevelTest {
   }
 
   private static boolean endsWithRaise(ClusterNode node) {
-    return node.log.durable().entries().stream().anyMatch(StateLevelTest::isRaise);
+    return node.log.durable().entries().toList().stream().anyMatch(StateLevelTest::isRaise);
   }
 
   /**

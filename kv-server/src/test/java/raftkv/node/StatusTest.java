@@ -8,6 +8,7 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest.Routing;
+import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
@@ -142,7 +143,8 @@ class StatusTest {
                 of.diskHangNanos(),
                 of.digestNanos(),
                 of.upgradeDelayNanos(),
-                of.snapshots());
+                of.snapshots(),
+                LogPolicy.DEFAULT);
     cluster.startAll();
     ClusterNode lonely = cluster.otherThan(cluster.awaitLeader());
     cluster.cutOff(lonely);

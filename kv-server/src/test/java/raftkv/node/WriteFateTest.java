@@ -62,7 +62,7 @@ class WriteFateTest {
     ClusterNode s3 = cluster.awaitLeaderOtherThan(s1);
     cluster.network.heal();
     cluster.await(
-        "S1's text is cut", () -> s1.log.durable().entries().get(index - 1).term() > term);
+        "S1's text is cut", () -> s1.log.durable().entries().toList().get(index - 1).term() > term);
 
     assertThat(s3.status().raft().commitIndex()).isLessThan(index);
     assertThat(x.isThere()).isFalse();

@@ -88,7 +88,7 @@ class SnapshotStartTest {
     try (DataDirectory held =
         DataDirectory.open(FileDisk.open(node), new NodeId(1), ignored -> {})) {
       List<LogEntry> entries =
-          LogRecovery.recover(held, WalConfig.DEFAULT, ignored -> {}).entries();
+          LogRecovery.recover(held, WalConfig.DEFAULT, ignored -> {}).entries().toList();
       KvStateMachine machine = new KvStateMachine();
       entries.forEach(machine::apply);
       long term = entries.get(entries.size() - 1).term();

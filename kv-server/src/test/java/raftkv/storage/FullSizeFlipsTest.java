@@ -49,6 +49,7 @@ final class FullSizeFlipsTest {
   private static String older = "";
   private static List<Object> facts = List.of();
   private static RecoveredLog log;
+  private static List<LogEntry> entries;
 
   /** The bytes of the segment, without the zeros at its end. */
   private static int writtenBytes;
@@ -76,6 +77,7 @@ final class FullSizeFlipsTest {
     }
     facts = NodeFiles.start(intact(), WalConfig.DEFAULT).facts();
     log = recover(intact());
+    entries = log.entries().toList();
     writtenBytes = writtenBytes(Check.present(FILES.get(SEGMENT), "there is a segment"));
   }
 
@@ -179,7 +181,7 @@ final class FullSizeFlipsTest {
       String where = SEGMENT + " " + at;
       assertThat(found.hardState()).as(where).isEqualTo(log.hardState());
       assertThat(found.base()).as(where).isEqualTo(log.base());
-      assertThat(found.entries().equals(log.entries())).as(where).isTrue();
+      assertThat(found.entries().toList().equals(entries)).as(where).isTrue();
       harmless.incrementAndGet();
     } catch (StorageFailure failure) {
       onFailure(failure, SEGMENT, at);
@@ -215,10 +217,10 @@ final class FullSizeFlipsTest {
     HardState promised = log.hardState();
     assertThat(found.hardState()).as(where).isEqualTo(promised);
     assertThat(found.hardStateLost()).as(where).isFalse();
-    assertThat(found.last().index()).as(where).isEqualTo(log.entries().size());
-    assertThat(found.entries()).as(where).hasSizeGreaterThan(log.entries().size() / 2);
+    assertThat(found.last().index()).as(where).isEqualTo(entries.size());
+    assertThat(found.entries()).as(where).hasSizeGreaterThan(entries.size() / 2);
     for (LogEntry entry : found.entries()) {
-      LogEntry written = log.entries().get((int) entry.index() - 1);
+      LogEntry written = entries.get((int) entry.index() - 1);
       assertThat(entry.equals(written)).as("%s, %s", where, entry.position()).isTrue();
     }
   }

@@ -130,7 +130,7 @@ public final class NodeFiles implements LogStore.Listener, WalTimer {
       SnapshotRecovery.Found found =
           SnapshotRecovery.recover(directory, readers(state), warnings::add);
       var newest = found.newest();
-      DurableState durable = log.startingFrom(newest == null ? null : newest.meta());
+      DurableState durable = log.startingFrom(newest == null ? null : newest.meta()).inMemory();
       if (found.image() != null) {
         state.restore(found.image());
       }

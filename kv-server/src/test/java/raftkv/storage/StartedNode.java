@@ -101,14 +101,17 @@ final class StartedNode implements Started<Found>, StartChoice.Cases<List<LogEnt
   @Override
   public List<LogEntry> logAlone() {
     checkReset(null);
-    return node.durable.entries();
+    return node.durable.entries().toList();
   }
 
   @Override
   public List<LogEntry> keep(SnapshotMeta snapshot) {
     checkReset(null);
     long covered = snapshot.lastIncluded().index() - node.durable.base().index();
-    return node.durable.entries().subList((int) covered, node.durable.entries().size());
+    return node.durable
+        .entries()
+        .toList()
+        .subList((int) covered, node.durable.entries().toList().size());
   }
 
   @Override

@@ -77,8 +77,8 @@ final class StoredNode implements LogStore.Listener, WalTimer {
           SnapshotRecovery.recover(directory, readers, StoredNode::refuseDamage);
       SnapshotFile newest = found.newest();
       RecoveredLog log = LogRecovery.recover(directory, NodeFiles.SMALL, ignored -> {});
-      durable = log.startingFrom(newest == null ? null : newest.meta());
-      choice = StartChoice.of(durable.snapshot(), durable.base(), durable.entries());
+      durable = log.startingFrom(newest == null ? null : newest.meta()).inMemory();
+      choice = StartChoice.of(durable.snapshot(), durable.entries());
       stored = found.stored();
       StateImage image = found.image();
       if (image != null) {

@@ -35,12 +35,12 @@ final class Invariants {
     Check.that(log.appliedIndex() <= log.commitIndex(), "applied entries are committed");
     Check.that(log.commitIndex() <= log.lastIndex(), "committed entries exist");
     Check.that(durableIndex <= log.lastIndex(), "durable entries exist");
-    long term = log.base().term();
-    for (long index = log.firstIndex(); index <= log.lastIndex(); index++) {
-      LogEntry entry = log.entry(index);
-      Check.that(entry.index() == index, "entries are at their index", entry.index(), index);
-      Check.that(entry.term() >= term, "terms in the log do not fall", entry.term(), term);
-      term = entry.term();
+    Check.that(
+        log.isCached(Math.max(durableIndex, log.base().index()) + 1),
+        "only durable entries are evicted");
+    for (long index = log.lastIndex(); index >= log.firstIndex() && log.isCached(index); index--) {
+      LogPosition position = new LogPosition(index, log.termAt(index));
+      Check.that(log.entry(index).position().equals(position), "entries are at their position");
     }
   }
 

@@ -435,7 +435,13 @@ final class Leader extends Role {
     boolean sent = false;
     while (progress.mayReplicate(node.config()) && progress.nextIndex() <= log.lastIndex()) {
       int maxBytes = node.config().flow().maxAppendBytes();
-      sendAppend(ready, progress, round, log.batchFrom(progress.nextIndex(), maxBytes));
+      List<LogEntry> batch =
+          progress.cursor.read(log, progress.nextIndex(), log.lastIndex(), maxBytes);
+      progress.cursor.readAhead(log, log.lastIndex());
+      if (batch.isEmpty()) {
+        break;
+      }
+      sendAppend(ready, progress, round, batch);
       sent = true;
     }
     if (!sent && (round.answerWanted() || progress.hasNoProbe())) {

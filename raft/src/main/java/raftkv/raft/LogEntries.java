@@ -2,146 +2,104 @@ package raftkv.raft;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The entries of a log by index, without gaps. Settled entries are packed, because they are kept
- * for long and rarely read.
- */
+/** Consecutive entries in memory, added at the end and dropped at the front. */
 final class LogEntries {
-  /**
-   * Settled entries are packed when they are at least this part (one eighth) of the unpacked ones.
-   * All others have to move up then.
-   */
-  private static final int PART_WORTH_PACKING = 8;
+  /** The heap that an entry's objects take, in addition to its bytes. */
+  private static final int OVERHEAD_BYTES = 88;
 
-  /** In ascending order. Each begins after the one before, and none is empty. */
-  private final ArrayList<PackedEntries> packed = new ArrayList<>();
+  /** The slots before {@link #head} are empty. They are removed in bulk. */
+  private final ArrayList<@Nullable LogEntry> slots = new ArrayList<>();
 
-  /** The entries that are not packed. */
-  private final ArrayList<LogEntry> recent;
+  private int head;
+  private long firstIndex = 1;
+  private long heapBytes;
 
-  private long firstRecent;
-  private long settledThrough;
-
-  LogEntries(long firstIndex, List<LogEntry> entries) {
-    this.firstRecent = firstIndex;
-    this.settledThrough = firstIndex - 1;
-    this.recent = new ArrayList<>(entries);
-    for (int i = 0; i < recent.size(); i++) {
-      Check.that(recent.get(i).index() == firstIndex + i, "the log has no gap");
-    }
+  long firstIndex() {
+    return firstIndex;
   }
 
-  /** The last index. In an empty log, the index before the next entry. */
+  /** The last index. Without entries, the index before the next one. */
   long lastIndex() {
-    return firstRecent + recent.size() - 1;
+    return firstIndex + slots.size() - head - 1;
+  }
+
+  long heapBytes() {
+    return heapBytes;
   }
 
   LogEntry get(long index) {
-    return index >= firstRecent
-        ? recent.get((int) (index - firstRecent))
-        : packedWith(index).get(index);
+    Check.that(
+        index >= firstIndex && index <= lastIndex(), "entry is in memory", index, firstIndex);
+    return Check.present(slots.get(head + (int) (index - firstIndex)), "slot is in use");
   }
 
-  long term(long index) {
-    return index >= firstRecent
-        ? recent.get((int) (index - firstRecent)).term()
-        : packedWith(index).term(index);
+  /** The entries of a range that fit into that size: at least one, unless the range is empty. */
+  List<LogEntry> batch(long fromIndex, long throughIndex, long maxBytes) {
+    List<LogEntry> batch = new ArrayList<>();
+    long end = Math.min(throughIndex, lastIndex());
+    long bytes = 0;
+    for (long index = fromIndex; index <= end; index++) {
+      LogEntry entry = get(index);
+      bytes += entry.sizeBytes();
+      if (bytes > maxBytes && index > fromIndex) {
+        break;
+      }
+      batch.add(entry);
+    }
+    return batch;
   }
 
-  int sizeBytes(long index) {
-    return index >= firstRecent
-        ? recent.get((int) (index - firstRecent)).sizeBytes()
-        : packedWith(index).sizeBytes(index);
-  }
-
-  /** Copies the entries from one index to another, both included; none if the range is empty. */
-  List<LogEntry> copy(long fromIndex, long toIndex) {
-    if (fromIndex > toIndex) {
-      return List.of();
+  /** The size of the entries of a range, as far as they are in memory. */
+  long sizeOf(long fromIndex, long throughIndex) {
+    long bytes = 0;
+    for (long index = Math.max(fromIndex, firstIndex); index <= throughIndex; index++) {
+      bytes += get(index).sizeBytes();
     }
-    if (fromIndex >= firstRecent) {
-      int from = (int) (fromIndex - firstRecent);
-      return List.copyOf(recent.subList(from, (int) (toIndex - firstRecent) + 1));
-    }
-    List<LogEntry> copy = new ArrayList<>();
-    for (long index = fromIndex; index <= toIndex; index++) {
-      copy.add(get(index));
-    }
-    return List.copyOf(copy);
+    return bytes;
   }
 
   void add(LogEntry entry) {
-    recent.add(entry);
+    Check.that(
+        entry.index() == lastIndex() + 1, "entries leave no gap", entry.index(), lastIndex());
+    slots.add(entry);
+    heapBytes += heapBytesOf(entry);
   }
 
-  /** Cuts the entries from that index on. None of them may be settled. */
+  /** Removes the entries from that index on. The next one has that index. */
   void cutFrom(long index) {
-    Check.that(index > settledThrough, "settled entries are never cut", index, settledThrough);
-    recent.subList((int) (index - firstRecent), recent.size()).clear();
-  }
-
-  /** Marks the entries up to that index as settled: they will never be cut. */
-  void settle(long index) {
-    settledThrough = Math.max(settledThrough, index);
-    if ((settledThrough - firstRecent + 1) * PART_WORTH_PACKING >= recent.size()) {
-      packSettled();
+    if (index <= firstIndex) {
+      beginAt(index);
+    }
+    while (lastIndex() >= index) {
+      heapBytes -= heapBytesOf(get(lastIndex()));
+      slots.remove(slots.size() - 1);
     }
   }
 
-  private void packSettled() {
-    int settled = (int) (settledThrough - firstRecent + 1);
-    for (int i = 0; i < settled; i++) {
-      pack(recent.get(i));
+  /** Drops the oldest entries until the rest fits into that size, but none after that index. */
+  void shrink(long maxHeapBytes, long throughIndex) {
+    while (heapBytes > maxHeapBytes && firstIndex <= throughIndex) {
+      heapBytes -= heapBytesOf(get(firstIndex));
+      slots.set(head++, null);
+      firstIndex++;
     }
-    recent.subList(0, settled).clear();
-    firstRecent += settled;
-  }
-
-  private void pack(LogEntry entry) {
-    if (packed.isEmpty()) {
-      packed.add(new PackedEntries(entry.index()));
+    if (head > slots.size() / 2) {
+      slots.subList(0, head).clear();
+      head = 0;
     }
-    PackedEntries last = packed.get(packed.size() - 1);
-    if (!last.add(entry)) {
-      PackedEntries next = last.next();
-      next.add(entry);
-      packed.add(next);
-    }
-  }
-
-  /** Drops the settled entries up to that index. Packed ones may stay in memory for a while. */
-  void dropThrough(long index) {
-    Check.that(index <= settledThrough, "only settled entries are dropped", index, settledThrough);
-    if (index >= firstRecent) {
-      packSettled();
-    }
-    int gone = 0;
-    while (gone < packed.size() && packed.get(gone).lastIndex() <= index) {
-      gone++;
-    }
-    packed.subList(0, gone).clear();
   }
 
   /** Drops all entries. The next one has that index. */
   void beginAt(long index) {
-    packed.clear();
-    recent.clear();
-    firstRecent = index;
-    settledThrough = index - 1;
+    slots.clear();
+    head = 0;
+    firstIndex = index;
+    heapBytes = 0;
   }
 
-  private PackedEntries packedWith(long index) {
-    int low = 0;
-    int high = packed.size() - 1;
-    while (low < high) {
-      int middle = (low + high + 1) >>> 1;
-      if (packed.get(middle).firstIndex() <= index) {
-        low = middle;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return packed.get(low);
+  private static long heapBytesOf(LogEntry entry) {
+    return Bytes.heapBytes(entry.sizeBytes()) + OVERHEAD_BYTES;
   }
 }

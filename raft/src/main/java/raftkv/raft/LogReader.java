@@ -28,13 +28,13 @@ public final class LogReader {
     return position.index() > log.base().index() && log.contains(position);
   }
 
-  /**
-   * Returns entries from {@code fromIndex}, which is above the base, up to {@code throughIndex}: as
-   * many as fit, but at least one if there is one.
-   */
-  public List<LogEntry> entries(long fromIndex, long throughIndex, long maxBytes) {
-    List<LogEntry> batch = log.batchFrom(fromIndex, maxBytes);
-    long wanted = throughIndex - fromIndex + 1;
-    return wanted < batch.size() ? batch.subList(0, (int) wanted) : batch;
+  /** The entries of a range of the log that have the term of its first. */
+  public LogSpan span(long fromIndex, long throughIndex) {
+    return log.span(fromIndex, throughIndex);
+  }
+
+  /** Returns entries from the start of a range, or none if they are only in the log store. */
+  public List<LogEntry> cached(long fromIndex, long throughIndex, long maxBytes) {
+    return log.isCached(fromIndex) ? log.cached(fromIndex, throughIndex, maxBytes) : List.of();
   }
 }

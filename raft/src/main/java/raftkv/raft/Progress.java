@@ -29,6 +29,7 @@ final class Progress {
   private static final Flight NO_FLIGHT = new Flight(0, 0);
 
   final NodeId peer;
+  final LogCursor cursor = new LogCursor();
   private State state = State.PROBE;
   private long nextIndex;
 

@@ -14,8 +14,7 @@ import java.util.List;
  *     new cluster
  * @param elections when a node misses its leader, and what it does then
  * @param flow how much may be under way at a time
- * @param retainedLogBytes how much of the log in front of a snapshot's end is kept for followers
- *     that lag; default 32 MiB
+ * @param cachedLogBytes the heap for caching applied entries; default 4 MiB
  * @param snapshotRetryNanos the pause after a failed snapshot transfer; default one second
  * @param newestLevel the newest level of the replicated state that this program knows; default 1
  * @param checkInvariants whether the expensive checks of {@link Invariants} run at each Ready
@@ -27,12 +26,12 @@ public record RaftConfig(
     Bytes limits,
     Elections elections,
     Flow flow,
-    long retainedLogBytes,
+    long cachedLogBytes,
     long snapshotRetryNanos,
     int newestLevel,
     boolean checkInvariants) {
   private static final long MILLISECOND = 1_000_000;
-  private static final long RETAINED_LOG_BYTES = 32L << 20;
+  private static final long CACHED_LOG_BYTES = 4L << 20;
   private static final long SNAPSHOT_RETRY_NANOS = 1_000 * MILLISECOND;
 
   /**
@@ -119,7 +118,7 @@ public record RaftConfig(
     Collections.sort(sorted);
     members = List.copyOf(sorted);
     Check.that(members.contains(self), "this node is a member");
-    Check.that(retainedLogBytes >= 0, "retained bytes are not negative");
+    Check.that(cachedLogBytes >= 0, "cached bytes are not negative");
     Check.that(snapshotRetryNanos > 0, "the pause after a failed snapshot is positive");
     Check.that(newestLevel >= 1, "levels are counted from 1");
   }
@@ -133,7 +132,7 @@ public record RaftConfig(
         limits,
         Elections.DEFAULT,
         Flow.DEFAULT,
-        RETAINED_LOG_BYTES,
+        CACHED_LOG_BYTES,
         SNAPSHOT_RETRY_NANOS,
         1,
         false);
@@ -158,7 +157,7 @@ public record RaftConfig(
             elections.reactToLinkLoss,
             elections.preVote,
             electionTimeoutMax),
-        retainedLogBytes);
+        cachedLogBytes);
   }
 
   /** Returns a copy with another heartbeat interval. */
@@ -171,11 +170,11 @@ public record RaftConfig(
             elections.reactToLinkLoss,
             elections.preVote,
             elections.learnedMaxNanos),
-        retainedLogBytes);
+        cachedLogBytes);
   }
 
-  /** Returns a copy that keeps another amount of log for followers that lag. */
-  public RaftConfig withRetainedLogBytes(long bytes) {
+  /** Returns a copy that caches another amount of the log. */
+  public RaftConfig withCachedLogBytes(long bytes) {
     return with(elections, bytes);
   }
 
@@ -193,7 +192,7 @@ public record RaftConfig(
             false,
             false,
             elections.timeoutMaxNanos),
-        retainedLogBytes);
+        cachedLogBytes);
   }
 
   /** Returns a copy for a program that knows the levels of the replicated state up to that one. */
@@ -205,13 +204,13 @@ public record RaftConfig(
         limits,
         elections,
         flow,
-        retainedLogBytes,
+        cachedLogBytes,
         snapshotRetryNanos,
         level,
         checkInvariants);
   }
 
-  private RaftConfig with(Elections otherElections, long otherRetainedLogBytes) {
+  private RaftConfig with(Elections otherElections, long otherCachedLogBytes) {
     return new RaftConfig(
         self,
         members,
@@ -219,7 +218,7 @@ public record RaftConfig(
         limits,
         otherElections,
         flow,
-        otherRetainedLogBytes,
+        otherCachedLogBytes,
         snapshotRetryNanos,
         newestLevel,
         checkInvariants);

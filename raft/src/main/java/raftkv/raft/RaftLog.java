@@ -1,9 +1,10 @@
 package raftkv.raft;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The log in memory, and how far each entry has got:
+ * The log, and how far each entry has got:
  *
  * <pre>
  *   base &lt;= handedOut &lt;= commitIndex &lt;= lastIndex        appliedIndex &lt;= handedOut
@@ -13,17 +14,27 @@ import java.util.List;
  * <p>Entries up to {@link #base} are gone, and the snapshot covers them. The snapshot also covers
  * the entries from the base up to its own end; these are kept for followers that lag. This class
  * knows what has yet to be written; {@link PendingWrites} knows what is durable.
+ *
+ * <p>The entries live in the log store. Memory holds their terms and caches the tail; a {@link
+ * LogCursor} reads the rest.
  */
 final class RaftLog {
   private static final long NO_CUT = 0;
 
-  private LogPosition base;
+  /** The cache may grow by this factor for committed entries that wait to be applied. */
+  private static final int UNAPPLIED_FACTOR = 4;
+
+  private final TermRuns terms;
+  private final LogEntries tail = new LogEntries();
+  private final long cacheBytes;
+  private final LogCursor applyCursor = new LogCursor();
+  private final List<LogSpan> loads = new ArrayList<>();
+
+  /** The log store can read the entries up to here. */
+  private long loadableTo;
 
   /** The end of the newest snapshot of this node, or of the one that it was restored from. */
   private LogPosition snapshot;
-
-  /** All entries after the base. Applied entries are settled, because they were committed. */
-  private final LogEntries entries;
 
   private long commitIndex;
   private long handedOut;
@@ -38,19 +49,22 @@ final class RaftLog {
   private long uncommittedBytes;
   private boolean applyPaused;
 
-  RaftLog(LogPosition base, List<LogEntry> durable, long commitIndex) {
-    this.base = base;
-    this.snapshot = base;
-    this.entries = new LogEntries(base.index() + 1, durable);
+  RaftLog(StoredLog stored, long commitIndex, long cacheBytes) {
+    this.terms = new TermRuns(stored.base());
+    stored.spans().forEach(terms::append);
+    tail.beginAt(lastIndex() + 1 - stored.cached().size());
+    stored.cached().forEach(tail::add);
+    this.cacheBytes = cacheBytes;
+    this.snapshot = base();
     this.writtenTo = lastIndex();
-    this.commitIndex = Math.max(base.index(), Math.min(commitIndex, lastIndex()));
-    this.handedOut = base.index();
-    this.appliedIndex = base.index();
-    this.uncommittedBytes = sizeOf(this.commitIndex + 1, lastIndex());
+    this.commitIndex = Math.max(base().index(), Math.min(commitIndex, lastIndex()));
+    this.handedOut = base().index();
+    this.appliedIndex = base().index();
+    this.uncommittedBytes = tail.sizeOf(this.commitIndex + 1, lastIndex());
   }
 
   LogPosition base() {
-    return base;
+    return terms.base();
   }
 
   /** The end of the newest snapshot, at or after the base. */
@@ -59,15 +73,15 @@ final class RaftLog {
   }
 
   long firstIndex() {
-    return base.index() + 1;
+    return base().index() + 1;
   }
 
   long lastIndex() {
-    return entries.lastIndex();
+    return terms.lastIndex();
   }
 
   LogPosition last() {
-    return new LogPosition(lastIndex(), termAt(lastIndex()));
+    return terms.last();
   }
 
   long commitIndex() {
@@ -82,20 +96,28 @@ final class RaftLog {
     return uncommittedBytes;
   }
 
-  /** The entry at that index, which the log must hold. */
+  /** The entry at that index, which must be cached. */
   LogEntry entry(long index) {
-    return entries.get(held(index));
+    return tail.get(index);
   }
 
-  private long held(long index) {
-    Check.that(
-        index > base.index() && index <= lastIndex(), "index is in the log", index, lastIndex());
-    return index;
+  /** Whether the log is in memory from that index on. */
+  boolean isCached(long index) {
+    return index >= tail.firstIndex();
+  }
+
+  long cacheBytes() {
+    return cacheBytes;
+  }
+
+  /** The entries of a range that have the term of its first. */
+  LogSpan span(long fromIndex, long throughIndex) {
+    return terms.spanAt(fromIndex).from(fromIndex).through(throughIndex);
   }
 
   /** The term at an index from base to lastIndex. */
   long termAt(long index) {
-    return index == base.index() ? base.term() : entries.term(held(index));
+    return terms.termAt(index);
   }
 
   /**
@@ -104,7 +126,7 @@ final class RaftLog {
    * leader has the same.
    */
   boolean contains(LogPosition position) {
-    if (position.index() < base.index()) {
+    if (position.index() < base().index()) {
       return true;
     }
     return position.index() <= lastIndex() && termAt(position.index()) == position.term();
@@ -118,29 +140,22 @@ final class RaftLog {
     if (index > lastIndex()) {
       return new LogPosition(lastIndex() + 1, 0);
     }
-    long term = termAt(index);
-    long first = index;
-    while (first > firstIndex() && first - 1 > commitIndex && termAt(first - 1) == term) {
-      first--;
-    }
-    return new LogPosition(first, term);
+    return terms.spanAt(index).from(Math.min(index, commitIndex + 1)).first();
   }
 
   /** The last index up to {@code fromIndex} whose term is at most that one, or the base. */
   long lastIndexWithTermAtMost(long term, long fromIndex) {
-    long index = Math.max(base.index(), Math.min(fromIndex, lastIndex()));
-    while (index > base.index() && termAt(index) > term) {
-      index--;
+    long index = Math.max(base().index(), Math.min(fromIndex, lastIndex()));
+    while (index > base().index() && termAt(index) > term) {
+      index = Math.max(base().index(), terms.spanAt(index).firstIndex() - 1);
     }
     return index;
   }
 
   /** Appends one entry after the last. */
   void append(LogEntry entry) {
-    Check.that(
-        entry.index() == lastIndex() + 1, "appends leave no gap", entry.index(), lastIndex());
-    Check.that(entry.term() >= termAt(lastIndex()), "terms in the log do not fall");
-    entries.add(entry);
+    terms.append(entry.index(), entry.term());
+    tail.add(entry);
     uncommittedBytes += entry.sizeBytes();
   }
 
@@ -150,8 +165,9 @@ final class RaftLog {
     if (index > lastIndex()) {
       return;
     }
-    uncommittedBytes -= sizeOf(index, lastIndex());
-    entries.cutFrom(index);
+    uncommittedBytes -= tail.sizeOf(index, lastIndex());
+    terms.cutAt(index);
+    tail.cutFrom(index);
     if (index <= writtenTo) {
       cutAt = cutAt == NO_CUT ? index : Math.min(cutAt, index);
       writtenTo = index - 1;
@@ -161,8 +177,8 @@ final class RaftLog {
   /** Replaces the log by a snapshot that is ahead of the commit index. */
   void resetTo(LogPosition lastIncluded) {
     Check.that(lastIncluded.index() > commitIndex, "a snapshot never goes back");
-    entries.beginAt(lastIncluded.index() + 1);
-    base = lastIncluded;
+    terms.reset(lastIncluded);
+    tail.beginAt(lastIncluded.index() + 1);
     commitIndex = lastIncluded.index();
     writtenTo = lastIncluded.index();
     cutAt = NO_CUT;
@@ -185,46 +201,30 @@ final class RaftLog {
    */
   void replayFrom(LogPosition lastIncluded) {
     Check.that(
-        lastIncluded.index() >= base.index(), "the entries after the snapshot are in the log");
+        lastIncluded.index() >= base().index(), "the entries after the snapshot are in the log");
     Check.that(contains(lastIncluded), "the log contains the end of the snapshot");
     Check.that(lastIncluded.index() <= commitIndex, "a snapshot contains committed entries only");
     snapshot = lastIncluded;
     handedOut = lastIncluded.index();
     appliedIndex = lastIncluded.index();
-    entries.settle(appliedIndex);
   }
 
-  /**
-   * Drops entries that a snapshot of this node covers. The last ones of them, less than that many
-   * bytes, are kept for followers that lag.
-   */
-  void compactTo(LogPosition lastIncluded, long retainedBytes) {
+  /** Records that a snapshot of this node covers the log up to there. */
+  void coverTo(LogPosition lastIncluded) {
     if (lastIncluded.index() <= snapshot.index()) {
       return;
     }
     Check.that(lastIncluded.index() <= appliedIndex, "only applied entries are compacted");
     Check.that(contains(lastIncluded), "the log contains the end of the snapshot");
     snapshot = lastIncluded;
-    dropPrefix(retainedBytes);
-  }
-
-  /** Drops entries that the snapshot covers, except the last ones, of less than that many bytes. */
-  void dropPrefix(long retainedBytes) {
-    long index = snapshot.index();
-    long bytes = 0;
-    while (index > base.index() && bytes + entries.sizeBytes(index) < retainedBytes) {
-      bytes += entries.sizeBytes(index);
-      index--;
-    }
-    dropThrough(index);
   }
 
   /** Drops entries up to that index, but none that the snapshot does not cover. */
   void dropThrough(long droppedIndex) {
     long index = Math.min(droppedIndex, snapshot.index());
-    if (index > base.index()) {
-      base = new LogPosition(index, termAt(index));
-      entries.dropThrough(index);
+    if (index > base().index()) {
+      terms.dropThrough(index);
+      tail.shrink(0, Math.min(index, writtenTo));
     }
   }
 
@@ -234,7 +234,7 @@ final class RaftLog {
       return false;
     }
     Check.that(index <= lastIndex(), "only existing entries are committed", index, lastIndex());
-    uncommittedBytes -= sizeOf(commitIndex + 1, index);
+    uncommittedBytes -= tail.sizeOf(commitIndex + 1, index);
     commitIndex = index;
     return true;
   }
@@ -244,7 +244,6 @@ final class RaftLog {
     Check.that(index <= handedOut, "only handed-out entries are applied", index, handedOut);
     Check.that(index >= appliedIndex, "the applied index does not fall", index, appliedIndex);
     appliedIndex = index;
-    entries.settle(index);
   }
 
   /** Takes back the entries that were handed out but not applied. */
@@ -263,7 +262,7 @@ final class RaftLog {
 
   /** Returns the entries that the log store does not have yet, each once. */
   List<LogEntry> takeUnwritten() {
-    List<LogEntry> unwritten = entries.copy(writtenTo + 1, lastIndex());
+    List<LogEntry> unwritten = tail.batch(writtenTo + 1, lastIndex(), Long.MAX_VALUE);
     writtenTo = lastIndex();
     cutAt = NO_CUT;
     return unwritten;
@@ -274,48 +273,50 @@ final class RaftLog {
   }
 
   boolean hasCommitted() {
-    return !applyPaused && handedOut < commitIndex;
+    return !applyPaused && handedOut < commitIndex && !applyCursor.awaits(handedOut + 1);
   }
 
   /**
-   * Returns the next committed entries to apply, each once and in order: at least one if there is
-   * one.
+   * Returns the next committed entries to apply, each once and in order; none while they are being
+   * loaded.
    */
   List<LogEntry> takeCommitted(int maxEntries, long maxBytes) {
     if (!hasCommitted()) {
       return List.of();
     }
-    long toIndex =
-        lastIndexWithin(handedOut + 1, Math.min(commitIndex, handedOut + maxEntries), maxBytes);
-    List<LogEntry> committed = entries.copy(handedOut + 1, toIndex);
-    handedOut = toIndex;
+    long toIndex = Math.min(commitIndex, handedOut + maxEntries);
+    List<LogEntry> committed = applyCursor.read(this, handedOut + 1, toIndex, maxBytes);
+    applyCursor.readAhead(this, commitIndex);
+    handedOut += committed.size();
     return committed;
   }
 
-  /** Returns entries for a follower from that index on: at least one if there is one. */
-  List<LogEntry> batchFrom(long fromIndex, long maxBytes) {
-    Check.that(fromIndex > base.index(), "a batch is in the log", fromIndex, base.index());
-    return entries.copy(fromIndex, lastIndexWithin(fromIndex, lastIndex(), maxBytes));
+  /** Returns cached entries from the start of a range: at least one if there is one. */
+  List<LogEntry> cached(long fromIndex, long throughIndex, long maxBytes) {
+    return tail.batch(fromIndex, throughIndex, maxBytes);
   }
 
-  private long lastIndexWithin(long fromIndex, long limitIndex, long maxBytes) {
-    long bytes = 0;
-    long index = fromIndex;
-    while (index <= limitIndex) {
-      bytes += entries.sizeBytes(index);
-      if (bytes > maxBytes && index > fromIndex) {
-        break;
-      }
-      index++;
-    }
-    return index - 1;
+  /** Shrinks the cache. Only durable entries leave it, because only they can be loaded again. */
+  void evict(long durableIndex) {
+    loadableTo = durableIndex;
+    tail.shrink(cacheBytes, Math.min(durableIndex, appliedIndex));
+    tail.shrink(UNAPPLIED_FACTOR * cacheBytes, Math.min(durableIndex, commitIndex));
   }
 
-  private long sizeOf(long fromIndex, long toIndex) {
-    long bytes = 0;
-    for (long index = fromIndex; index <= toIndex; index++) {
-      bytes += entries.sizeBytes(index);
-    }
-    return bytes;
+  /** Has the next Ready load the start of a range. Returns the span that it will name. */
+  LogSpan requestLoad(long fromIndex, long throughIndex) {
+    LogSpan span = span(fromIndex, Math.min(throughIndex, loadableTo));
+    loads.add(span);
+    return span;
+  }
+
+  List<LogSpan> takeLoads() {
+    List<LogSpan> taken = loads.isEmpty() ? List.of() : List.copyOf(loads);
+    loads.clear();
+    return taken;
+  }
+
+  void onLoaded(LogSpan span, List<LogEntry> entries) {
+    applyCursor.onLoaded(span, entries);
   }
 }

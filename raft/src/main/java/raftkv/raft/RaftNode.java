@@ -147,6 +147,19 @@ public final class RaftNode {
     role.onPersisted();
   }
 
+  /**
+   * Reports the result of one of {@link Ready#loads}.
+   *
+   * @param entries any prefix of the span; the rest is requested again if it is still needed
+   */
+  public void loaded(LogSpan span, List<LogEntry> entries) {
+    changed = true;
+    log().onLoaded(span, entries);
+    if (role instanceof Leader leader) {
+      leader.followers().all().forEach(progress -> progress.cursor.onLoaded(span, entries));
+    }
+  }
+
   /** Reports that the state machine has applied all entries up to that index. */
   public void applied(long index) {
     log().applied(index);
@@ -164,10 +177,11 @@ public final class RaftNode {
   }
 
   /**
-   * Reports that a snapshot of this node's own state machine is durable. The log drops entries that
-   * the snapshot covers (see {@link #logBase}), but keeps some for followers that lag.
+   * Reports that a snapshot of this node's own state machine is durable. May be repeated to drop
+   * more of the log.
    *
-   * @param droppedIndex entries up to here are not kept for followers either; 0 for no such entries
+   * @param droppedIndex the log drops its entries up to here, as far as the snapshot covers them
+   *     (see {@link #logBase})
    */
   public void snapshotSaved(SnapshotMeta meta, long droppedIndex) {
     snapshots.saved(meta, droppedIndex);
@@ -244,6 +258,7 @@ public final class RaftNode {
   /** Returns everything that is to be done now, and forgets it. */
   public Ready takeReady() {
     changed = false;
+    log().evict(stable.durableIndex());
     if (config.checkInvariants()) {
       invariants.check(this, ready.snapshotToRestore());
     }
@@ -256,7 +271,7 @@ public final class RaftNode {
     }
     List<LogEntry> committed =
         log().takeCommitted(config.flow().maxCommittedEntries(), config.flow().maxCommittedBytes());
-    return ready.take(write, committed);
+    return ready.take(write, committed, log().takeLoads());
   }
 
   /** Whether this node leads its term. */

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param messages to be sent; losing one is harmless
  * @param restore the snapshot that replaces the state machine, or null
  * @param committed entries to apply in this order; report them with {@link RaftNode#applied}
+ * @param loads durable entries to read from the log store; report each with {@link RaftNode#loaded}
  * @param reads reads that were confirmed, or that have to be asked again
  * @param transfers snapshots to send to peers; report each with {@link RaftNode#snapshotSent}
  * @param notices what happened, for the log; nothing has to be done
@@ -21,6 +22,7 @@ public record Ready(
     List<Envelope> messages,
     @Nullable SnapshotMeta restore,
     List<LogEntry> committed,
+    List<LogSpan> loads,
     List<ReadOutcome> reads,
     List<SnapshotTransfer> transfers,
     List<Notice> notices) {}

@@ -50,8 +50,8 @@ final class ReadyBuilder {
   }
 
   /** Builds the Ready and forgets what it contains. */
-  Ready take(@Nullable Write write, List<LogEntry> committed) {
-    Ready ready = new Ready(write, messages, restore, committed, reads, transfers, notices);
+  Ready take(@Nullable Write write, List<LogEntry> committed, List<LogSpan> loads) {
+    Ready ready = new Ready(write, messages, restore, committed, loads, reads, transfers, notices);
     messages = new ArrayList<>();
     restore = null;
     reads = new ArrayList<>();

@@ -20,8 +20,7 @@ final class SnapshotRules {
    */
   void saved(SnapshotMeta meta, long droppedIndex) {
     if (meta.lastIncluded().index() <= node.log().appliedIndex()) {
-      long retained = node.config().retainedLogBytes();
-      node.stable().compactTo(meta.lastIncluded(), retained, droppedIndex);
+      node.stable().compactTo(meta.lastIncluded(), droppedIndex);
     }
   }
 

@@ -31,7 +31,7 @@ final class StableState {
     self = config.self();
     newestLevel = config.newestLevel();
     hardState = durable.hardState();
-    log = new RaftLog(durable.base(), durable.entries(), durable.commitIndex());
+    log = new RaftLog(durable.entries(), durable.commitIndex(), config.cachedLogBytes());
     votingRules = new VotingRules(config.members());
     own = new OwnIdentity(self, votingRules);
     SnapshotMeta snapshot = durable.snapshot();
@@ -40,9 +40,10 @@ final class StableState {
     }
     Check.that(
         snapshot != null || log.base().isZero(), "a snapshot covers entries before the log begins");
-    log.dropPrefix(config.retainedLogBytes());
-    for (long index = log.snapshot().index() + 1; index <= log.lastIndex(); index++) {
-      votingRules.onAppend(log.entry(index));
+    for (LogEntry entry : durable.entries().controlEntries()) {
+      if (entry.index() > log.snapshot().index() && entry.index() <= log.lastIndex()) {
+        votingRules.onAppend(entry);
+      }
     }
     writes = new PendingWrites(hardState, log.lastIndex());
     long known = Math.max(hardState.term(), log.snapshot().term());
@@ -197,8 +198,8 @@ final class StableState {
   }
 
   /** Compacts the log, because a snapshot of this node's own state covers it up to there. */
-  void compactTo(LogPosition lastIncluded, long retainedBytes, long droppedIndex) {
-    log.compactTo(lastIncluded, retainedBytes);
+  void compactTo(LogPosition lastIncluded, long droppedIndex) {
+    log.coverTo(lastIncluded);
     log.dropThrough(droppedIndex);
     votingRules.onCompact(log.base().index());
   }

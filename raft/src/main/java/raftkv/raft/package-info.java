@@ -50,9 +50,12 @@
  *   DurableState      what a node finds on its disk at the start
  *   Write             one write for the log store
  *   PendingWrites     writes in flight, and what is durable
- *   RaftLog           the log in memory, and how far each entry has got
- *   LogEntries        the entries by index
- *   PackedEntries     old entries in one array
+ *   StoredLog         the log that a node finds at the start
+ *   RaftLog           the log, and how far each entry has got
+ *   TermRuns          the term of every index
+ *   LogEntries        consecutive entries in memory
+ *   LogCursor         reads entries that have left the cache
+ *   LogSpan           consecutive entries of one term
  *   LogEntry          one entry
  *   LogPosition       an index and its term
  *   EntryKind         the kinds of entries

@@ -19,7 +19,7 @@ class FreshnessTest {
             TestFormat.command(1, 1, "a"),
             TestFormat.command(2, 1, "b"),
             TestFormat.command(3, 2, "c"));
-    RaftLog log = new RaftLog(LogPosition.ZERO, entries, 3);
+    RaftLog log = new RaftLog(new StoredLog.InMemory(LogPosition.ZERO, entries), 3, 0);
     log.takeCommitted(10, 1_000);
     return log;
   }

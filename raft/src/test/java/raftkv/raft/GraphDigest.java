@@ -39,6 +39,7 @@ final class GraphDigest {
           "toldLeader",
           "ticket",
           "lastTicket",
+          "loadableTo",
           "lastQuestion");
   private static final Map<Class<?>, List<Field>> FIELDS = new HashMap<>();
 
@@ -91,7 +92,7 @@ final class GraphDigest {
     }
   }
 
-  /** Adds the entries of the log, whether they are packed or not. */
+  /** Adds the entries of the log. */
   private void addEntries(RaftLog log) {
     for (long index = log.firstIndex(); index <= log.lastIndex(); index++) {
       add(log.entry(index));

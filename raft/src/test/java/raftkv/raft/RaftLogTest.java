@@ -18,7 +18,7 @@ class RaftLogTest {
       long index = base.index() + entries.size() + 1;
       entries.add(TestFormat.command(index, term, index + "." + term));
     }
-    return new RaftLog(base, entries, 0);
+    return new RaftLog(new StoredLog.InMemory(base, entries), 0, 0);
   }
 
   private static LogPosition at(long index, long term) {
@@ -138,9 +138,39 @@ class RaftLogTest {
   void makesBatchesOfAtLeastOneEntry() {
     RaftLog log = logOf(1, 1, 1);
 
-    assertThat(indexes(log.batchFrom(2, 1))).containsExactly(2L);
-    assertThat(indexes(log.batchFrom(1, 6))).containsExactly(1L, 2L);
-    assertThat(log.batchFrom(4, 6)).isEmpty();
+    assertThat(indexes(log.cached(2, 9, 1))).containsExactly(2L);
+    assertThat(indexes(log.cached(1, 9, 6))).containsExactly(1L, 2L);
+    assertThat(log.cached(4, 9, 6)).isEmpty();
+  }
+
+  @Test
+  void evictsOnlyEntriesThatAreCommittedAndDurable() {
+    RaftLog log = logOf(1, 1, 1, 1);
+    log.commitTo(3);
+    log.evict(2);
+    assertThat(List.of(log.isCached(2), log.isCached(3))).containsExactly(false, true);
+    log.evict(4);
+    assertThat(List.of(log.isCached(3), log.isCached(4))).containsExactly(false, true);
+  }
+
+  @Test
+  void loadsWhatWasEvictedWhileApplyWasPaused() {
+    RaftLog log = logOf(1, 1, 2, 2);
+    List<LogEntry> stored = log.cached(1, 4, 100);
+    log.pauseApply(true);
+    log.commitTo(3);
+    log.evict(4);
+    assertThat(log.hasCommitted()).isFalse();
+    log.pauseApply(false);
+
+    for (LogSpan span : List.of(new LogSpan(1, 1, 2), new LogSpan(2, 3, 3))) {
+      assertThat(log.takeCommitted(9, 100)).isEmpty();
+      assertThat(log.takeLoads()).containsExactly(span);
+      assertThat(log.hasCommitted()).as("does not spin during the load").isFalse();
+      List<LogEntry> page = stored.subList((int) span.firstIndex() - 1, (int) span.lastIndex());
+      log.onLoaded(span, page);
+      assertThat(log.takeCommitted(9, 100)).isEqualTo(page);
+    }
   }
 
   @Test
@@ -162,30 +192,16 @@ class RaftLogTest {
     log.commitTo(3);
     log.takeCommitted(9, 100);
     log.applied(2);
-    assertThatThrownBy(() -> log.compactTo(at(3, 1), 0)).isInstanceOf(Check.InvariantBroken.class);
+    assertThatThrownBy(() -> log.coverTo(at(3, 1))).isInstanceOf(Check.InvariantBroken.class);
 
-    log.compactTo(at(2, 1), 0);
+    log.coverTo(at(2, 1));
+    log.dropThrough(2);
 
     assertThat(log.base()).isEqualTo(at(2, 1));
     assertThat(log.entry(3).term()).isEqualTo(1);
-    log.compactTo(at(1, 1), 0);
+    log.coverTo(at(1, 1));
+    log.dropThrough(1);
     assertThat(log.base()).isEqualTo(at(2, 1));
-  }
-
-  @Test
-  void keepsSoManyBytesInFrontOfASnapshot() {
-    RaftLog log = logOf(1, 1, 1, 1);
-    log.commitTo(4);
-    log.takeCommitted(9, 100);
-    log.applied(4);
-    long perEntry = log.entry(2).sizeBytes();
-
-    log.compactTo(at(3, 1), 2 * perEntry + 1);
-
-    assertThat(log.base()).isEqualTo(at(1, 1));
-    assertThat(log.snapshot()).isEqualTo(at(3, 1));
-    log.compactTo(at(4, 1), perEntry + 1);
-    assertThat(log.base()).isEqualTo(at(3, 1));
   }
 
   @Test
@@ -194,7 +210,7 @@ class RaftLogTest {
     log.commitTo(4);
     log.takeCommitted(9, 100);
     log.applied(4);
-    log.compactTo(at(3, 1), 1_000);
+    log.coverTo(at(3, 1));
     assertThat(log.base()).isEqualTo(at(0, 0));
 
     log.dropThrough(1);
@@ -220,18 +236,18 @@ class RaftLogTest {
     assertThat(log.takeCommitted(9, 100)).extracting(LogEntry::index).containsExactly(3L, 4L);
   }
 
-  /** Dropped entries may stay in memory while they are packed together with others. */
   @Test
   void givesNothingThatItHasDropped() {
     RaftLog log = logOf(1, 1, 1);
     log.commitTo(3);
     log.takeCommitted(9, 100);
     log.applied(3);
-    log.compactTo(at(2, 1), 0);
+    log.coverTo(at(2, 1));
+    log.dropThrough(2);
 
     assertThat(log.base()).isEqualTo(at(2, 1));
-    assertThat(indexes(log.batchFrom(3, 100))).containsExactly(3L);
-    assertThatThrownBy(() -> log.batchFrom(2, 100)).isInstanceOf(Check.InvariantBroken.class);
+    assertThat(indexes(log.cached(3, 9, 100))).containsExactly(3L);
+    assertThatThrownBy(() -> log.cached(2, 9, 100)).isInstanceOf(Check.InvariantBroken.class);
     assertThatThrownBy(() -> log.entry(2)).isInstanceOf(Check.InvariantBroken.class);
     assertThatThrownBy(() -> log.termAt(1)).isInstanceOf(Check.InvariantBroken.class);
   }
@@ -260,7 +276,9 @@ class RaftLogTest {
 
   @Test
   void takesACommitHintOnlyAsFarAsItReaches() {
-    RaftLog log = new RaftLog(LogPosition.ZERO, List.of(TestFormat.command(1, 1, "x")), 7);
+    RaftLog log =
+        new RaftLog(
+            new StoredLog.InMemory(LogPosition.ZERO, List.of(TestFormat.command(1, 1, "x"))), 7, 0);
 
     assertThat(log.commitIndex()).isEqualTo(1);
     assertThatThrownBy(() -> log.commitTo(2)).isInstanceOf(Check.InvariantBroken.class);

@@ -36,9 +36,9 @@ final class RandomRun implements TestCluster.Trace {
     int window = (int) between(1, 4);
     int append = (int) between(1, 12);
     long retained = between(0, 40);
-    UnaryOperator<RaftConfig> adjust =
-        config -> TestConfigs.copy(config, append, window, 200).withRetainedLogBytes(retained);
+    UnaryOperator<RaftConfig> adjust = config -> TestConfigs.copy(config, append, window, 200);
     cluster = new TestCluster(size, seed, this, adjust);
+    cluster.retainedBytes = retained;
   }
 
   /** A hash of everything that happened. The same seed gives the same hash. */
@@ -218,7 +218,7 @@ final class RandomRun implements TestCluster.Trace {
     if (index > log.snapshot().index()) {
       SnapshotMeta meta = metaOf(node, index);
       node.disk().saveSnapshot(meta);
-      long dropped = index % 2 == 0 ? index - 2 : 0;
+      long dropped = Math.max(cluster.droppable(node, index), index % 2 == 0 ? index - 2 : 0);
       cluster.turn(node, core -> core.snapshotSaved(meta, dropped));
     }
   }

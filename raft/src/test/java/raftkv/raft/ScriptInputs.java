@@ -162,7 +162,8 @@ final class ScriptInputs {
     TestNode node = setting.node(words, 0);
     SnapshotMeta meta = metaOf(node, words.number(1));
     node.disk().saveSnapshot(meta);
-    cluster().turn(node, core -> core.snapshotSaved(meta, 0));
+    cluster()
+        .turn(node, core -> core.snapshotSaved(meta, cluster().droppable(node, words.number(1))));
   }
 
   /** install FROM TO INDEX [term=]: delivers a snapshot of FROM's state at that index to TO. */

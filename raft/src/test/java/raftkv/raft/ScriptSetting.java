@@ -95,9 +95,10 @@ final class ScriptSetting {
     int uncommitted = (int) words.option("uncommitted", 1_000);
     long retain = words.option("retain", 0);
     UnaryOperator<RaftConfig> adjust =
-        config ->
-            TestConfigs.copy(config, append, window, uncommitted).withRetainedLogBytes(retain);
-    return new TestCluster(words.number(0), 1, trace, adjust);
+        config -> TestConfigs.copy(config, append, window, uncommitted);
+    TestCluster made = new TestCluster(words.number(0), 1, trace, adjust);
+    made.retainedBytes = retain;
+    return made;
   }
 
   /** log NODE terms=1,1,4 [term=] [vote=] [commit=]: sets the disk of a stopped node. */

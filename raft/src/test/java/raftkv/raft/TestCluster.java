@@ -21,6 +21,10 @@ final class TestCluster {
   }
 
   final TestNetwork network = new TestNetwork();
+
+  /** The size of the entries that nodes keep before a snapshot. */
+  long retainedBytes;
+
   private final SortedMap<NodeId, TestNode> nodes = new TreeMap<>();
   private final ClusterChecker checker = new ClusterChecker(nodes);
   private final long seed;
@@ -63,12 +67,24 @@ final class TestCluster {
   }
 
   void start(TestNode node) {
-    RaftConfig config =
-        RaftConfig.of(node.id, ids(), new TestFormat(), Bytes.EMPTY).withRetainedLogBytes(0);
+    RaftConfig config = RaftConfig.of(node.id, ids(), new TestFormat(), Bytes.EMPTY);
     RaftConfig adjusted = adjust.apply(TestConfigs.checked(config));
     node.start(adjusted.withNewestLevel(node.newestLevel), seed);
+    RaftLog log = node.core().log();
+    log.dropThrough(droppable(node, log.snapshot().index()));
     checker.started(node);
     settle(node);
+  }
+
+  /** The index up to which a node drops its log after a snapshot at that index. */
+  long droppable(TestNode node, long snapshotIndex) {
+    RaftLog log = node.core().log();
+    long index = snapshotIndex;
+    long bytes = 0;
+    while (index > log.base().index() && bytes + log.entry(index).sizeBytes() < retainedBytes) {
+      bytes += log.entry(index--).sizeBytes();
+    }
+    return index;
   }
 
   void crash(TestNode node) {

@@ -33,7 +33,7 @@ final class TestConfigs {
         c.limits(),
         c.elections(),
         flow,
-        c.retainedLogBytes(),
+        c.cachedLogBytes(),
         c.snapshotRetryNanos(),
         c.newestLevel(),
         true);

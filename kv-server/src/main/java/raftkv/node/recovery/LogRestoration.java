@@ -194,7 +194,13 @@ public final class LogRestoration {
       return;
     }
     if (page instanceof LogPage.Entries some) {
-      String refusal = repair.take(question, some);
+      String refusal;
+      try {
+        refusal = repair.take(question, some);
+      } catch (StorageFailure failure) {
+        finish(new Result.Failed(failure));
+        return;
+      }
       if (refusal != null) {
         LOG.warn("node {} sent entries that do not fit this log: {} {}", node, refusal, place());
         peer.said = new LogPage.Unanswered(refusal);

@@ -50,6 +50,9 @@ final class WriteAdmission {
     if (context.applyLags()) {
       return "entries that wait to be applied";
     }
+    if (context.isThrottled()) {
+      return "log that a member has to catch up on";
+    }
     return snapshotOverdue.getAsBoolean() ? "log behind the last snapshot" : null;
   }
 

@@ -35,12 +35,15 @@ public final class SnapshotSending {
   private final NodeContext context;
   private final NodePorts ports;
   private final Snapshotter snapshotter;
+  private final CatchUps catchUps;
   private final Map<NodeId, Outgoing> underWay = new TreeMap<>();
 
-  SnapshotSending(NodeContext context, NodePorts ports, Snapshotter snapshotter) {
+  SnapshotSending(
+      NodeContext context, NodePorts ports, Snapshotter snapshotter, CatchUps catchUps) {
     this.context = context;
     this.ports = ports;
     this.snapshotter = snapshotter;
+    this.catchUps = catchUps;
   }
 
   /**
@@ -83,6 +86,7 @@ public final class SnapshotSending {
     SnapshotSource source = ports.snapshots().open(file);
     Outgoing outgoing = new Outgoing(file, source, term, asLeader, context.now());
     underWay.put(to, outgoing);
+    catchUps.onSending(to, file.meta().lastIncluded().index());
     LOG.info(
         "sending a snapshot to {}: {}, {} node={} term={}",
         to,
@@ -112,6 +116,7 @@ public final class SnapshotSending {
   /** Called between two turns, so it schedules the next one. */
   private void onSent(NodeId to, Outgoing outgoing, boolean delivered, Consumer<Boolean> done) {
     underWay.remove(to);
+    catchUps.onSent(to, delivered);
     outgoing.source().close();
     context.wake();
     if (context.isEnded()) {

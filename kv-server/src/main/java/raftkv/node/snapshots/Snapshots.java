@@ -7,8 +7,6 @@ import raftkv.node.requests.RequestRouters;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.LogPage;
-import raftkv.ports.LogQuestion;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Received;
@@ -24,6 +22,8 @@ public final class Snapshots {
   public final Snapshotter own;
   public final SnapshotSending sending;
   public final Backups backups;
+  public final LogLoads loads;
+  public final LogPages pages;
   private final SnapshotReceiving receiving;
   private final Inbox inbox;
   private final NodePorts ports;
@@ -36,8 +36,12 @@ public final class Snapshots {
       RequestRouters routers) {
     this.inbox = inbox;
     this.ports = ports;
-    this.own = new Snapshotter(context, ports, replicas, inbox::snapshotSaved);
-    this.sending = new SnapshotSending(context, ports, own);
+    CatchUps catchUps = new CatchUps(context, ports);
+    LogRetention retention = new LogRetention(context, ports, catchUps);
+    this.own = new Snapshotter(context, ports, replicas, retention, inbox::snapshotSaved);
+    this.sending = new SnapshotSending(context, ports, own, catchUps);
+    this.loads = new LogLoads(context, ports, inbox, retention);
+    this.pages = new LogPages(LogReader.of(context.raft), ports.snapshots(), loads, sending);
     this.backups = new Backups(context, ports, routers.reads, own);
     this.receiving = new SnapshotReceiving(context, ports, inbox, own, replicas, routers);
   }
@@ -74,18 +78,6 @@ public final class Snapshots {
   /** Can be called from any thread. */
   public void offered(NodeId from, long term, SnapshotFile file, Consumer<SnapshotAnswer> answer) {
     receiving.offered(from, term, file, answer);
-  }
-
-  /** Answers a peer that has lost log entries, from the log or with a snapshot. */
-  public LogPage answer(LogReader log, NodeId from, LogQuestion question) {
-    SnapshotFile newest = ports.snapshots().newest();
-    LogPage page =
-        LogPages.answer(log, question, newest == null ? null : newest.meta().lastIncluded());
-    boolean isNamed = page instanceof LogPage.Compacted compacted && compacted.snapshot() != null;
-    if (newest != null && isNamed && question.wantsSnapshot()) {
-      sending.offer(from, newest);
-    }
-    return page;
   }
 
   /** Called once a turn. */

@@ -8,11 +8,13 @@ import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.integrity.ReplicaCheck;
+import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Fence;
+import raftkv.ports.LogStore;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.Shortage;
@@ -25,7 +27,7 @@ import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 
 /**
- * Decides when this node's state is captured and written, and then drops the log's prefix.
+ * Decides when this node's state is captured and written.
  *
  * <pre>
  *   due, or wanted --> captured --a majority has the same hash there--> written --> compaction
@@ -40,6 +42,9 @@ import raftkv.raft.NodeId;
 public final class Snapshotter {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
 
+  /** The heap that an entry of the index takes without its value. */
+  private static final int INDEX_ENTRY_BYTES = 150;
+
   /** A captured state that waits for confirmation or is being written. */
   private record Captured(
       StateCapture state,
@@ -51,6 +56,7 @@ public final class Snapshotter {
   private final NodeContext context;
   private final NodePorts ports;
   private final ReplicaCheck replicas;
+  private final LogRetention retention;
   private final Consumer<Saved> completions;
   private final SnapshotWaiters waiters;
 
@@ -66,8 +72,11 @@ public final class Snapshotter {
   private @Nullable Captured unconfirmed;
   private @Nullable Captured saving;
 
-  /** The snapshot up to which the core may drop the log: restored or saved since the start. */
-  private @Nullable SnapshotFile covering;
+  /** An estimate of the heap that writes have replaced since the last capture. */
+  private long replacedBytes;
+
+  /** The fraction of the data that was in the index at the last checkpoint, not in value files. */
+  private double heapShare = 1;
 
   private boolean wanted;
 
@@ -84,13 +93,17 @@ public final class Snapshotter {
   private boolean lacksRoom;
 
   private long notBeforeNanos = Long.MIN_VALUE;
-  private long compactedIndex;
 
   Snapshotter(
-      NodeContext context, NodePorts ports, ReplicaCheck replicas, Consumer<Saved> completions) {
+      NodeContext context,
+      NodePorts ports,
+      ReplicaCheck replicas,
+      LogRetention retention,
+      Consumer<Saved> completions) {
     this.context = context;
     this.ports = ports;
     this.replicas = replicas;
+    this.retention = retention;
     this.completions = completions;
     this.waiters = new SnapshotWaiters(context);
   }
@@ -100,9 +113,23 @@ public final class Snapshotter {
     return appliedBytes - coveredBytes;
   }
 
-  /** Whether the log takes so much heap that writes have to wait for the next snapshot. */
+  /** Whether writes have to wait for the next snapshot, because the heap could overflow. */
   public boolean isOverdue() {
-    return logBytes() > policy().overloadBytes(stateBytes());
+    return heapPressure() > 1;
+  }
+
+  /** The used fraction of the heap that the next snapshot will release. */
+  private double heapPressure() {
+    if (!writesCheckpoints()) {
+      return (double) logBytes() / policy().overloadBytes(stateBytes());
+    }
+    Captured captured = saving == null ? unconfirmed : saving;
+    long pinned = captured == null ? 0 : Math.min(replacedBytes, captured.heapBytes());
+    return (double) pinned / policy().captureBytes(stateBytes());
+  }
+
+  private boolean writesCheckpoints() {
+    return LogPolicy.mayExceedHeap(ports.machine().level());
   }
 
   boolean isSaving() {
@@ -145,13 +172,29 @@ public final class Snapshotter {
   /** Called after each applied entry. */
   void onApplied(LogEntry entry) {
     applied = entry.position();
-    appliedBytes += Bytes.heapBytes(entry.sizeBytes());
+    int size = entry.sizeBytes();
+    appliedBytes += writesCheckpoints() ? size : Bytes.heapBytes(size);
+    // A large entry holds a large value, or many small ones.
+    replacedBytes +=
+        INDEX_ENTRY_BYTES + (size < 2 * LogStore.LOCATED_BYTES ? size : (long) (size * heapShare));
     if (applied.index() % policy().interval() == 0 && isDue()) {
       maybeCapture();
     }
   }
 
+  /** The growth of the applied log since the last checkpoint; the next one is due at 1. */
+  private double growth() {
+    long last = ports.snapshots().newestStoredBytes();
+    double files = (double) fileBytes() - ports.log().files().bytesAfter(applied.index());
+    return Math.max(
+        (double) logBytes() / policy().checkpointBytes(last, rank()),
+        files / policy().checkpointFileBytes(last, rank()));
+  }
+
   private boolean isDue() {
+    if (writesCheckpoints()) {
+      return growth() >= 1;
+    }
     return logBytes() >= policy().dueBytes(newestBytes(), rank(), stateBytes())
         || fileBytes() >= policy().dueFileBytes(newestBytes(), rank(), stateBytes());
   }
@@ -162,13 +205,16 @@ public final class Snapshotter {
    * this node.
    */
   private boolean isLate() {
+    if (writesCheckpoints()) {
+      return growth() >= 1.25;
+    }
     return logBytes() >= policy().lateBytes(newestBytes(), rank(), stateBytes())
         || fileBytes() >= policy().dueFileBytes(newestBytes(), rank(), stateBytes()) / 4 * 5;
   }
 
   /** The size of the log's files after the last snapshot. */
   private long fileBytes() {
-    return ports.log().files().bytesAfter(newestIndex());
+    return ports.log().files().bytesAfter(retention.newestIndex());
   }
 
   /**
@@ -181,16 +227,14 @@ public final class Snapshotter {
 
   /** Continues with the next step if possible. Called once a turn. */
   void watch() {
-    if ((wanted || isLate() || wouldMakeRoom()) && !applied.isZero()) {
+    if ((wanted || isLate() || wouldMakeRoom() || retention.needsSnapshot()) && !applied.isZero()) {
       maybeCapture();
     }
     maybeSave();
-    boolean awaited = logBytes() > policy().overloadBytes(stateBytes()) / 4 * 3;
-    if (saving != null && (awaited || context.isDiskFull())) {
+    if (saving != null && (heapPressure() > 0.75 || context.isDiskFull())) {
       ports.snapshots().hurry();
     }
-    maybeKeepNothing();
-    maybeCompact();
+    retention.watch();
   }
 
   private SnapshotPolicy policy() {
@@ -200,11 +244,6 @@ public final class Snapshotter {
   private long newestBytes() {
     SnapshotFile newest = ports.snapshots().newest();
     return newest == null ? 0 : newest.sizeBytes();
-  }
-
-  private long newestIndex() {
-    SnapshotFile newest = ports.snapshots().newest();
-    return newest == null ? 0 : newest.meta().lastIncluded().index();
   }
 
   /** Deleting keys frees no heap while a capture still refers to them. */
@@ -251,6 +290,9 @@ public final class Snapshotter {
             ports.machine().heapBytes(),
             context.now());
     unconfirmed = captured;
+    replacedBytes = 0;
+    heapShare =
+        newestBytes() == 0 ? 1 : (double) ports.snapshots().newestStoredBytes() / newestBytes();
     replicas.askFor(applied.index());
     context.deadlines.at(context.now() + policy().confirmNanos(), () -> giveUp(captured));
   }
@@ -321,8 +363,8 @@ public final class Snapshotter {
     wanted = rewrite;
     lacksRoom = false;
     coveredBytes = captured.appliedBytes();
-    covering = file;
-    dropPrefix(file);
+    context.raft.snapshotSaved(file.meta(), 0);
+    retention.coveredBy(file);
     LOG.info(
         "snapshot taken: {}, {} in {} {}",
         file.meta().lastIncluded(),
@@ -330,46 +372,6 @@ public final class Snapshotter {
         TextFormat.seconds(context.now() - captured.sinceNanos()),
         place());
     waiters.settle(Outcome.of(file));
-  }
-
-  /**
-   * Drops the log's prefix, but keeps a part for members that lag. The size of the log's files
-   * limits that part too.
-   */
-  private void dropPrefix(SnapshotFile file) {
-    long kept =
-        context.isDiskFull()
-            ? 0
-            : SnapshotPolicy.keptFileBytes(context.config.raft().retainedLogBytes());
-    long index = file.meta().lastIncluded().index();
-    context.raft.snapshotSaved(file.meta(), ports.log().files().baseFor(index, kept));
-  }
-
-  /**
-   * Keeps no log before the snapshot while the disk is full. Members that lag are sent the snapshot
-   * instead.
-   */
-  private void maybeKeepNothing() {
-    SnapshotFile file = covering;
-    if (file == null || !context.isDiskFull() || !context.mayGiveResults()) {
-      return;
-    }
-    if (newestIndex() < file.meta().lastIncluded().index()) {
-      return; // The snapshot was found damaged and covers nothing.
-    }
-    long base = ports.log().files().baseFor(file.meta().lastIncluded().index(), 0);
-    if (base > context.raft.logBase().index()) {
-      dropPrefix(file);
-    }
-  }
-
-  /** Deletes the dropped prefix from the disk too. */
-  private void maybeCompact() {
-    long base = context.raft.logBase().index();
-    if (base > compactedIndex) {
-      compactedIndex = base;
-      ports.log().compact(base);
-    }
   }
 
   /** Prevents new snapshots until {@link #release}. Returns false if one is being written. */
@@ -403,7 +405,7 @@ public final class Snapshotter {
     unconfirmed = null;
     SnapshotFile newest = ports.snapshots().newest();
     boolean isOf = newest != null && newest.meta().lastIncluded().equals(position);
-    covering = isOf ? newest : null;
+    retention.coveredBy(isOf ? newest : null);
   }
 
   /** Refuses waiting requests because the process ends. */

@@ -27,6 +27,7 @@ import raftkv.raft.RaftConfig;
  * @param upgradeDelayNanos for how long all members' programs know a new level of the state before
  *     the leader raises it; until then they can be replaced by the older one
  * @param snapshots when snapshots are taken
+ * @param log how much of the log is kept
  */
 public record NodeConfig(
     RaftConfig raft,
@@ -43,7 +44,8 @@ public record NodeConfig(
     long diskHangNanos,
     long digestNanos,
     long upgradeDelayNanos,
-    SnapshotPolicy snapshots) {
+    SnapshotPolicy snapshots,
+    LogPolicy log) {
 
   public NodeConfig {
     Check.that(maxPeerMessages > 0 && maxPeerBytes > 0, "limits of peers' messages are positive");
@@ -56,15 +58,20 @@ public record NodeConfig(
 
   /** The same settings with another snapshot policy. */
   public NodeConfig withSnapshots(SnapshotPolicy policy) {
-    return with(upgradeDelayNanos, policy);
+    return with(upgradeDelayNanos, policy, log);
   }
 
   /** The same settings with another delay before the level of the state rises. */
   public NodeConfig withUpgradeDelay(long nanos) {
-    return with(nanos, snapshots);
+    return with(nanos, snapshots, log);
   }
 
-  private NodeConfig with(long otherUpgradeDelayNanos, SnapshotPolicy policy) {
+  /** The same settings with another log policy. */
+  public NodeConfig withLog(LogPolicy policy) {
+    return with(upgradeDelayNanos, snapshots, policy);
+  }
+
+  private NodeConfig with(long otherUpgradeDelayNanos, SnapshotPolicy policy, LogPolicy otherLog) {
     return new NodeConfig(
         raft,
         maxPeerMessages,
@@ -80,7 +87,8 @@ public record NodeConfig(
         diskHangNanos,
         digestNanos,
         otherUpgradeDelayNanos,
-        policy);
+        policy,
+        otherLog);
   }
 
   /** The documented defaults. */
@@ -100,6 +108,7 @@ public record NodeConfig(
         1_000_000_000L,
         1_000_000_000L,
         600_000_000_000L,
-        SnapshotPolicy.DEFAULT);
+        SnapshotPolicy.DEFAULT,
+        LogPolicy.DEFAULT);
   }
 }

@@ -41,6 +41,7 @@ public final class NodeContext {
   private final Runnable wake;
   private long nowNanos;
   private int openRequests;
+  private long throttledUntilNanos = Long.MIN_VALUE;
   private @Nullable Fence fence;
   private boolean fenceDurable;
   private @Nullable Fence doubt;
@@ -137,6 +138,18 @@ public final class NodeContext {
 
   public int openRequests() {
     return openRequests;
+  }
+
+  /** Holds new writes for that time, so that a member can catch up. */
+  public void throttleFor(long nanos) {
+    if (nanos > 0) {
+      throttledUntilNanos = nowNanos + nanos;
+      deadlines.at(throttledUntilNanos, wake);
+    }
+  }
+
+  public boolean isThrottled() {
+    return nowNanos < throttledUntilNanos;
   }
 
   // Divergence.

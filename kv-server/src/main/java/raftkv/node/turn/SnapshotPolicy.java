@@ -3,9 +3,10 @@ package raftkv.node.turn;
 import raftkv.raft.Check;
 
 /**
- * Decides when a node writes a snapshot, and when it refuses writes until there is one. Both depend
- * on the heap (ADR 37, 38). Sizes are in bytes, times in nanoseconds. Log bytes are the size of the
- * entries; the log's files are larger and have their own limits.
+ * Decides when a node writes a snapshot, and when it refuses writes until there is one. Below level
+ * 3 both depend on the heap (ADR 37, 38); from then on, {@code checkpoints} replaces the three log
+ * sizes (ADR 61). Sizes are in bytes, times in nanoseconds. Log bytes are the size of the entries;
+ * the log's files are larger and have their own limits.
  *
  * @param minLogBytes a snapshot is due when the log after the last one is half as large as that
  *     snapshot, but at least this large
@@ -19,6 +20,7 @@ import raftkv.raft.Check;
  *     state hash there; if that takes too long, at any index
  * @param confirmNanos how long a captured state waits until a majority has the same hash
  * @param retryNanos the time before the next attempt after a failed one
+ * @param checkpoints when a snapshot is due from level 3 on
  */
 public record SnapshotPolicy(
     long minLogBytes,
@@ -28,8 +30,15 @@ public record SnapshotPolicy(
     long heapBytes,
     long interval,
     long confirmNanos,
-    long retryNanos) {
+    long retryNanos,
+    Checkpoints checkpoints) {
+  /**
+   * A checkpoint is due after {@code growth} times its last size in log, at least {@code minBytes}.
+   */
+  public record Checkpoints(long minBytes, int growth) {}
+
   private static final long SECOND = 1_000_000_000L;
+  private static final int GROWTH = 2;
 
   /**
    * The allowed ratio of file size to entry size. It is higher than under constant load, so that
@@ -41,7 +50,15 @@ public record SnapshotPolicy(
   /** The documented defaults. */
   public static final SnapshotPolicy DEFAULT =
       new SnapshotPolicy(
-          64L << 20, 256L << 20, 512L << 20, 512L << 20, Long.MAX_VALUE, 1_024, 2 * SECOND, SECOND);
+          64L << 20,
+          256L << 20,
+          512L << 20,
+          512L << 20,
+          Long.MAX_VALUE,
+          1_024,
+          2 * SECOND,
+          SECOND,
+          new Checkpoints(128L << 20, GROWTH));
 
   public SnapshotPolicy {
     Check.that(0 < minLogBytes && minLogBytes <= maxLogBytes, "log sizes are a range");
@@ -50,9 +67,9 @@ public record SnapshotPolicy(
   }
 
   /**
-   * Adapts the policy to a heap size. The log is also in memory, and may take at most a quarter of
-   * the heap. The limits are low enough that even members of the highest rank write a snapshot
-   * before that.
+   * Adapts the policy to a heap size. Earlier releases hold the log in memory, where it may take at
+   * most a quarter of the heap. The limits are low enough that even members of the highest rank
+   * write a snapshot before that.
    */
   public SnapshotPolicy withinHeap(long heapBytes) {
     long overload = Math.min(overloadLogBytes, heapBytes / 4);
@@ -65,7 +82,8 @@ public record SnapshotPolicy(
         heapBytes,
         interval,
         confirmNanos,
-        retryNanos);
+        retryNanos,
+        checkpoints);
   }
 
   /** The same policy with a fixed log size at which a snapshot is due. */
@@ -78,7 +96,8 @@ public record SnapshotPolicy(
         heapBytes,
         interval,
         confirmNanos,
-        retryNanos);
+        retryNanos,
+        new Checkpoints(bytes, 0));
   }
 
   /**
@@ -128,6 +147,24 @@ public record SnapshotPolicy(
   public long overloadBytes(long stateBytes) {
     long room = (heapBytes / 4 * 3 - stateBytes) / 2;
     return Math.min(overloadLogBytes, Math.max(room, leastLogBytes()));
+  }
+
+  /**
+   * The growth of the log at which a checkpoint is due. See {@link #dueBytes} for the parameters.
+   */
+  public long checkpointBytes(long lastBytes, int rank) {
+    long bytes = Math.max(checkpoints.minBytes(), checkpoints.growth() * lastBytes);
+    return bytes + rank * (bytes / 8);
+  }
+
+  /** The same for the log's files, which grow a whole segment at a time. */
+  public long checkpointFileBytes(long lastBytes, int rank) {
+    return Math.max(minFileBytes / FILE_FACTOR, checkpointBytes(lastBytes, rank));
+  }
+
+  /** The heap for replaced entries that a capture still refers to. */
+  public long captureBytes(long stateBytes) {
+    return Math.max(heapBytes / 4 * 3 - stateBytes, leastLogBytes());
   }
 
   private long leastLogBytes() {

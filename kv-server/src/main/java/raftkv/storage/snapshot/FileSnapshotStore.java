@@ -86,6 +86,13 @@ public final class FileSnapshotStore implements SnapshotStore {
     return newest == null ? null : newest.file();
   }
 
+  @Override
+  public @Nullable SnapshotFile previous() {
+    List<StoredSnapshot> all = stored.all();
+    return all.size() < 2 ? null : all.get(1).file();
+  }
+
+  @Override
   public long newestStoredBytes() {
     StoredSnapshot newest = stored.newest();
     return newest == null ? 0 : newest.storedBytes();

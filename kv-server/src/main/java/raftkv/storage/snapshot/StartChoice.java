@@ -1,10 +1,9 @@
 package raftkv.storage.snapshot;
 
-import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.SnapshotMeta;
+import raftkv.raft.StoredLog;
 
 /**
  * What a node starts from, given its newest valid snapshot S and its log (safety rule 6.6). The
@@ -88,10 +87,9 @@ public sealed interface StartChoice {
    * Decides what to start from. Changes nothing.
    *
    * @param newest the newest valid snapshot, or null
-   * @param base the position before the log's first entry
-   * @param entries the log's entries, contiguous from its base on
    */
-  static StartChoice of(@Nullable SnapshotMeta newest, LogPosition base, List<LogEntry> entries) {
+  static StartChoice of(@Nullable SnapshotMeta newest, StoredLog log) {
+    LogPosition base = log.base();
     if (newest == null) {
       return base.isZero() ? new LogAlone() : new Damage(null, base);
     }
@@ -99,11 +97,8 @@ public sealed interface StartChoice {
     if (last.index() < base.index()) {
       return new Damage(newest, base);
     }
-    long ahead = last.index() - base.index();
-    if (ahead > entries.size()) {
-      return new Reset(newest);
-    }
-    LogPosition there = ahead == 0 ? base : entries.get((int) ahead - 1).position();
-    return there.equals(last) ? new Keep(newest) : new Reset(newest);
+    boolean contained =
+        last.equals(base) || log.spans().stream().anyMatch(span -> span.contains(last));
+    return contained ? new Keep(newest) : new Reset(newest);
   }
 }

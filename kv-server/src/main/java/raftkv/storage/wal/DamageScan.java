@@ -25,6 +25,7 @@ import raftkv.raft.LogEntry;
  */
 final class DamageScan {
   private final Disk disk;
+  private final SalvagedEntries salvaged;
   private final LogFragmentsBuilder log = new LogFragmentsBuilder();
   private final List<String> damages = new ArrayList<>();
   private LogState state = LogState.BLANK;
@@ -44,6 +45,7 @@ final class DamageScan {
 
   DamageScan(Disk disk) {
     this.disk = disk;
+    this.salvaged = new SalvagedEntries(disk);
   }
 
   /** Reads the intact parts of the log in those segments, which are in ascending order. */
@@ -65,7 +67,7 @@ final class DamageScan {
       lose(Segments.name(last + 1) + ": the segment is missing, and the log continues there");
       endIsLost = true;
     }
-    return log.fragments(state, endIsLost);
+    return log.fragments(state, endIsLost, salvaged);
   }
 
   /** Describes the damage, a line for each place. */
@@ -212,8 +214,7 @@ final class DamageScan {
    * Adds the batch's intact entries; returns whether all of them are there and were written for
    * this batch.
    */
-  private static boolean readEntries(
-      SegmentImage segment, RecordHeader record, List<LogEntry> entries) {
+  private boolean readEntries(SegmentImage segment, RecordHeader record, List<LogEntry> entries) {
     Bytes rest = Bytes.wrap(segment.payload(record));
     CRC32C headers = new CRC32C();
     boolean whole = true;
@@ -224,7 +225,10 @@ final class DamageScan {
       }
       headers.update(rest.array(), rest.offset(), EntryCodec.HEADER_BYTES);
       try {
-        entries.add(EntryCodec.decode(Bytes.wrap(rest.array(), rest.offset(), length)));
+        LogEntry entry = EntryCodec.decode(Bytes.wrap(rest.array(), rest.offset(), length));
+        entries.add(entry);
+        salvaged.found(
+            entry, segment.number(), record.offset() + RecordHeader.SIZE_BYTES + rest.offset());
       } catch (MalformedEntry malformed) {
         whole = false;
       }

@@ -8,15 +8,17 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LogFragments;
 import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueLocation;
 import raftkv.raft.Check;
-import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.LogSpan;
 import raftkv.raft.SnapshotMeta;
+import raftkv.raft.TermRuns;
 import raftkv.storage.DataDirectory;
 
 /**
- * A log that has lost acknowledged data, and its intact parts (safety rule 6.2). Changes nothing on
- * the disk before {@link #replaceBy}.
+ * A log that has lost acknowledged data, and its intact parts (safety rule 6.2). Changes no segment
+ * before {@link #replaceBy}.
  */
 public final class DamagedLog {
   private final DataDirectory directory;
@@ -53,34 +55,27 @@ public final class DamagedLog {
    * before it, or that has another term at its index. The log's base is certain.
    */
   private static LogFragments behind(LogPosition covered, LogFragments found) {
-    List<LogPosition> positions = new ArrayList<>();
+    List<LogSpan> positions = new ArrayList<>();
     if (found.base().index() > covered.index()) {
-      positions.add(found.base());
+      positions.add(LogSpan.of(found.base()));
     }
+    positions.addAll(LogSpan.after(covered.index(), found.positions()));
     boolean contradicted = false;
-    for (LogPosition position : found.positions()) {
-      boolean at = position.index() == covered.index();
-      boolean above = position.index() > covered.index();
-      contradicted |= at && position.term() != covered.term();
-      contradicted |= above && position.term() < covered.term();
-      if (above) {
-        positions.add(position);
-      }
+    for (LogSpan span : LogSpan.after(covered.index() - 1, found.positions())) {
+      contradicted |= span.firstIndex() == covered.index() && span.term() != covered.term();
+      contradicted |= span.term() < covered.term();
     }
     boolean replaced = contradicted || found.last().index() <= covered.index();
     return new LogFragments(
         covered,
         replaced ? covered : found.last(),
         replaced ? List.of() : List.copyOf(positions),
-        replaced ? List.of() : behind(covered, found.entries()),
-        replaced ? List.of() : behind(covered, found.doubtful()),
+        replaced ? List.of() : LogSpan.after(covered.index(), found.intact()),
+        replaced ? List.of() : LogSpan.after(covered.index(), found.doubtful()),
         found.hardState(),
         found.hardStateLost(),
-        Math.max(covered.index(), found.commitIndex()));
-  }
-
-  private static List<LogEntry> behind(LogPosition covered, List<LogEntry> entries) {
-    return entries.stream().filter(entry -> entry.index() > covered.index()).toList();
+        Math.max(covered.index(), found.commitIndex()),
+        found.store());
   }
 
   /** The intact parts of the log. */
@@ -104,22 +99,22 @@ public final class DamagedLog {
   public RecoveredLog replaceBy(LogFragments healed, Consumer<String> warnings) {
     checkWhole(healed);
     try {
-      List<Long> numbers = new ArrayList<>(Segments.numbers(directory.disk()));
-      long number = numbers.isEmpty() ? 1 : numbers.get(numbers.size() - 1) + 1;
-      HealedLogWriter.write(directory, config, number, healed);
+      HealedLogWriter.write(directory, config, unusedNumber(), healed);
     } catch (IOException e) {
       throw Segments.notWritten("the healed log could not be written", e);
     }
     return LogRecovery.recover(directory, config, warnings);
   }
 
+  /** Values may refer to segments that are missing now, so their numbers are skipped too. */
+  private long unusedNumber() {
+    long highest = directory.values().references().highest() / ValueLocation.fileOfSegment(1);
+    return 1 + Segments.numbers(directory.disk()).stream().reduce(highest, Math::max);
+  }
+
   private static void checkWhole(LogFragments healed) {
-    LogPosition last = healed.base();
-    for (LogEntry entry : healed.entries()) {
-      Check.that(entry.index() == last.index() + 1, "a healed log has no gap");
-      Check.that(entry.term() >= last.term(), "terms of a healed log never fall");
-      last = entry.position();
-    }
-    Check.that(last.equals(healed.last()), "a healed log ends at its last position");
+    TermRuns terms = new TermRuns(healed.base());
+    healed.intact().forEach(terms::append);
+    Check.that(terms.last().equals(healed.last()), "a healed log ends at its last position");
   }
 }

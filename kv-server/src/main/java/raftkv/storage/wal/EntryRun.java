@@ -2,6 +2,7 @@ package raftkv.storage.wal;
 
 import java.util.Arrays;
 import raftkv.ports.LogStore;
+import raftkv.raft.LogSpan;
 
 /**
  * A sparse index of consecutive entries of one term in one file. It has a <em>seek point</em> for
@@ -24,6 +25,9 @@ final class EntryRun {
 
   private int[] offsets = new int[4];
   private int points;
+
+  /** The size of all entries; an estimate after a truncation. */
+  private long entryBytes;
 
   EntryRun(long segment, long term, long firstIndex) {
     this.segment = segment;
@@ -55,10 +59,12 @@ final class EntryRun {
       offsets[points++] = offset;
     }
     endOffset = offset + sizeBytes;
+    entryBytes += sizeBytes;
   }
 
   /** Removes the entries from that index on, which is not the first. */
   void cutAt(long index) {
+    entryBytes -= Math.max(0, lastIndex - index + 1) * meanEntryBytes();
     lastIndex = Math.min(lastIndex, index - 1);
     int last = pointOf(lastIndex);
     endOffset = endOf(last);
@@ -76,13 +82,54 @@ final class EntryRun {
     return keys[point] == largeKey(index) ? offsets[point] : -1;
   }
 
+  long meanEntryBytes() {
+    return entryBytes / (lastIndex - firstIndex + 1);
+  }
+
+  boolean contains(long index, long otherTerm) {
+    return otherTerm == term && firstIndex <= index && index <= lastIndex;
+  }
+
+  /** Copies the part that covers the start of a span, and about that many bytes of the file. */
+  EntryRun slice(LogSpan span, int maxBytes) {
+    int first = pointOf(span.firstIndex());
+    int limit = pointOf(Math.min(span.lastIndex(), lastIndex));
+    int last = first;
+    while (last < limit && endOf(last + 1) - offsets[first] <= maxBytes) {
+      last++;
+    }
+    EntryRun slice = new EntryRun(segment, term, firstIndex);
+    slice.keys = Arrays.copyOfRange(keys, first, last + 1);
+    slice.offsets = Arrays.copyOfRange(offsets, first, last + 1);
+    slice.points = slice.keys.length;
+    slice.endOffset = endOf(last);
+    slice.lastIndex = Math.min(span.lastIndex(), lastIndexOf(last));
+    return slice;
+  }
+
+  int points() {
+    return points;
+  }
+
+  int offsetOf(int point) {
+    return offsets[point];
+  }
+
+  long firstIndexOf(int point) {
+    return firstIndex + keys[point] / 2;
+  }
+
+  long lastIndexOf(int point) {
+    return point + 1 < points ? firstIndexOf(point + 1) - 1 : lastIndex;
+  }
+
   /** The last seek point at or before that index. */
   private int pointOf(long index) {
     int found = Arrays.binarySearch(keys, 0, points, largeKey(index));
     return found >= 0 ? found : -found - 2;
   }
 
-  private int endOf(int point) {
+  int endOf(int point) {
     return point + 1 < points ? offsets[point + 1] : endOffset;
   }
 

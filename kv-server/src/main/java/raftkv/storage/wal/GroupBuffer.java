@@ -17,6 +17,7 @@ import raftkv.raft.LogEntry;
  */
 final class GroupBuffer {
   private static final int INITIAL_BYTES = 8 << 10;
+  private static final byte[] PADDING = new byte[Layout.SECTOR];
 
   private final CRC32C entriesChecksum = new CRC32C();
   private ByteBuffer buffer = ByteBuffer.allocateDirect(INITIAL_BYTES);
@@ -72,9 +73,7 @@ final class GroupBuffer {
    * checksum.
    */
   int endRecord(RecordHeader header) {
-    while (buffer.position() % Layout.SECTOR != 0) {
-      buffer.put((byte) 0);
-    }
+    buffer.put(PADDING, 0, sizeWith(0) - buffer.position());
     return header.encodeAt(buffer, recordStart);
   }
 

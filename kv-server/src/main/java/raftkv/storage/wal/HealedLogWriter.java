@@ -2,8 +2,8 @@ package raftkv.storage.wal;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.LogFragments;
@@ -13,129 +13,132 @@ import raftkv.raft.LogPosition;
 import raftkv.storage.DataDirectory;
 
 /**
- * Writes a healed log as one new segment, whose header says that it replaces all earlier ones. The
- * file gets its name when it is forced. So one rename replaces the log, and after a crash either
- * the damaged or the healed log is there.
+ * Streams a healed log into new segments. The header of the first says that it replaces all earlier
+ * ones, and it gets its name when all of them are durable. So one rename replaces the log, and
+ * after a crash either the damaged or the healed log is there (see {@link RepairFiles}).
  */
 final class HealedLogWriter {
   private final DataDirectory directory;
   private final WalConfig config;
-  private final long number;
-  private final LogFragments text;
+  private final long first;
+  private final LogFragments log;
+  private final Iterator<LogEntry> entries;
   private final GroupBuffer group = new GroupBuffer();
-  private int position = Layout.SECTOR;
+  private @Nullable LogEntry next;
+  private LogPosition last;
+  private long segment;
+  private int position;
   private int chain;
   private long nextRecord = 1;
 
-  private HealedLogWriter(
-      DataDirectory directory, WalConfig config, long number, LogFragments text) {
+  private HealedLogWriter(DataDirectory directory, WalConfig config, long first, LogFragments log) {
     this.directory = directory;
     this.config = config;
-    this.number = number;
-    this.text = text;
+    this.first = first;
+    this.log = log;
+    this.entries = log.entries().iterator();
+    this.last = log.base();
   }
 
   /**
-   * Writes the segment; it is durable on return.
+   * Writes the segments from number {@code first} on; they are durable on return.
    *
-   * @param text the log, without gaps
+   * @param log has no gaps
    */
-  static void write(DataDirectory directory, WalConfig config, long number, LogFragments text)
+  static void write(DataDirectory directory, WalConfig config, long first, LogFragments log)
       throws IOException {
-    new HealedLogWriter(directory, config, number, text).write();
+    new HealedLogWriter(directory, config, first, log).write();
   }
 
   private void write() throws IOException {
     Disk disk = directory.disk();
-    String unfinished = Segments.name(number) + DataDirectory.UNFINISHED_SUFFIX;
-    if (disk.exists(unfinished)) {
-      disk.delete(unfinished);
-    }
-    int sizeBytes = sizeBytes();
-    try (DiskFile file = disk.create(unfinished)) {
-      for (int at = 0; at < sizeBytes; at += Segments.PIECE_BYTES) {
-        file.write(Segments.zeros(Math.min(Segments.PIECE_BYTES, sizeBytes - at)), at);
+    advance();
+    for (segment = first; segment == first || next != null; segment++) {
+      try (DiskFile file = RepairFiles.create(disk, RepairFiles.staged(first, segment))) {
+        writeSegment(file);
         file.force();
       }
-      writeHeader(file, sizeBytes);
-      for (List<LogEntry> batch : batches()) {
-        writeBatch(file, batch);
-      }
-      file.force();
     }
-    disk.rename(unfinished, Segments.name(number));
+    disk.forceDirectory();
+    disk.rename(RepairFiles.staged(first, first), Segments.name(first));
     disk.forceDirectory();
   }
 
-  private void writeHeader(DiskFile file, int sizeBytes) throws IOException {
-    ByteBuffer sector = ByteBuffer.allocateDirect(Layout.SECTOR);
-    LogState start = new LogState(text.hardState(), text.base(), text.base().index());
+  private void writeSegment(DiskFile file) throws IOException {
+    Check.that(
+        next == null || next.sizeBytes() <= config.maxEntryBytes(), "an entry fits into a segment");
+    writeHeader(file);
+    do {
+      writeBatch(file);
+    } while (next != null && fits(RecordHeader.SIZE_BYTES + next.sizeBytes()));
+    if (next != null) {
+      group.beginRecord();
+      writeRecord(file, RecordKind.CLOSE);
+    }
+    if (position < config.segmentSizeBytes()) {
+      file.write(Segments.zeros(config.segmentSizeBytes() - position), position);
+    }
+  }
+
+  private void writeHeader(DiskFile file) throws IOException {
+    ByteBuffer sector = ByteBuffer.allocate(Layout.SECTOR);
     chain =
         new SegmentHeader(
                 directory.node(),
                 directory.clusterId(),
-                number,
-                sizeBytes,
-                0,
+                segment,
+                config.segmentSizeBytes(),
+                chain,
                 nextRecord,
-                start,
-                true,
+                state(),
+                segment == first,
                 0)
             .encode(sector);
-    file.write(new ByteBuffer[] {sector.clear()}, 0);
+    file.write(new ByteBuffer[] {sector}, 0);
+    position = Layout.SECTOR;
   }
 
-  private void writeBatch(DiskFile file, List<LogEntry> batch) throws IOException {
+  private void writeBatch(DiskFile file) throws IOException {
     group.beginRecord();
-    batch.forEach(group::add);
-    LogPosition last = batch.isEmpty() ? text.base() : batch.get(batch.size() - 1).position();
+    while (next != null
+        && fits(next.sizeBytes())
+        && group.payloadBytes() < config.batchSizeBytes()) {
+      group.add(next);
+      last = next.position();
+      advance();
+    }
+    writeRecord(file, RecordKind.BATCH);
+  }
+
+  private void writeRecord(DiskFile file, RecordKind kind) throws IOException {
+    int knownForced = position; // the file gets its name only when it is forced
     RecordHeader header =
         new RecordHeader(
-            RecordKind.BATCH,
-            number,
+            kind,
+            segment,
             position,
             group.payload(),
             nextRecord++,
             chain,
-            position, // the file gets its name only when it is forced
+            knownForced,
             LogChange.NONE,
-            new LogState(text.hardState(), last, Math.min(text.commitIndex(), last.index())),
+            state(),
             0);
     chain = group.endRecord(header);
-    ByteBuffer bytes = group.take();
-    position += bytes.remaining();
-    file.write(new ByteBuffer[] {bytes}, header.offset());
+    file.write(new ByteBuffer[] {group.take()}, position);
+    position = header.end();
   }
 
-  /**
-   * Splits the entries into batches of the usual size. There is at least one batch, which holds the
-   * hard state.
-   */
-  private List<List<LogEntry>> batches() {
-    List<List<LogEntry>> batches = new ArrayList<>();
-    List<LogEntry> batch = new ArrayList<>();
-    int bytes = 0;
-    for (LogEntry entry : text.entries()) {
-      if (!batch.isEmpty() && bytes + entry.sizeBytes() > config.batchSizeBytes()) {
-        batches.add(batch);
-        batch = new ArrayList<>();
-        bytes = 0;
-      }
-      batch.add(entry);
-      bytes += entry.sizeBytes();
-    }
-    batches.add(batch);
-    return batches;
+  /** Whether that many more bytes leave a sector for the closing record. */
+  private boolean fits(int bytes) {
+    return position + group.sizeWith(bytes) <= config.segmentSizeBytes() - Layout.SECTOR;
   }
 
-  /** The size for the log, the marker after it, and the record that closes the segment. */
-  private int sizeBytes() {
-    long bytes = 2L * Layout.SECTOR + 3L * Layout.PAGE;
-    for (List<LogEntry> batch : batches()) {
-      long payload = batch.stream().mapToLong(LogEntry::sizeBytes).sum();
-      bytes += payload + RecordHeader.SIZE_BYTES + Layout.SECTOR;
-    }
-    Check.that(bytes < WalConfig.MAX_SEGMENT_BYTES, "a healed log fits into a segment");
-    return Math.max(config.segmentSizeBytes(), Layout.roundUp((int) bytes, Layout.PAGE));
+  private LogState state() {
+    return new LogState(log.hardState(), last, Math.min(log.commitIndex(), last.index()));
+  }
+
+  private void advance() {
+    next = entries.hasNext() ? entries.next() : null;
   }
 }

@@ -1,25 +1,25 @@
 package raftkv.storage.wal;
 
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import raftkv.ports.LogFragments;
+import raftkv.ports.LogSpans;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.LogSpan;
 
 /**
- * Collects the intact parts of a damaged log. Keeps the entries, and separately the positions that
- * are certain: a lost record may have replaced entries before it.
+ * Collects the intact parts of a damaged log. Keeps the spans of intact entries, and separately the
+ * positions that are certain: a lost record may have replaced entries before it.
  */
 final class LogFragmentsBuilder {
   /** The stretch of an entry in a damaged batch: it says nothing about the entries before it. */
   private static final int NO_STRETCH = -1;
 
-  /** An entry, and the stretch in which it was read. */
-  private record Read(LogEntry entry, int stretch) {}
+  /** Entries, and the stretch in which they were read. */
+  private record Read(LogSpan span, int stretch) {}
 
   private LogPosition base = LogPosition.ZERO;
   private LogPosition last = LogPosition.ZERO;
@@ -27,10 +27,10 @@ final class LogFragmentsBuilder {
   /** A compaction has left over what was read so far: the log is truncated before its beginning. */
   private boolean leftover;
 
-  private final TreeMap<Long, Read> entries = new TreeMap<>();
+  /** Ascending by index. */
+  private final Deque<Read> entries = new ArrayDeque<>();
 
-  /** The certain positions, by index; the value is the term. */
-  private final TreeMap<Long, Long> certain = new TreeMap<>();
+  private final LogSpans certain = new LogSpans();
 
   /**
    * The number of the current stretch. A stretch is a run of records with none lost between them,
@@ -40,7 +40,7 @@ final class LogFragmentsBuilder {
 
   void resetTo(LogPosition newBase) {
     entries.clear();
-    certain.clear();
+    certain.cutAt(0);
     base = newBase;
     last = newBase;
     leftover = false;
@@ -57,14 +57,23 @@ final class LogFragmentsBuilder {
 
   void cutAt(long index) {
     leftover |= index <= base.index();
-    entries.tailMap(index, true).clear();
-    certain.tailMap(index, true).clear();
+    removeFrom(index);
+  }
+
+  private void removeFrom(long index) {
+    while (!entries.isEmpty() && entries.getLast().span().lastIndex() >= index) {
+      Read read = entries.removeLast();
+      if (read.span().firstIndex() < index) {
+        entries.add(new Read(read.span().through(index - 1), read.stretch()));
+      }
+    }
+    certain.cutAt(index);
   }
 
   /** Adds an entry of an intact batch. */
   void append(LogEntry entry) {
     append(entry, stretch);
-    certain.put(entry.index(), entry.term());
+    certain.add(LogSpan.of(entry.position()));
   }
 
   /** Adds an intact entry of a damaged batch; it may belong to another batch. */
@@ -73,28 +82,31 @@ final class LogFragmentsBuilder {
   }
 
   private void append(LogEntry entry, int of) {
-    entries.tailMap(entry.index(), true).clear();
-    certain.tailMap(entry.index(), true).clear();
-    entries.put(entry.index(), new Read(entry, of));
+    removeFrom(entry.index());
+    Read before = entries.peekLast();
+    boolean continues =
+        before != null
+            && before.stretch() == of
+            && before.span().last().equals(new LogPosition(entry.index() - 1, entry.term()));
+    long first = continues ? entries.removeLast().span().firstIndex() : entry.index();
+    entries.add(new Read(new LogSpan(entry.term(), first, entry.index()), of));
   }
 
   /** An intact header says that the log ended there. */
   void endsAt(LogPosition position) {
-    entries.tailMap(position.index(), false).clear();
-    certain.tailMap(position.index(), false).clear();
+    removeFrom(position.index() + 1);
     last = position;
     if (position.index() > base.index()) {
-      Read read = entries.get(position.index());
-      if (read != null && read.entry().term() != position.term()) {
-        entries.remove(position.index());
+      if (entries.isEmpty() || !entries.getLast().span().contains(position)) {
+        removeFrom(position.index());
       }
-      certain.put(position.index(), position.term());
+      certain.add(LogSpan.of(position));
     }
   }
 
   /** Records are lost here: they may have replaced any entry before them. */
   void recordsAreLost() {
-    certain.clear();
+    certain.cutAt(0);
     stretch++;
   }
 
@@ -109,34 +121,34 @@ final class LogFragmentsBuilder {
    *       share an entry agree in all entries before it (Log Matching, Raft §5.3).
    * </ul>
    */
-  LogFragments fragments(LogState state, boolean hardStateLost) {
-    Deque<LogEntry> intact = new ArrayDeque<>();
-    Deque<LogEntry> doubtful = new ArrayDeque<>();
+  LogFragments fragments(LogState state, boolean hardStateLost, LogFragments.Store store) {
+    Deque<LogSpan> intact = new ArrayDeque<>();
+    Deque<LogSpan> doubtful = new ArrayDeque<>();
     int vouched = NO_STRETCH;
     // Appending an entry removes those after it, so both indices and stretches ascend.
-    for (Read read : entries.descendingMap().values()) {
-      LogEntry entry = read.entry();
-      Map.Entry<Long, Long> next = certain.ceilingEntry(entry.index());
+    for (Iterator<Read> reads = entries.descendingIterator(); reads.hasNext(); ) {
+      Read read = reads.next();
+      LogSpan span = read.span();
       boolean inStretch = read.stretch() != NO_STRETCH;
-      if ((inStretch && read.stretch() == vouched)
-          || (next != null && next.getValue() == entry.term())) {
-        certain.put(entry.index(), entry.term());
-        intact.addFirst(entry);
+      LogSpan sure = inStretch && read.stretch() == vouched ? span : certain.implied(span);
+      if (sure != null) {
+        certain.add(sure);
+        intact.addFirst(sure);
         vouched = inStretch ? read.stretch() : vouched;
-      } else {
-        doubtful.addFirst(entry);
+      }
+      if (!span.equals(sure)) {
+        doubtful.addFirst(sure == null ? span : span.from(sure.lastIndex() + 1));
       }
     }
-    List<LogPosition> positions = new ArrayList<>();
-    certain.forEach((index, term) -> positions.add(new LogPosition(index, term)));
     return new LogFragments(
         base,
         last,
-        List.copyOf(positions),
+        certain.toList(),
         List.copyOf(intact),
         List.copyOf(doubtful),
         state.hardState(),
         hardStateLost,
-        state.commitIndex());
+        state.commitIndex(),
+        store);
   }
 }

@@ -5,6 +5,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.LogStore;
 import raftkv.raft.LogPosition;
+import raftkv.raft.LogSpan;
 
 /**
  * Where the entries of the present log are in its segments. The writer updates it and any thread
@@ -63,9 +64,30 @@ final class LogIndex {
     return run == null || offset < 0 ? -1 : (run.segment << 32) | offset;
   }
 
+  /** See {@link EntryRun#slice}. Null unless the span's first entry is durable in this log. */
+  synchronized @Nullable EntryRun slice(LogSpan span, int maxBytes) {
+    EntryRun run = runOf(span.firstIndex(), span.term());
+    return run == null ? null : run.slice(span.through(durableIndex), maxBytes);
+  }
+
+  /** See {@link LogStore#indexBefore}. */
+  synchronized long indexBefore(long throughIndex, long entryBytes) {
+    long index = throughIndex;
+    long left = entryBytes - 1;
+    for (EntryRun run : runs.headMap(throughIndex, true).descendingMap().values()) {
+      long count = Math.min(index - run.firstIndex + 1, left / run.meanEntryBytes());
+      index -= count;
+      left -= count * run.meanEntryBytes();
+      if (index >= run.firstIndex) {
+        break;
+      }
+    }
+    return index;
+  }
+
   private @Nullable EntryRun runOf(long index, long term) {
     Map.Entry<Long, EntryRun> floor = index > durableIndex ? null : runs.floorEntry(index);
     EntryRun run = floor == null ? null : floor.getValue();
-    return run != null && index <= run.lastIndex() && run.term == term ? run : null;
+    return run != null && run.contains(index, term) ? run : null;
   }
 }

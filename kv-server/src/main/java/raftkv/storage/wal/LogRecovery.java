@@ -47,6 +47,7 @@ public final class LogRecovery {
   private final WalConfig config;
   private final Consumer<String> warnings;
   private final LogReplay replay = new LogReplay();
+  private @Nullable SegmentImage image;
 
   /** The end of a segment that may not be forced. */
   private record Unforced(long segment, int offset, ByteBuffer bytes) {
@@ -102,6 +103,7 @@ public final class LogRecovery {
   }
 
   private RecoveredLog run() throws IOException {
+    RepairFiles.settle(disk);
     List<Long> numbers = Segments.inUse(disk);
     refuseGaps(numbers);
     Tail tail = numbers.isEmpty() ? begin() : read(numbers);
@@ -181,7 +183,7 @@ public final class LogRecovery {
     List<Long> left = new ArrayList<>(numbers);
     @Nullable Unforced before = null;
     while (!left.isEmpty()) {
-      SegmentImage segment = SegmentImage.read(disk, left.remove(0));
+      SegmentImage segment = readSegment(left.remove(0));
       SegmentHeader header = segment.header();
       if (header == null) {
         return notEntered(segment, before, left);
@@ -268,7 +270,7 @@ public final class LogRecovery {
   }
 
   private RecoveredLog.@Nullable TornTail maybeZero(Tail tail) throws IOException {
-    SegmentImage segment = SegmentImage.read(disk, tail.segment);
+    SegmentImage segment = readSegment(tail.segment);
     int from = tail.end.offset();
     int to = segment.endOfData(from);
     if (to == from) {
@@ -313,7 +315,13 @@ public final class LogRecovery {
     if (!disk.exists(Segments.name(number))) {
       return false;
     }
-    SegmentImage segment = SegmentImage.read(disk, number);
+    SegmentImage segment = readSegment(number);
     return segment.sizeBytes() == config.segmentSizeBytes() && segment.endOfData(0) == 0;
+  }
+
+  /** Reads a segment; the image that this method returned before becomes invalid. */
+  private SegmentImage readSegment(long number) {
+    image = SegmentImage.read(disk, number, image);
+    return image;
   }
 }

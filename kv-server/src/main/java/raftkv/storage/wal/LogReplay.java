@@ -1,5 +1,6 @@
 package raftkv.storage.wal;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -9,16 +10,17 @@ import raftkv.ports.ExitCode;
 import raftkv.ports.MalformedEntry;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
-import raftkv.raft.Check;
+import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.TermRuns;
 
 /**
- * Reads the chain of records and rebuilds the log from them. Later records change what earlier ones
- * wrote, as when they were written.
+ * Reads the chain of records and rebuilds the index of the log from them. Later records change what
+ * earlier ones wrote, as when they were written.
  */
 final class LogReplay {
-  private final List<LogEntry> entries = new ArrayList<>();
+  private final List<LogEntry> controlEntries = new ArrayList<>();
   private final TermRuns terms = new TermRuns(LogPosition.ZERO);
   private final SegmentStarts starts = new SegmentStarts();
   private final LogIndex index = new LogIndex();
@@ -75,11 +77,10 @@ final class LogReplay {
     int forced = 0;
     while (true) {
       RecordHeader header = next(segment, offset);
-      List<LogEntry> batch = header == null ? null : entriesOf(segment, header);
-      if (header == null || batch == null) {
+      if (header == null || !isIntact(segment, header)) {
         return new End(offset, forced, false);
       }
-      apply(segment, header, batch);
+      apply(segment, header);
       offset = header.end();
       forced = header.knownForced();
       if (header.kind() == RecordKind.CLOSE) {
@@ -88,8 +89,8 @@ final class LogReplay {
     }
   }
 
-  List<LogEntry> entries() {
-    return entries;
+  List<LogEntry> controlEntries() {
+    return controlEntries;
   }
 
   LogIndex index() {
@@ -153,43 +154,47 @@ final class LogReplay {
     return chains ? header : null;
   }
 
-  /**
-   * The batch's entries, or null unless all of them are there, intact, and written for this batch.
-   */
-  private static @Nullable List<LogEntry> entriesOf(SegmentImage segment, RecordHeader header) {
-    List<LogEntry> batch = new ArrayList<>();
-    Bytes rest = Bytes.wrap(segment.payload(header));
+  /** Whether all entries of the batch are there, intact, and written for this batch. */
+  private static boolean isIntact(SegmentImage segment, RecordHeader header) {
+    byte[] bytes = segment.bytes();
+    int offset = header.offset() + RecordHeader.SIZE_BYTES;
+    int end = offset + header.payload().sizeBytes();
     CRC32C headers = new CRC32C();
-    try {
-      while (rest.length() > 0) {
-        LogEntry entry = EntryCodec.decodeFirst(rest);
-        headers.update(rest.array(), rest.offset(), EntryCodec.HEADER_BYTES);
-        batch.add(entry);
-        rest = rest.from(entry.sizeBytes());
+    int count = 0;
+    for (; offset < end; count++) {
+      int size = EntryCodec.intactSizeAt(bytes, offset, end);
+      if (size < 0) {
+        refuseNewerKind(segment, Bytes.wrap(bytes, offset, end - offset));
+        return false;
       }
+      headers.update(bytes, offset, EntryCodec.HEADER_BYTES);
+      offset += size;
+    }
+    return count == header.payload().entries()
+        && (count == 0 || (int) headers.getValue() == header.payload().checksum());
+  }
+
+  private static void refuseNewerKind(SegmentImage segment, Bytes entry) {
+    try {
+      EntryCodec.decodeFirst(entry);
     } catch (MalformedEntry malformed) {
       if (malformed.reason() == MalformedEntry.Reason.UNKNOWN_KIND) {
         throw new StorageFailure(
             ExitCode.NEWER_FORMAT, segment.file() + ": " + malformed.getMessage(), malformed);
       }
-      return null;
     }
-    boolean own =
-        batch.size() == header.payload().entries()
-            && (batch.isEmpty() || (int) headers.getValue() == header.payload().checksum());
-    return own ? batch : null;
   }
 
-  private void apply(SegmentImage segment, RecordHeader header, List<LogEntry> batch) {
+  private void apply(SegmentImage segment, RecordHeader header) {
     checkFits(header.knownForced() <= header.offset(), segment, header.offset());
     change(segment, header);
     if (!leftover) {
-      append(segment, header, batch);
+      append(segment, header);
     }
     state = header.state();
     chain = header.checksum();
     nextRecord++;
-    replayedEntries += batch.size();
+    replayedEntries += header.payload().entries();
     replayedBytes += header.payload().sizeBytes();
   }
 
@@ -199,35 +204,37 @@ final class LogReplay {
     if (header.change().kind() == LogChange.Kind.RESET) {
       terms.reset(at);
       starts.resetTo(at);
-      entries.clear();
+      controlEntries.clear();
       leftover = false;
     } else if (header.change().kind() == LogChange.Kind.CUT) {
       starts.cutAt(at.index());
+      controlEntries.removeIf(entry -> entry.index() >= at.index());
       if (at.index() <= terms.base().index()) {
         leftover = true;
-        entries.clear();
       }
       if (!leftover) {
         checkFits(terms.reaches(at.index()), segment, header.offset());
         terms.cutAt(at.index());
-        long kept = at.index() - 1 - terms.base().index();
-        entries.subList((int) kept, entries.size()).clear();
       }
     }
   }
 
-  private void append(SegmentImage segment, RecordHeader header, List<LogEntry> batch) {
+  private void append(SegmentImage segment, RecordHeader header) {
     int offset = header.offset() + RecordHeader.SIZE_BYTES;
-    for (LogEntry entry : batch) {
-      checkFits(entry.index() == terms.last().index() + 1, segment, header.offset());
-      terms.append(entry.position());
-      entries.add(entry);
-      index.add(segment.number(), entry.index(), entry.term(), offset, entry.sizeBytes());
-      offset += entry.sizeBytes();
+    byte[] bytes = segment.bytes();
+    for (int i = 0; i < header.payload().entries(); i++) {
+      long next = EntryCodec.indexAt(bytes, offset);
+      long term = EntryCodec.termAt(bytes, offset);
+      int size = EntryCodec.sizeAt(bytes, offset);
+      checkFits(next == terms.lastIndex() + 1, segment, header.offset());
+      terms.append(next, term);
+      index.add(segment.number(), next, term, offset, size);
+      if (EntryCodec.kindAt(bytes, offset) != EntryKind.COMMAND) {
+        controlEntries.add(EntryReader.copyAt(bytes, offset));
+      }
+      offset += size;
     }
     checkFits(header.state().last().equals(terms.last()), segment, header.offset());
-    Check.that(
-        entries.size() == terms.last().index() - terms.base().index(), "entries are contiguous");
   }
 
   /** Called after the last segment: refuses a log whose beginning was truncated. */

@@ -3,13 +3,16 @@ package raftkv.storage.wal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ExitCode;
+import raftkv.ports.LogSource;
 import raftkv.ports.LogStore;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.DurableState;
 import raftkv.raft.HardState;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.LogSpan;
 import raftkv.raft.SnapshotMeta;
+import raftkv.raft.StoredLog;
 import raftkv.storage.DataDirectory;
 
 /**
@@ -36,12 +39,26 @@ public final class RecoveredLog {
    */
   public record TornTail(String file, long offset, long bytes) {}
 
+  private record OnDisk(
+      LogPosition base, List<LogSpan> spans, List<LogEntry> controlEntries, LogSource source)
+      implements StoredLog {
+    @Override
+    public List<LogEntry> cached() {
+      return List.of();
+    }
+
+    @Override
+    public Iterable<LogEntry> after(long index) {
+      return source.entries(LogSpan.after(index, spans));
+    }
+  }
+
   private final DataDirectory directory;
   private final WalConfig config;
   private final SegmentWriter writer;
   private final int preparedAhead;
   private final LogPosition base;
-  private final List<LogEntry> entries;
+  private final StoredLog entries;
   private final LogState state;
   private final Facts facts;
 
@@ -57,7 +74,12 @@ public final class RecoveredLog {
     this.writer = writer;
     this.preparedAhead = preparedAhead;
     this.base = replay.terms().base();
-    this.entries = List.copyOf(replay.entries());
+    this.entries =
+        new OnDisk(
+            base,
+            replay.terms().spans(),
+            List.copyOf(replay.controlEntries()),
+            new EntryReader(directory.disk(), replay.index()::slice, Segments::name));
     this.state = writer.state();
     this.facts = facts;
   }
@@ -72,8 +94,8 @@ public final class RecoveredLog {
     return base;
   }
 
-  /** The entries after {@link #base()}, contiguous. */
-  public List<LogEntry> entries() {
+  /** The entries after {@link #base()}, streamed from the segments until the log is changed. */
+  public StoredLog entries() {
     return entries;
   }
 
@@ -112,7 +134,7 @@ public final class RecoveredLog {
    */
   public DurableState startingFrom(@Nullable SnapshotMeta newest) {
     checkReaches(newest);
-    return new DurableState(hardState(), base, newest, entries, commitIndex());
+    return new DurableState(hardState(), newest, entries, commitIndex());
   }
 
   /** Creates the log that appends; from now on its disk worker owns the files. */

@@ -23,7 +23,15 @@ public final class RestoredLog {
   public static void write(DataDirectory directory, HardState hardState, LogPosition base) {
     LogFragments empty =
         new LogFragments(
-            base, base, List.of(), List.of(), List.of(), hardState, false, base.index());
+            base,
+            base,
+            List.of(),
+            List.of(),
+            List.of(),
+            hardState,
+            false,
+            base.index(),
+            new SalvagedEntries(directory.disk()));
     try {
       HealedLogWriter.write(directory, WalConfig.DEFAULT, 1, empty);
     } catch (IOException e) {

@@ -37,6 +37,11 @@ final class SegmentImage {
    *     {@link ExitCode#UNAVAILABLE} if it cannot be opened, since it may be intact
    */
   static SegmentImage read(Disk disk, long number) {
+    return read(disk, number, null);
+  }
+
+  /** Reads the file into the buffer of an image that is no longer needed, if that fits. */
+  static SegmentImage read(Disk disk, long number, @Nullable SegmentImage spare) {
     String name = Segments.name(number);
     String file = disk.describe(name);
     try (DiskFile open = FileAccess.open(disk, name)) {
@@ -45,7 +50,10 @@ final class SegmentImage {
         throw Segments.damaged(
             file, 0, "it has " + sizeBytes + " bytes, more than a segment can have");
       }
-      ByteBuffer bytes = ByteBuffer.allocate((int) sizeBytes);
+      ByteBuffer bytes =
+          spare != null && spare.sizeBytes() == sizeBytes
+              ? spare.bytes.clear()
+              : ByteBuffer.allocate((int) sizeBytes);
       if (open.read(bytes, 0) != sizeBytes) {
         throw Segments.damaged(file, bytes.position(), "it became shorter while it was read");
       }
@@ -76,7 +84,7 @@ final class SegmentImage {
       int unreadableEnd = 0;
       for (int at = 0; at < sizeBytes; at += Layout.PAGE) {
         int length = (int) Math.min(Layout.PAGE, sizeBytes - at);
-        if (!isRead(open, file, bytes.slice(at, length), at)) {
+        if (!readOrZero(open, file, bytes.slice(at, length), at)) {
           unreadableEnd = at + length;
         }
       }
@@ -88,7 +96,8 @@ final class SegmentImage {
     }
   }
 
-  private static boolean isRead(DiskFile open, String file, ByteBuffer page, int offset) {
+  /** Returns whether the buffer was read in full. An I/O error fills it with zeros. */
+  static boolean readOrZero(DiskFile open, String file, ByteBuffer page, int offset) {
     try {
       return open.read(page, offset) == page.capacity();
     } catch (IOException e) {
@@ -147,6 +156,11 @@ final class SegmentImage {
     boolean secondCopy =
         header.kind() == RecordKind.MARKER && header.offset() == offset - Layout.PAGE;
     return header.offset() == offset || secondCopy ? header : null;
+  }
+
+  /** The whole file, not copied. */
+@SuppressWarnings("ByteBufferBackingArray") // allocated by this class
+byte[] bytes() { return bytes.array();
   }
 
   /** A copy of the bytes after a record's header. */

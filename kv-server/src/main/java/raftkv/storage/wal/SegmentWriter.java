@@ -14,6 +14,7 @@ import raftkv.raft.Check;
 import raftkv.raft.HardState;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.TermRuns;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileAccess;
 import raftkv.storage.Shortages;
@@ -141,7 +142,7 @@ final class SegmentWriter {
   }
 
   void add(LogEntry entry) {
-    terms.append(entry.position());
+    terms.append(entry.index(), entry.term());
     index.add(
         segment, entry.index(), entry.term(), position + group.sizeBytes(), entry.sizeBytes());
     group.add(entry);

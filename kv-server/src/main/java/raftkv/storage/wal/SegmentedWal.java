@@ -1,3 +1,4 @@
+// One thing: the log store, and which worker does each part of its work.
 package raftkv.storage.wal;
 
 import java.util.concurrent.CountDownLatch;
@@ -12,6 +13,7 @@ import raftkv.ports.Worker;
 import raftkv.raft.Check;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.LogSpan;
 import raftkv.raft.Write;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.IoCause;
@@ -32,11 +34,22 @@ public final class SegmentedWal implements LogStore {
    * @param diskWorker writes and forces the log, and does nothing else
    * @param fileWorker prepares and deletes segments; must be another thread, or the log would wait
    *     for these
+   * @param readWorker loads entries
    * @param timer for the idle marker and for retries after a shortage
    * @param warnings takes a line that an operator should see; called on both workers
    */
   public record Dependencies(
-      Worker diskWorker, Worker fileWorker, WalTimer timer, Consumer<String> warnings) {}
+      Worker diskWorker,
+      Worker fileWorker,
+      Worker readWorker,
+      WalTimer timer,
+      Consumer<String> warnings) {
+    /** For a log that is rarely read: loads share the file worker. */
+    public Dependencies(
+        Worker diskWorker, Worker fileWorker, WalTimer timer, Consumer<String> warnings) {
+      this(diskWorker, fileWorker, fileWorker, timer, warnings);
+    }
+  }
 
   /**
    * How many segments are prepared ahead, as the reserve for a full disk (safety rule 7.5). The
@@ -49,6 +62,8 @@ public final class SegmentedWal implements LogStore {
   private final SegmentWriter writer;
   private final Worker diskWorker;
   private final Worker fileWorker;
+  private final Worker readWorker;
+  private final EntryReader reader;
   private final WalTimer timer;
   private final Consumer<String> warnings;
   private final Listener listener;
@@ -96,6 +111,8 @@ public final class SegmentedWal implements LogStore {
     this.writer = writer;
     this.diskWorker = dependencies.diskWorker();
     this.fileWorker = dependencies.fileWorker();
+    this.readWorker = dependencies.readWorker();
+    this.reader = new EntryReader(directory.disk(), writer.index()::slice, Segments::name);
     this.timer = dependencies.timer();
     this.warnings = dependencies.warnings();
     this.listener = listener;
@@ -168,6 +185,16 @@ public final class SegmentedWal implements LogStore {
   @Override
   public long locate(LogPosition position) {
     return writer.index().locate(position);
+  }
+
+  @Override
+  public void load(LogSpan span, int maxBytes, Consumer<Loaded> done) {
+    readWorker.execute(() -> done.accept(reader.load(span, maxBytes)));
+  }
+
+  @Override
+  public long indexBefore(long throughIndex, long entryBytes) {
+    return writer.index().indexBefore(throughIndex, entryBytes);
   }
 
   @Override

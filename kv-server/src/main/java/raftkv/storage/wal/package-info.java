@@ -12,6 +12,7 @@
  *
  *   loop --append--> queue --disk worker--> SegmentWriter: one write, one force --> persisted
  *                              file worker: SegmentPreparer, two segments ahead
+ *   loop --load--> read worker: EntryReader, through LogIndex
  * </pre>
  *
  * <p>Invariants:

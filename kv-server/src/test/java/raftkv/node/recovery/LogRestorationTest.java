@@ -26,6 +26,7 @@ import raftkv.ports.EntryCodec;
 import raftkv.ports.LogFragments;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
+import raftkv.ports.MemoryFragments;
 import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Refusal;
@@ -340,10 +341,8 @@ final class LogRestorationTest {
 
   /** Entry 5 is intact, but its batch was the first after a lost header. */
   private static LogFragments found(boolean hardStateLost, LogEntry... doubtful) {
-    return new LogFragments(
+    return MemoryFragments.of(
         LogPosition.ZERO,
-        new LogPosition(6, 5),
-        List.of(new LogPosition(1, 1), new LogPosition(2, 2), ANCHOR, new LogPosition(6, 5)),
         List.of(entry(1, 1), entry(2, 2), entry(5, 4), entry(6, 5)),
         List.of(doubtful),
         HARD_STATE,

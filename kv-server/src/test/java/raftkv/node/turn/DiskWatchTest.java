@@ -138,7 +138,8 @@ class DiskWatchTest {
                 of.diskHangNanos(),
                 of.digestNanos(),
                 of.upgradeDelayNanos(),
-                of.snapshots());
+                of.snapshots(),
+                LogPolicy.DEFAULT);
     cluster.startAll();
     ClusterNode node = cluster.awaitLeader();
     node.log.hangs = true;

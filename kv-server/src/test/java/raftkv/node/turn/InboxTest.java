@@ -45,7 +45,8 @@ class InboxTest {
             1,
             1,
             1,
-            SnapshotPolicy.DEFAULT);
+            SnapshotPolicy.DEFAULT,
+            LogPolicy.DEFAULT);
     return new Inbox(loop, config);
   }
 

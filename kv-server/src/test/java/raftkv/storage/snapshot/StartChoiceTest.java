@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.EntryCodec;
 import raftkv.raft.Bytes;
@@ -13,20 +14,19 @@ import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.Membership;
 import raftkv.raft.SnapshotMeta;
+import raftkv.raft.StoredLog;
 
 /** The cases of safety rule 6.6. Entries 1 to 4 have term 1, those from 5 on term 2. */
 final class StartChoiceTest {
   @Test
   void startsFromACompleteLogWithoutASnapshot() {
-    assertThat(StartChoice.of(null, LogPosition.ZERO, List.of()))
-        .isEqualTo(new StartChoice.LogAlone());
-    assertThat(StartChoice.of(null, LogPosition.ZERO, entries(1, 8)))
-        .isEqualTo(new StartChoice.LogAlone());
+    assertThat(choose(null, LogPosition.ZERO, List.of())).isEqualTo(new StartChoice.LogAlone());
+    assertThat(choose(null, LogPosition.ZERO, entries(1, 8))).isEqualTo(new StartChoice.LogAlone());
   }
 
   @Test
   void aLogAfterABaseWithoutASnapshotIsDamage() {
-    StartChoice choice = StartChoice.of(null, at(900, 2), entries(901, 2_000));
+    StartChoice choice = choose(null, at(900, 2), entries(901, 2_000));
 
     assertThat(choice).isEqualTo(new StartChoice.Damage(null, at(900, 2)));
     assertThat(((StartChoice.Damage) choice).sentence()).contains("900@2", "no valid snapshot");
@@ -38,7 +38,7 @@ final class StartChoiceTest {
    */
   @Test
   void aSnapshotBelowTheBaseIsDamageAndNothingIsDropped() {
-    StartChoice choice = StartChoice.of(snapshot(500, 2), at(900, 2), entries(901, 2_000));
+    StartChoice choice = choose(snapshot(500, 2), at(900, 2), entries(901, 2_000));
 
     assertThat(choice).isEqualTo(new StartChoice.Damage(snapshot(500, 2), at(900, 2)));
     assertThat(((StartChoice.Damage) choice).sentence()).contains("900@2", "500@2");
@@ -49,7 +49,7 @@ final class StartChoiceTest {
     for (long index = 1; index <= 8; index++) {
       SnapshotMeta snapshot = snapshot(index, index < 5 ? 1 : 2);
 
-      assertThat(StartChoice.of(snapshot, LogPosition.ZERO, entries(1, 8)))
+      assertThat(choose(snapshot, LogPosition.ZERO, entries(1, 8)))
           .as("%d", index)
           .isEqualTo(new StartChoice.Keep(snapshot));
     }
@@ -60,10 +60,8 @@ final class StartChoiceTest {
   void aSnapshotThatIsTheBaseKeepsTheLog() {
     SnapshotMeta snapshot = snapshot(4, 1);
 
-    assertThat(StartChoice.of(snapshot, at(4, 1), entries(5, 8)))
-        .isEqualTo(new StartChoice.Keep(snapshot));
-    assertThat(StartChoice.of(snapshot, at(4, 1), List.of()))
-        .isEqualTo(new StartChoice.Keep(snapshot));
+    assertThat(choose(snapshot, at(4, 1), entries(5, 8))).isEqualTo(new StartChoice.Keep(snapshot));
+    assertThat(choose(snapshot, at(4, 1), List.of())).isEqualTo(new StartChoice.Keep(snapshot));
   }
 
   /**
@@ -72,19 +70,19 @@ final class StartChoiceTest {
    */
   @Test
   void aSnapshotAfterTheLogsEndResetsIt() {
-    assertThat(StartChoice.of(snapshot(9, 2), LogPosition.ZERO, entries(1, 8)))
+    assertThat(choose(snapshot(9, 2), LogPosition.ZERO, entries(1, 8)))
         .isEqualTo(new StartChoice.Reset(snapshot(9, 2)));
-    assertThat(StartChoice.of(snapshot(9, 2), at(4, 1), entries(5, 8)))
+    assertThat(choose(snapshot(9, 2), at(4, 1), entries(5, 8)))
         .isEqualTo(new StartChoice.Reset(snapshot(9, 2)));
-    assertThat(StartChoice.of(snapshot(1, 1), LogPosition.ZERO, List.of()))
+    assertThat(choose(snapshot(1, 1), LogPosition.ZERO, List.of()))
         .isEqualTo(new StartChoice.Reset(snapshot(1, 1)));
   }
 
   @Test
   void aSnapshotThatConflictsWithTheLogResetsIt() {
-    assertThat(StartChoice.of(snapshot(3, 2), LogPosition.ZERO, entries(1, 8)))
+    assertThat(choose(snapshot(3, 2), LogPosition.ZERO, entries(1, 8)))
         .isEqualTo(new StartChoice.Reset(snapshot(3, 2)));
-    assertThat(StartChoice.of(snapshot(4, 3), at(4, 1), entries(5, 8)))
+    assertThat(choose(snapshot(4, 3), at(4, 1), entries(5, 8)))
         .isEqualTo(new StartChoice.Reset(snapshot(4, 3)));
   }
 
@@ -103,5 +101,10 @@ final class StartChoiceTest {
       entries.add(new EntryCodec().encode(position, EntryKind.NOOP, Bytes.EMPTY));
     }
     return entries;
+  }
+
+  private static StartChoice choose(
+      @Nullable SnapshotMeta newest, LogPosition base, List<LogEntry> entries) {
+    return StartChoice.of(newest, new StoredLog.InMemory(base, entries));
   }
 }

@@ -36,9 +36,10 @@ final class FailedForceTest {
       while (endsByFailedForce(forces)) {
         disk = disk.afterKill();
         disk.guard(evictAfter(readsToEviction));
-        DurableState spokenFor = new WalFixture(disk, CONFIG).recovered.startingFrom(null);
+        DurableState spokenFor =
+            new WalFixture(disk, CONFIG).recovered.startingFrom(null).inMemory();
 
-        assertThat(afterPowerCut().startingFrom(null)).isEqualTo(spokenFor);
+        assertThat(afterPowerCut().startingFrom(null).inMemory()).isEqualTo(spokenFor);
         forces++;
       }
       assertThat(forces).isGreaterThan(40);
@@ -88,7 +89,7 @@ final class FailedForceTest {
       next.run();
       next.appendAndRun(write(1, term(1), entries(2, 1, 1, 300), 0));
 
-      assertThat(afterPowerCut().entries().get(1)).isEqualTo(entry(2, 1, 300));
+      assertThat(afterPowerCut().entries().toList().get(1)).isEqualTo(entry(2, 1, 300));
     }
   }
 

@@ -89,7 +89,7 @@ final class ForeignSegmentTest {
     seal(file, 8704, 124);
     disk.damage(FIRST, file);
 
-    assertThat(restarted().recovered.entries()).isEmpty();
+    assertThat(restarted().recovered.entries().toList()).isEmpty();
   }
 
   private void promised(Write write) {

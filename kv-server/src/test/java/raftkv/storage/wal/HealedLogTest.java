@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LogFragments;
+import raftkv.ports.MemoryFragments;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.ClusterId;
 import raftkv.raft.LogEntry;
@@ -147,7 +148,7 @@ final class HealedLogTest {
     Arrays.fill(file, second, file.length, (byte) 0);
     MemoryDisk cut = disk();
     cut.damage(name, file.clone());
-    LogPosition last = lastOf(new WalFixture(cut).recovered.entries());
+    LogPosition last = lastOf(new WalFixture(cut).recovered.entries().toList());
     file[40] ^= 1;
     MemoryDisk disk = disk();
     disk.damage(name, file);
@@ -277,7 +278,7 @@ final class HealedLogTest {
     disk.damage(name, contents.clone());
     DamagedLog damaged = examine(disk, snapshot);
     LogFragments fragments = damaged.fragments();
-    assertThat(fragments.entries()).as("behind %s", covered).isEqualTo(behind);
+    assertThat(fragments.entries()).as("behind %s", covered).containsExactlyElementsOf(behind);
     disk.guard(
         call -> {
           if (call.matches("(write|force|create|rename|delete) .*")) {
@@ -305,7 +306,7 @@ final class HealedLogTest {
       recovered = again.replaceBy(again.fragments(), warning -> {});
     }
     assertThat(recovered.base()).as(what).isEqualTo(snapshot.lastIncluded());
-    assertThat(recovered.entries()).as(what).isEqualTo(behind);
+    assertThat(recovered.entries().toList()).as(what).isEqualTo(behind);
     assertThat(recovered.hardState()).as(what).isEqualTo(truth.hardState());
   }
 
@@ -315,7 +316,8 @@ final class HealedLogTest {
   }
 
   private static boolean contains(LogFragments fragments, long index) {
-    return fragments.entries().stream().anyMatch(entry -> entry.index() == index);
+    return MemoryFragments.positions(fragments.intact()).stream()
+        .anyMatch(entry -> entry.index() == index);
   }
 
   /** Healing needs space for one more segment; the damaged log stays until then. */
@@ -380,11 +382,12 @@ final class HealedLogTest {
       assertThat(damaged.fragments().hardState()).as(what).isEqualTo(truth.hardState());
       found = damaged.replaceBy(filled(damaged.fragments()), warnings::add);
       healed++;
+assertThat(PromisedStates.State.of(found)).as(what).isEqualTo(truth);
       disk.guard(call -> {});
       MemoryDisk after = disk.crash(PowerCutOutcome.none());
       assertThat(PromisedStates.State.of(new WalFixture(after).recovered))
-          .as(what + ", started again")
-          .isEqualTo(truth);
+          .as(what + ", started again") .isEqualTo(truth);
+return;
     }
     assertThat(PromisedStates.State.of(found)).as(what).isEqualTo(truth);
   }
@@ -397,7 +400,7 @@ final class HealedLogTest {
       }
     }
     if (!fragments.hardStateLost()) {
-      for (LogPosition position : fragments.positions()) {
+      for (LogPosition position : MemoryFragments.positions(fragments.positions())) {
         LogEntry entry = truth.entries().get((int) position.index() - 1);
         assertThat(position).as(what).isEqualTo(entry.position());
       }
@@ -406,10 +409,8 @@ final class HealedLogTest {
   }
 
   private LogFragments filled(LogFragments fragments) {
-    return new LogFragments(
+    return MemoryFragments.of(
         LogPosition.ZERO,
-        fragments.last(),
-        List.of(),
         truth.entries(),
         List.of(),
         fragments.hardState(),

@@ -6,6 +6,7 @@ import static raftkv.storage.wal.WalFixture.entry;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.LogFragments;
+import raftkv.ports.MemoryFragments;
 import raftkv.raft.LogPosition;
 
 /** Which entries of a log are certain if records are lost. */
@@ -95,10 +96,10 @@ final class LogFragmentsBuilderTest {
   }
 
   private List<LogPosition> certain() {
-    LogFragments fragments = log.fragments(LogState.BLANK, false);
-    assertThat(fragments.entries())
-        .allSatisfy(entry -> assertThat(fragments.positions()).contains(entry.position()));
-    return fragments.positions();
+    LogFragments fragments = log.fragments(LogState.BLANK, false, new MemoryFragments(List.of()));
+    List<LogPosition> positions = MemoryFragments.positions(fragments.positions());
+    assertThat(positions).containsAll(MemoryFragments.positions(fragments.intact()));
+    return positions;
   }
 
   private static LogPosition at(long index, long term) {

@@ -34,7 +34,7 @@ final class LogRecoveryTest {
   void startsEmptyInAnEmptyDirectory() {
     RecoveredLog log = new WalFixture(disk, CONFIG).recovered;
 
-    assertThat(log.startingFrom(null)).isEqualTo(DurableState.BLANK);
+    assertThat(log.startingFrom(null).inMemory()).isEqualTo(DurableState.BLANK);
     assertThat(log.facts()).isEqualTo(new RecoveredLog.Facts(1, 0, 0, null));
   }
 
@@ -70,7 +70,7 @@ final class LogRecoveryTest {
 
     RecoveredLog log = restarted().recovered;
 
-    assertThat(log.startingFrom(null))
+    assertThat(log.startingFrom(null).inMemory())
         .isEqualTo(new DurableState(vote(3, 2), null, entries(1, 4, 3, 50), 3));
     assertThat(log.facts()).isEqualTo(new RecoveredLog.Facts(1, 4, 4 * 75, null));
   }
@@ -91,9 +91,9 @@ final class LogRecoveryTest {
     tearTheWriteUnderWay(node);
 
     WalFixture first = restarted();
+    assertThat(first.recovered.entries().toList()).isEqualTo(entries(1, 1, 1, 50));
     WalFixture second = restarted();
 
-    assertThat(first.recovered.entries()).isEqualTo(entries(1, 1, 1, 50));
     assertThat(first.recovered.hardState()).isEqualTo(term(1));
     assertThat(first.recovered.facts().tornTail())
         .isEqualTo(new RecoveredLog.TornTail("disk/" + FIRST, 9216, 1000));
@@ -120,10 +120,11 @@ final class LogRecoveryTest {
     disk = disk.crash(PowerCutOutcome.sectorsOfLastWrite(0b10)); // the second batch alone
 
     WalFixture first = restarted();
-    assertThat(first.recovered.entries()).isEqualTo(entries(1, 1, 1, 50));
+    assertThat(first.recovered.entries().toList()).isEqualTo(entries(1, 1, 1, 50));
     first.appendAndRun(write(1, term(1), entries(2, 1, 1, 300), 0)); // the first batch again
 
-    assertThat(restarted().recovered.entries()).containsExactly(entry(1, 1, 50), entry(2, 1, 300));
+    assertThat(restarted().recovered.entries().toList())
+        .containsExactly(entry(1, 1, 50), entry(2, 1, 300));
   }
 
   /** Number, place and checksum are right, but the record was written after another one. */
@@ -140,7 +141,7 @@ final class LogRecoveryTest {
 
     RecoveredLog log = restarted().recovered;
 
-    assertThat(log.entries()).isEqualTo(entries(1, 1, 1, 60));
+    assertThat(log.entries().toList()).isEqualTo(entries(1, 1, 1, 60));
     assertThat(log.facts().tornTail()).isNotNull();
   }
 
@@ -169,7 +170,7 @@ final class LogRecoveryTest {
 
     WalFixture again = restarted();
 
-    assertThat(again.recovered.entries()).isEqualTo(entries(1, 1, 1, 50));
+    assertThat(again.recovered.entries().toList()).isEqualTo(entries(1, 1, 1, 50));
     assertThat(again.warnings).hasSize(1);
   }
 
@@ -252,7 +253,7 @@ final class LogRecoveryTest {
     RecoveredLog log = restarted().recovered;
 
     assertThat(log.base()).isEqualTo(base);
-    assertThat(log.entries()).isEqualTo(entries(101, 1, 7, 50));
+    assertThat(log.entries().toList()).isEqualTo(entries(101, 1, 7, 50));
     assertThat(log.commitIndex()).isEqualTo(101);
     assertThat(log.hardState()).isEqualTo(term(8));
   }
@@ -305,7 +306,7 @@ final class LogRecoveryTest {
     node.appendAndRun(write(1, term(2), entries(41, 60, 2, 3000), 0));
 
     assertThat(node.persisted).containsExactly(1L);
-    assertThat(restarted().recovered.entries()).hasSize(100);
+    assertThat(restarted().recovered.entries().toList()).hasSize(100);
   }
 
   @Test

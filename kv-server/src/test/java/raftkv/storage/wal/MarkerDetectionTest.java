@@ -63,7 +63,7 @@ final class MarkerDetectionTest {
 
       WalFixture started = new WalFixture(found, WalFixture.MEDIUM);
 
-      assertThat(started.recovered.entries()).hasSize(1);
+      assertThat(started.recovered.entries().toList()).hasSize(1);
       assertThat(started.warnings).singleElement().asString().contains("torn tail");
     }
   }

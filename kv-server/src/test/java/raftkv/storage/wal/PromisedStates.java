@@ -19,7 +19,7 @@ public final class PromisedStates {
   /** The contents of a log. */
   public record State(HardState hardState, LogPosition base, List<LogEntry> entries) {
     static State of(RecoveredLog log) {
-      return new State(log.hardState(), log.base(), log.entries());
+      return new State(log.hardState(), log.base(), log.entries().toList());
     }
 
     /** This state without the entries up to that base. */

@@ -60,7 +60,7 @@ final class SegmentedWalTest {
     assertThat(calls()).filteredOn(call -> call.startsWith("force")).hasSize(1);
     RecoveredLog found = restarted().recovered;
     assertThat(found.hardState()).isEqualTo(vote(5, 3));
-    assertThat(found.entries()).isEqualTo(entries(1, 2, 4, 10));
+    assertThat(found.entries().toList()).isEqualTo(entries(1, 2, 4, 10));
     assertThat(found.commitIndex()).isEqualTo(2);
   }
 
@@ -103,7 +103,7 @@ final class SegmentedWalTest {
     node.appendAndRun(write(2, term(1), List.of(entry(5, 1, 12_000)), 0));
 
     assertThat(node.persisted).containsExactly(1L, 2L);
-    assertThat(restarted().recovered.entries()).hasSize(5);
+    assertThat(restarted().recovered.entries().toList()).hasSize(5);
   }
 
   @Test
@@ -112,7 +112,7 @@ final class SegmentedWalTest {
 
     assertThat(node.persisted).containsExactly(1L);
     RecoveredLog found = restarted().recovered;
-    assertThat(found.entries()).isEqualTo(entries(1, 100, 1, 3000));
+    assertThat(found.entries().toList()).isEqualTo(entries(1, 100, 1, 3000));
     assertThat(found.facts().segments()).isGreaterThan(4);
   }
 
@@ -131,7 +131,7 @@ final class SegmentedWalTest {
     node.appendAndRun(write(1, term(1), List.of(entry(1, 1, body)), 0));
 
     assertThat(node.persisted).containsExactly(1L);
-    assertThat(restarted().recovered.entries()).containsExactly(entry(1, 1, body));
+    assertThat(restarted().recovered.entries().toList()).containsExactly(entry(1, 1, body));
   }
 
   @Test
@@ -143,7 +143,7 @@ final class SegmentedWalTest {
     node.run();
 
     assertThat(node.persisted).containsExactly(4L);
-    assertThat(restarted().recovered.entries())
+    assertThat(restarted().recovered.entries().toList())
         .containsExactly(entry(1, 1, 10), entry(2, 1, 10), entry(3, 2, 10));
   }
 
@@ -283,7 +283,7 @@ final class SegmentedWalTest {
       assertThat(wal.wal.shortage()).as("call %d", calls).isNull();
       assertThat(wal.wal.room(0)).as("call %d", calls).isEqualTo(LogCapacity.FREE);
       WalFixture again = new WalFixture(scarce.crash(PowerCutOutcome.none()), CONFIG);
-      assertThat(again.recovered.entries()).as("call %d", calls).hasSize(12);
+      assertThat(again.recovered.entries().toList()).as("call %d", calls).hasSize(12);
     }
     assertThat(stalls).isGreaterThan(10);
   }
@@ -431,7 +431,9 @@ final class SegmentedWalTest {
       WalFixture again = new WalFixture(broken.crash(PowerCutOutcome.none()), CONFIG);
 
       assertThat(wal.failures).as("call %d", failing).hasSizeLessThanOrEqualTo(1);
-      assertThat(again.recovered.entries()).as("call %d", failing).hasSize(wal.persisted.size());
+      assertThat(again.recovered.entries().toList())
+          .as("call %d", failing)
+          .hasSize(wal.persisted.size());
     }
   }
 

@@ -44,7 +44,7 @@ final class WalCompactionTest {
     }
     RecoveredLog found = restarted(PowerCutOutcome.none());
     assertThat(found.base().index()).isBetween(20L, 30L);
-    assertThat(found.entries())
+    assertThat(found.entries().toList())
         .isEqualTo(entries(found.base().index() + 1, (int) (40 - found.base().index()), 1, 3000));
   }
 
@@ -115,7 +115,7 @@ final class WalCompactionTest {
     assertThat(found.base().index()).isLessThanOrEqualTo(8);
     RecoveredLog again = restarted(PowerCutOutcome.none());
     assertThat(again.base().index() + again.entries().size()).isEqualTo(10);
-    assertThat(again.entries()).endsWith(entries(10, 1, 2, 3000).get(0));
+    assertThat(again.entries().toList()).endsWith(entries(10, 1, 2, 3000).get(0));
   }
 
   /** An interrupted compaction may leave a first segment whose beginning was truncated later. */

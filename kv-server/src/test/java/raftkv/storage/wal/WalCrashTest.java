@@ -114,9 +114,9 @@ final class WalCrashTest {
 
       assertThat(node.persisted).as("at call %d", calls).containsExactly(1L);
       assertThat(again.recovered.hardState()).isEqualTo(WalFixture.vote(50, 3));
-      assertThat(again.recovered.entries().subList(0, before.entries().size()))
+      assertThat(again.recovered.entries().toList().subList(0, before.entries().size()))
           .isEqualTo(before.entries());
-      assertThat(again.recovered.entries()).hasSize(before.entries().size() + 1);
+      assertThat(again.recovered.entries().toList()).hasSize(before.entries().size() + 1);
       life = Life.until(calls);
     }
   }

@@ -29,7 +29,7 @@ final class WalOnFilesTest {
     WalFixture again = open();
 
     assertThat(again.recovered.hardState()).isEqualTo(vote(7, 2));
-    assertThat(again.recovered.entries()).isEqualTo(entries(1, 40, 7, 1000));
+    assertThat(again.recovered.entries().toList()).isEqualTo(entries(1, 40, 7, 1000));
     assertThat(again.recovered.commitIndex()).isEqualTo(39);
     assertThat(again.warnings).isEmpty();
     again.close();
@@ -69,7 +69,7 @@ final class WalOnFilesTest {
     assertThat(node.failures.get(0))
         .hasMessageEndingWith("at offset 9216 failed: the writing thread was interrupted");
     WalFixture again = open();
-    assertThat(again.recovered.entries()).isEqualTo(entries(1, 1, 1, 10));
+    assertThat(again.recovered.entries().toList()).isEqualTo(entries(1, 1, 1, 10));
     again.close();
   }
 

@@ -197,7 +197,7 @@ final class DurabilityChecker {
       throw violations.violated(RESTART, "node " + node + " lost its snapshot");
     }
     LogPosition from = covered > base.index() ? snapshotEnd(found) : base;
-    checkNothingLost(node, log, base, from, found.entries());
+    checkNothingLost(node, log, base, from, found.entries().toList());
     checkNothingInvented(node, log, found);
     log.adopt(found);
   }

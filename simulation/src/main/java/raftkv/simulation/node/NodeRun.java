@@ -34,6 +34,7 @@ final class NodeRun {
   private final ProcessLifetime lifetime;
   private final SimEventLoop loop;
   private final SimThread diskThread;
+  private final SimThread logReadThread;
   private final SimThread fileThread;
   private final SimThread snapshotThread;
   private final SimThread loadThread;
@@ -61,11 +62,13 @@ final class NodeRun {
       long seed,
       Storage storage,
       Consumer<NodeFailure> failures) {
+    DurableState found = storage.durable.inMemory();
     Timeline timeline = environment.timeline();
     this.lifetime = lifetime;
     this.loop = loop;
     this.storage = storage;
     this.failures = failures;
+    this.logReadThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
     this.diskThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
     this.fileThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
     this.snapshotThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
@@ -80,7 +83,7 @@ final class NodeRun {
             storage.machine, storage.newestLevel, environment.id(), environment.observer());
     this.runtime =
         assembly.assemble(storage.durable, ports(environment, fileWorker), new Xoshiro256(seed));
-    reportStart(environment);
+    reportStart(environment, found);
     keepIdentity(fileWorker);
     runtime.start();
   }
@@ -89,7 +92,11 @@ final class NodeRun {
       NodeEnvironment environment, NodeAssembly assembly, Worker fileWorker) {
     return storage.recovered.start(
         new SegmentedWal.Dependencies(
-            new SimWorker(diskThread), fileWorker, new LoopWalTimer(loop), environment.warnings()),
+            new SimWorker(diskThread),
+            fileWorker,
+            new SimWorker(logReadThread),
+            new LoopWalTimer(loop),
+            environment.warnings()),
         new ObservedLogStore.Completions(
             assembly.completions(),
             environment.id(),
@@ -120,14 +127,14 @@ final class NodeRun {
   }
 
   /** Reports the start once the disk has finished it, unless the process ends before. */
-  private void reportStart(NodeEnvironment environment) {
+  private void reportStart(NodeEnvironment environment, DurableState found) {
     environment
         .timeline()
         .after(
             0,
             () -> {
               if (lifetime.isRunning()) {
-                environment.observer().started(environment.id(), storage.durable);
+                environment.observer().started(environment.id(), found);
               }
             });
   }
@@ -197,6 +204,7 @@ final class NodeRun {
 
   boolean isHung() {
     return diskThread.isHung()
+        || logReadThread.isHung()
         || fileThread.isHung()
         || snapshotThread.isHung()
         || loadThread.isHung();
@@ -214,6 +222,7 @@ final class NodeRun {
   void pause(long nanos) {
     loop.thread().pause(nanos);
     diskThread.pause(nanos);
+    logReadThread.pause(nanos);
     fileThread.pause(nanos);
     snapshotThread.pause(nanos);
     loadThread.pause(nanos);

@@ -1,6 +1,7 @@
 package raftkv.simulation.node;
 
 import java.util.List;
+import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.EntryCodec;
@@ -71,11 +72,12 @@ public record NodeTuning(
                     flow.maxUncommittedBytes(),
                     committedEntries,
                     flow.maxCommittedBytes()),
-                retainedBytes,
+                Math.min(pressure.cachedLogBytes(), raft.cachedLogBytes()),
                 raft.snapshotRetryNanos(),
                 raft.newestLevel(),
                 checkInvariants))
         .withUpgradeDelay(0)
+        .withLog(new LogPolicy(retainedBytes, 4 * MIN_SEGMENTS * segmentBytes))
         .withSnapshots(
             new SnapshotPolicy(
                 snapshotLogBytes,
@@ -85,6 +87,7 @@ public record NodeTuning(
                 Long.MAX_VALUE,
                 snapshotInterval,
                 SnapshotPolicy.DEFAULT.confirmNanos(),
-                SnapshotPolicy.DEFAULT.retryNanos()));
+                SnapshotPolicy.DEFAULT.retryNanos(),
+                new SnapshotPolicy.Checkpoints(snapshotLogBytes, 2)));
   }
 }

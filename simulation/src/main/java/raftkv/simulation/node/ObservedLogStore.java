@@ -1,5 +1,6 @@
 package raftkv.simulation.node;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.LogCapacity;
 import raftkv.ports.LogFiles;
@@ -7,6 +8,7 @@ import raftkv.ports.LogStore;
 import raftkv.ports.Shortage;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.LogPosition;
+import raftkv.raft.LogSpan;
 import raftkv.raft.NodeId;
 import raftkv.raft.Write;
 import raftkv.simulation.disk.SimDisk;
@@ -77,6 +79,16 @@ final class ObservedLogStore implements LogStore {
   @Override
   public long locate(LogPosition position) {
     return wal.locate(position);
+  }
+
+  @Override
+  public void load(LogSpan span, int maxBytes, Consumer<Loaded> done) {
+    wal.load(span, maxBytes, done);
+  }
+
+  @Override
+  public long indexBefore(long throughIndex, long entryBytes) {
+    return wal.indexBefore(throughIndex, entryBytes);
   }
 
   @Override

@@ -98,6 +98,16 @@ final class ObservedSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public long newestStoredBytes() {
+    return store.newestStoredBytes();
+  }
+
+  @Override
+  public @Nullable SnapshotFile previous() {
+    return store.previous();
+  }
+
+  @Override
   public void hurry() {
     store.hurry();
   }

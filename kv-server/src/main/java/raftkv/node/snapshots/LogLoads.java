@@ -1,0 +1,70 @@
+package raftkv.node.snapshots;
+
+import java.util.List;
+import java.util.function.Consumer;
+import raftkv.node.turn.Inbox;
+import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
+import raftkv.ports.ExitCode;
+import raftkv.ports.LogStore;
+import raftkv.ports.StorageFailure;
+import raftkv.raft.LogEntry;
+import raftkv.raft.LogReader;
+import raftkv.raft.LogSpan;
+
+/**
+ * Loads entries that have left the core's cache, and handles damage that a load finds. An applied
+ * entry is needed only by peers: a snapshot replaces it. Without an unapplied one this node cannot
+ * continue: it exits, and the next start repairs its log. Owned by the loop.
+ */
+public final class LogLoads {
+  private static final int LOAD_BYTES = 1 << 20;
+  private static final long RETRY_NANOS = 100_000_000L;
+
+  private final NodeContext context;
+  private final NodePorts ports;
+  private final Inbox inbox;
+  private final LogRetention retention;
+
+  LogLoads(NodeContext context, NodePorts ports, Inbox inbox, LogRetention retention) {
+    this.context = context;
+    this.ports = ports;
+    this.inbox = inbox;
+    this.retention = retention;
+  }
+
+  /** Performs a load for the core. A failure is reported late, because the core retries at once. */
+  public void load(LogSpan span) {
+    read(
+        span,
+        LOAD_BYTES,
+        entries -> {
+          if (entries.isEmpty()) {
+            context.deadlines.at(
+                context.clock() + RETRY_NANOS, () -> context.raft.loaded(span, entries));
+          } else {
+            context.raft.loaded(span, entries);
+          }
+        });
+  }
+
+  /** Calls {@code done} on the loop with a prefix of the span, which is empty after a failure. */
+  void read(LogSpan span, int maxBytes, Consumer<List<LogEntry>> done) {
+    ports.log().load(span, maxBytes, loaded -> inbox.onLoop(() -> onLoaded(span, loaded, done)));
+  }
+
+  private void onLoaded(LogSpan span, LogStore.Loaded loaded, Consumer<List<LogEntry>> done) {
+    StorageFailure failure = loaded.failure();
+    // Compaction may have deleted the segment during the read.
+    boolean isInLog = LogReader.of(context.raft).holds(span.first());
+    if (failure != null && failure.exitCode() == ExitCode.DAMAGED && isInLog) {
+      if (span.firstIndex() > context.raft.view().appliedIndex()) {
+        inbox.failed(failure);
+      } else {
+        retention.onDamaged(span.firstIndex(), failure);
+      }
+    }
+    done.accept(loaded.entries());
+    context.wake();
+  }
+}

@@ -1,0 +1,113 @@
+package raftkv.node.snapshots;
+
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.turn.LogPolicy;
+import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.SnapshotFile;
+import raftkv.ports.StorageFailure;
+import raftkv.raft.SnapshotMeta;
+
+/**
+ * Decides how much of the log before the newest snapshot is kept, and drops the rest (ADR 39, 61).
+ * Owned by the loop.
+ */
+final class LogRetention {
+  private static final Logger LOG = LogManager.getLogger("raftkv.node");
+  private static final long CHECK_NANOS = 100_000_000L;
+
+  /** While the log has to fit into the heap, its retained part takes at most this fraction. */
+  private static final long RETAINED_PART = 16;
+
+  private final NodeContext context;
+  private final NodePorts ports;
+  private final CatchUps catchUps;
+
+  /** The snapshot up to which the core may drop the log: restored or saved since the start. */
+  private @Nullable SnapshotMeta covering;
+
+  private long damagedIndex;
+  private long compactedIndex;
+  private long checkNanos = Long.MIN_VALUE;
+
+  LogRetention(NodeContext context, NodePorts ports, CatchUps catchUps) {
+    this.context = context;
+    this.ports = ports;
+    this.catchUps = catchUps;
+  }
+
+  void coveredBy(@Nullable SnapshotFile file) {
+    covering = file == null ? null : file.meta();
+    checkNanos = Long.MIN_VALUE;
+  }
+
+  /** Records that an applied entry cannot be read. */
+  void onDamaged(long index, StorageFailure failure) {
+    if (index > damagedIndex) {
+      damagedIndex = index;
+      LOG.warn(
+          "{}; a snapshot will replace this part of the log node={}",
+          failure.getMessage(),
+          context.self());
+    }
+  }
+
+  /** Whether the log has a damaged entry that no snapshot covers yet. */
+  boolean needsSnapshot() {
+    return hasDamage() && damagedIndex > newestIndex();
+  }
+
+  /** Called once a turn. */
+  void watch() {
+    SnapshotMeta meta = covering;
+    if (meta != null && context.now() >= checkNanos && context.mayGiveResults()) {
+      checkNanos = context.now() + CHECK_NANOS;
+      long index = meta.lastIncluded().index();
+      // A snapshot that was found damaged is no longer stored, and covers nothing.
+      if (newestIndex() >= index) {
+        context.raft.snapshotSaved(meta, droppableIndex(index));
+      }
+    }
+    long base = context.raft.logBase().index();
+    if (base > compactedIndex) {
+      compactedIndex = base;
+      ports.log().compact(base);
+    }
+  }
+
+  private long droppableIndex(long snapshotIndex) {
+    if (hasDamage()) {
+      return snapshotIndex;
+    }
+    boolean isLong = LogPolicy.mayExceedHeap(ports.machine().level());
+    long bytes = context.config.log().retainedBytes();
+    if (!isLong) {
+      bytes = Math.min(bytes, context.config.snapshots().heapBytes() / RETAINED_PART);
+    }
+    long fileBytes = context.isDiskFull() ? 0 : SnapshotPolicy.keptFileBytes(bytes);
+    long index =
+        Math.max(
+            ports.log().indexBefore(snapshotIndex, bytes),
+            ports.log().files().baseFor(snapshotIndex, fileBytes));
+    if (!isLong || context.isDiskFull()) {
+      return index;
+    }
+    SnapshotFile previous = ports.snapshots().previous();
+    if (previous != null) {
+      index = Math.min(index, previous.meta().lastIncluded().index());
+    }
+    return Math.min(index, catchUps.pinnedIndex());
+  }
+
+  private boolean hasDamage() {
+    return damagedIndex > context.raft.logBase().index();
+  }
+
+  long newestIndex() {
+    SnapshotFile newest = ports.snapshots().newest();
+    return newest == null ? 0 : newest.meta().lastIncluded().index();
+  }
+}

@@ -1,0 +1,161 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.node.SnapshotFixture.awaitEqual;
+import static raftkv.node.SnapshotFixture.fill;
+import static raftkv.node.VirtualTime.MILLI;
+
+import org.junit.jupiter.api.Test;
+import raftkv.node.contract.NodeFailure;
+import raftkv.node.turn.LogPolicy;
+import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.ExitCode;
+import raftkv.ports.LogCapacity;
+
+/** Level 3, with a log that is much longer than its cache (ADR 61). */
+final class LongLogTest {
+  private final MemoryCluster cluster = new MemoryCluster(3, 61);
+  private ClusterNode leader;
+  private ClusterNode laggard;
+
+  /** Forms a cluster, stops a follower, and continues without it. */
+  private void form(SnapshotPolicy policy, long pinnedBytes) {
+    cluster.cachedLogBytes = 500;
+    cluster.tuning = config -> config.withSnapshots(policy).withLog(new LogPolicy(0, pinnedBytes));
+    for (int id = 1; id <= 3; id++) {
+      cluster.node(id).newestLevel = 3;
+      cluster.node(id).log.fileEntries = 10;
+      cluster.node(id).log.fileBytes = 10;
+    }
+    cluster.startAll();
+    leader = cluster.awaitLeader();
+    cluster.await("level 3", () -> leader.machine.level() == 3);
+    laggard = cluster.otherThan(leader);
+    laggard.kill();
+    fill(cluster, 200);
+  }
+
+  @Test
+  void catchesAFollowerUpFromTheDisk() {
+    form(SnapshotPolicy.DEFAULT, 0);
+    laggard.start();
+    awaitEqual(cluster);
+    assertThat(laggard.snapshots.arrived).isZero();
+  }
+
+  @Test
+  void sendsASnapshotInPlaceOfADamagedEntry() {
+    form(SnapshotPolicy.DEFAULT, 0);
+    leader.log.damagedIndex = 100;
+    laggard.start();
+    awaitEqual(cluster);
+    assertThat(laggard.snapshots.arrived).isEqualTo(1);
+    assertThat(leader.failures).isEmpty();
+  }
+
+  @Test
+  void exitsIfAnEntryIsDamagedBeforeItIsApplied() {
+    form(SnapshotPolicy.DEFAULT, 0);
+    leader.kill();
+    leader.log.damagedIndex = 100;
+    leader.start();
+    cluster.pass(100);
+    assertThat(leader.machine.appliedIndex()).isEqualTo(99);
+    assertThat(leader.failures).extracting(NodeFailure::exitCode).containsExactly(ExitCode.DAMAGED);
+  }
+
+  @Test
+  void keepsTheLogSinceTheOlderCheckpointUntilTheDiskIsFull() {
+    form(SnapshotPolicy.DEFAULT, 0);
+    cluster.await(leader.snapshot(5_000));
+    long older = leader.snapshots.newestIndex();
+    fill(cluster, 50);
+    cluster.await(leader.snapshot(5_000));
+    leader.kill();
+    leader.start();
+    cluster.pass(1_000);
+    assertThat(leader.snapshots.newestIndex()).isGreaterThan(older);
+    assertThat(leader.log.base().index()).isEqualTo(older);
+
+    leader.log.room = LogCapacity.RESERVE;
+    cluster.await("compaction", () -> leader.log.base().index() > older);
+  }
+
+  @Test
+  void pinsTheLogUntilTheReceiverOfASnapshotHasCaughtUp() {
+    long index = writeDuringATransfer(1 << 20);
+    assertThat(leader.log.base().index()).isLessThanOrEqualTo(index);
+    awaitEqual(cluster);
+    assertThat(laggard.snapshots.arrived).isEqualTo(1);
+    cluster.await("compaction", () -> leader.log.base().index() > index + 200);
+  }
+
+  @Test
+  void releasesAPinThatExceedsItsBudget() {
+    long index = writeDuringATransfer(100);
+    assertThat(leader.log.base().index()).isGreaterThan(index);
+    awaitEqual(cluster);
+  }
+
+  @Test
+  void throttlesWritesUntilASlowFollowerHasCaughtUp() {
+    writeDuringATransfer(1 << 20);
+    leader.log.forceNanos = 10 * MILLI;
+    cluster.otherThan(leader, laggard).log.forceNanos = 10 * MILLI;
+    leader.log.loadNanos = 150 * MILLI; // 66 entries a second, against 90 writes
+    for (int writes = 0;
+        leader.machine.appliedIndex() - laggard.machine.appliedIndex() > 100;
+        writes += 10) {
+      assertThat(writes).isLessThan(2_500);
+      fill(cluster, 10);
+    }
+    assertThat(laggard.snapshots.arrived).isEqualTo(1);
+  }
+
+  @Test
+  void holdsNoWritesForTheLengthOfTheLog() {
+    form(SnapshotFixture.SMALL, 0);
+    leader.snapshots.full = true;
+    fill(cluster, 800);
+    assertThat(leader.status().snapshots().logBytes())
+        .isGreaterThan(SnapshotFixture.SMALL.overloadLogBytes());
+  }
+
+  @Test
+  void holdsWritesWhileACapturePinsTooMuchHeap() {
+    form(SnapshotPolicy.DEFAULT.withinHeap(64_000), 0);
+    String value = "v".repeat(10_000);
+    for (int i = 0; i < 3; i++) {
+      cluster.await(leader.write(i + "=" + value));
+    }
+    leader.snapshots.stepNanos = 1_000 * MILLI;
+    leader.snapshot(5_000);
+    cluster.pass(100);
+    for (int i = 0; i < 3; i++) {
+      assertThat(cluster.await(leader.write(i + "=" + value)).isDone()).isTrue();
+      assertThat(leader.snapshots.newestIndex() > 0).as("write %d waited", i).isEqualTo(i == 2);
+    }
+  }
+
+  @Test
+  void spacesCheckpointsByTheirSizeWithoutACap() {
+    SnapshotPolicy policy = SnapshotPolicy.DEFAULT.withinHeap(256 << 20);
+    assertThat(policy.checkpointBytes(0, 0)).isEqualTo(128 << 20);
+    assertThat(policy.checkpointBytes(3L << 30, 0)).isEqualTo(6L << 30);
+    assertThat(policy.withLogBytes(1_000).checkpointBytes(3L << 30, 0)).isEqualTo(1_000);
+  }
+
+  /** Returns the index of the snapshot, which is still in flight after several later ones. */
+  private long writeDuringATransfer(long pinnedBytes) {
+    form(SnapshotFixture.SMALL, pinnedBytes);
+    laggard.snapshots.stepNanos = 3_000 * MILLI;
+    laggard.start();
+    cluster.await("the transfer", () -> laggard.status().snapshots().arrivingBytes() > 0);
+    long index = leader.snapshots.newestIndex();
+    fill(cluster, 400);
+    cluster.pass(1_500);
+    assertThat(laggard.snapshots.arrived).isZero();
+    laggard.snapshots.stepNanos = MILLI;
+    return index;
+  }
+}
