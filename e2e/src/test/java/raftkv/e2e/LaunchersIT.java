@@ -89,6 +89,17 @@ class LaunchersIT {
   }
 
   @Test
+  void inliningIsLimitedOnFewCoresUnlessOverridden() throws IOException {
+    Path nproc = Files.writeString(telling.resolve("bin/nproc"), "#!/bin/sh\necho 4\n");
+    assertThat(nproc.toFile().setExecutable(true)).isTrue();
+    String path = nproc.getParent() + ":" + System.getenv("PATH");
+    Map<String, String> environment = Map.of("PATH", path, "KV_JAVA_OPTS", "-XX:MaxInlineLevel=15");
+
+    assertThat(javaArguments(Installation.launcher("kv-server"), environment))
+        .containsSubsequence("-XX:MaxInlineLevel=6", "-XX:MaxInlineLevel=15");
+  }
+
+  @Test
   void archiveIsUsedOnlyWithItsOwnJar() throws IOException {
     for (String program : List.of("kv-cli", "kv-server")) {
       Path copy = copied(program, directory.resolve(program + " copy"));
