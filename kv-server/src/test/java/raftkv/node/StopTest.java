@@ -50,6 +50,25 @@ class StopTest {
   }
 
   @Test
+  void writeThatReturnsFromTheOldLeaderGoesToTheNewOneWithoutBackoff() {
+    MemoryCluster cluster = MemoryCluster.formed(3, 69);
+    ClusterNode old = cluster.leaderNow();
+    cluster.pass(200);
+    long usualNanos = cluster.network.latencyNanos;
+    cluster.network.latencyNanos = 30 * VirtualTime.MILLI;
+    Answer<Outcome<Written>> write = cluster.otherThan(old).write("x=1");
+    cluster.time.pass(1_000);
+    cluster.network.latencyNanos = usualNanos;
+
+    old.transfer(null);
+    cluster.pass(40);
+
+    assertThat(cluster.leaderNow()).isNotSameAs(old);
+    assertThat(write.isThere()).isTrue();
+    assertThat(write.get()).matches(Outcome::isDone);
+  }
+
+  @Test
   void idleLeaderEndsOnlyWhenAnotherNodeLeads() {
     MemoryCluster cluster = MemoryCluster.formed(3, 67);
     ClusterNode old = cluster.leaderNow();

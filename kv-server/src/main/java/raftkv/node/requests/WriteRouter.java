@@ -281,6 +281,15 @@ public final class WriteRouter {
     }
   }
 
+  /** For a write that returns after leadership has changed: the new leader needs no backoff. */
+  private void rerouteNow() {
+    if (reroute != null) {
+      context.deadlines.cancel(reroute);
+    }
+    reroute = context.deadlines.at(context.now(), this::onReroute);
+    context.wake();
+  }
+
   private void onReroute() {
     reroute = null;
     routeWaiting();
@@ -307,7 +316,8 @@ public final class WriteRouter {
     }
     int copy = call.becomesForwarded();
     forwarded.add(call, leader);
-    ports.transport().forward(leader, request, reply -> onForwardReply(call, copy, reply));
+    long term = context.raft.term();
+    ports.transport().forward(leader, request, reply -> onForwardReply(call, copy, term, reply));
   }
 
   /** Forwards queued writes as far as the leader accepts more. */
@@ -329,7 +339,7 @@ public final class WriteRouter {
   }
 
   /** Called between two turns, so it schedules the next one. */
-  private void onForwardReply(WriteCall call, int copy, Outcome<Written> reply) {
+  private void onForwardReply(WriteCall call, int copy, long term, Outcome<Written> reply) {
     context.wake();
     if (copy != call.copy()) {
       return; // That copy was certainly not applied, and another one is under way.
@@ -357,6 +367,9 @@ public final class WriteRouter {
       await(call);
     } else {
       finish(call, call.unknown(Cause.LINK_LOST));
+    }
+    if (call.state() == State.WAITING && term != context.raft.term()) {
+      rerouteNow();
     }
   }
 
@@ -445,7 +458,7 @@ public final class WriteRouter {
       releaseAnswer(call);
       call.becomesDropped();
       await(call);
-      context.wake();
+      rerouteNow();
     }
   }
 
