@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoUtils;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import raftkv.proto.raft.v1.ExchangeRequest;
@@ -91,8 +92,11 @@ final class PeerMethods {
       }
     }
 
+    /** {@code readNBytes(int)} would collect chunks of 8 KiB and copy them again. */
     private static byte[] known(InputStream stream) throws IOException {
-      return stream.readNBytes(stream.available());
+      byte[] bytes = new byte[stream.available()];
+      new DataInputStream(stream).readFully(bytes);
+      return bytes;
     }
   }
 }
