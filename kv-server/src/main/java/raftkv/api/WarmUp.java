@@ -1,5 +1,6 @@
 package raftkv.api;
 
+import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -10,6 +11,9 @@ import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import raftkv.proto.etcd.KVGrpc;
+import raftkv.proto.etcd.RangeRequest;
+import raftkv.proto.etcd.TxnRequest;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PipelineCall;
@@ -55,6 +59,7 @@ final class WarmUp {
                   .check(HealthCheckRequest.getDefaultInstance()));
       pipeline();
       reflection();
+      etcd();
     } finally {
       channel.shutdownNow();
     }
@@ -82,6 +87,21 @@ final class WarmUp {
             .build());
     calls.onCompleted();
     answers.await();
+  }
+
+  /** Each request is refused as late as possible, but before it reaches the node. */
+  private void etcd() {
+    KVGrpc.KVBlockingStub kv =
+        KVGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    ByteString key = ByteString.copyFromUtf8("warm-up");
+    TxnRequest.Builder duplicateKey = TxnRequest.newBuilder();
+    // No key has this version, so nothing would be written even if the request were accepted.
+    duplicateKey.addCompareBuilder().setKey(key).setVersion(-1);
+    duplicateKey.addSuccessBuilder().getRequestPutBuilder().setKey(key);
+    duplicateKey.addSuccessBuilder().getRequestPutBuilder().setKey(key);
+    duplicateKey.addFailureBuilder().getRequestRangeBuilder().setKey(key);
+    attempt(() -> kv.txn(duplicateKey.build()));
+    attempt(() -> kv.range(RangeRequest.getDefaultInstance()));
   }
 
   private void reflection() {
