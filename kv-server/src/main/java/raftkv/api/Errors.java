@@ -218,7 +218,7 @@ public final class Errors {
           LEASE_FULL,
           RESPONSE_TOO_LARGE ->
           Code.RESOURCE_EXHAUSTED;
-      case STATE_DIVERGED -> Code.DATA_LOSS;
+      case STATE_DIVERGED, VALUE_DAMAGED -> Code.DATA_LOSS;
       case FUTURE_INDEX, COMPACTED -> Code.OUT_OF_RANGE;
       case LEASE_NOT_FOUND, KEY_NOT_FOUND -> Code.NOT_FOUND;
       case INVALID_REQUEST,

@@ -54,6 +54,7 @@ public record Refusal(
     TOO_STALE(Retry.AFTER_ELECTION),
     FUTURE_INDEX(Retry.UNSAID),
     COMPACTED(Retry.UNSAID),
+    VALUE_DAMAGED(Retry.UNSAID),
     NO_TARGET(Retry.UNSAID),
     TRANSFER_FAILED(Retry.AFTER_ELECTION),
     // Sessions.
@@ -169,6 +170,16 @@ public record Refusal(
         .with("index", fence.index())
         .with("own_hash", fence.own().toString())
         .with("majority_hash", fence.majority().toString());
+  }
+
+  /** This node's copy of a value is damaged, and no peer has supplied an intact one yet. */
+  public static Refusal valueDamaged(String key) {
+    return notApplied(
+            Reason.VALUE_DAMAGED,
+            "the value of key '"
+                + key
+                + "' is damaged on this node: try another node, or overwrite or delete the key")
+        .with("key", key);
   }
 
   /** The response can never fit into this node's outbound memory. */

@@ -17,6 +17,7 @@ public final class ValueCache {
 
   private final ArrayDeque<ValueHandle> cached = new ArrayDeque<>();
   private long cachedBytes;
+  private long limitBytes;
 
   /** Registers a value whose bytes are part of a log entry. */
   public void written(ValueHandle handle, LogPosition entry, int offsetInEntry) {
@@ -52,7 +53,13 @@ public final class ValueCache {
 
   /** Evicts the oldest values until the rest fits. */
   public void trim(long maxBytes) {
-    while (cachedBytes > maxBytes) {
+    limitBytes = maxBytes;
+    trim();
+  }
+
+  /** Trims to the most recent limit. */
+  public void trim() {
+    while (cachedBytes > limitBytes) {
       ValueHandle oldest = cached.remove();
       cachedBytes -= Bytes.heapBytes(oldest.length());
       oldest.evict();

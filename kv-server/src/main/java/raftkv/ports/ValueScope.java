@@ -29,6 +29,11 @@ public final class ValueScope {
     }
   }
 
+  /** The source of this thread, or null. */
+  public static @Nullable Source current() {
+    return CURRENT.get();
+  }
+
   static byte @Nullable [] find(ValueHandle handle) {
     Source source = CURRENT.get();
     return source == null ? null : source.find(handle);

@@ -132,7 +132,12 @@ final class NodeHost implements AutoCloseable {
   private KvService service(Requests requests) {
     OutboundBudget budget =
         new OutboundBudget(loop, OutboundBudget.Limits.of(NettyLoop.directMemoryBytes() / 2));
-    return new KvService(requests, machine, loop, budget, readWorker, KvService.READ_WORK_PER_TURN);
+    return new KvService(
+        requests,
+        machine,
+        loop,
+        budget,
+        new KvService.Reads(values, readWorker, KvService.READ_WORK_PER_TURN));
   }
 
   /**

@@ -25,6 +25,7 @@ public final class Allowance {
   private long wantedBytes;
   private @Nullable Runnable retry;
   private @Nullable Runnable onClose;
+  private boolean retained;
   private boolean closed;
 
   Allowance(OutboundBudget budget, OutboundBudget.Share share, Runnable cancel) {
@@ -92,8 +93,19 @@ public final class Allowance {
     }
   }
 
+  /**
+   * While set, {@link #release} does nothing: a stream has reserved memory for a message that it
+   * sends in a later task. The transport releases everything once that message has left.
+   */
+  public void retain(boolean unsent) {
+    retained = unsent;
+  }
+
   /** Releases all reservations: what was sent has left, or will not be sent after all. */
   public void release() {
+    if (retained && !closed) {
+      return;
+    }
     heldBytes = 0;
     if (holdsPooledMemory()) {
       share.general.add(-generalBytes);

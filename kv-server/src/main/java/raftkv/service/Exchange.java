@@ -85,6 +85,17 @@ final class Exchange<A> {
     return allowance == null || allowance.tryOverdraw(bytes);
   }
 
+  /** Whether an earlier reservation still covers a response of this size. */
+  boolean holds(long bytes) {
+    Allowance allowance = usesAllowance ? responder.allowance() : null;
+    return allowance != null && bytes > 0 && allowance.heldBytes() >= bytes;
+  }
+
+  /** Gives up the reservation. */
+  void release() {
+    allowanceFor(0);
+  }
+
   /** Returns the allowance with nothing reserved, or null if the response needs none. */
   private @Nullable Allowance allowanceFor(long bytes) {
     usesAllowance |= bytes > limits.uncountedBytes();

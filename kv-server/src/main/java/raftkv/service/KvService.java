@@ -10,6 +10,7 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Refusal;
+import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.state.KvStateMachine;
 import raftkv.state.ReadView;
@@ -49,34 +50,42 @@ public final class KvService {
     A read(ReadView view, H header) throws Rejection;
   }
 
+  /**
+   * What reads run on.
+   *
+   * @param worker runs the reads that exceed {@code workPerTurn}
+   */
+  public record Reads(ValueStore values, Worker worker, long workPerTurn) {}
+
   private final Requests requests;
   private final KvStateMachine machine;
   private final OutboundBudget budget;
   private final ReadScheduler scheduler;
 
-  /**
-   * Creates the service of a node.
-   *
-   * @param readWorker runs the reads that exceed {@code readWorkPerTurn}
-   */
+  /** Creates the service of a node. */
   public KvService(
       Requests requests,
       KvStateMachine machine,
       EventLoop loop,
       OutboundBudget budget,
-      Worker readWorker,
-      long readWorkPerTurn) {
+      Reads reads) {
     this.requests = requests;
     this.machine = machine;
     this.budget = budget;
-    this.scheduler = new ReadScheduler(requests, loop, readWorker, readWorkPerTurn);
+    Worker worker = reads.values.reading(reads.worker);
+    ValueLoader loader = new ValueLoader(loop, reads.values, worker, machine.valueCache());
+    this.scheduler = new ReadScheduler(requests, loop, worker, loader, reads.workPerTurn);
+  }
+
+  public ValueLoader loader() {
+    return scheduler.loader;
   }
 
   public OutboundBudget budget() {
     return budget;
   }
 
-  /** The thread that serializes large messages. */
+  /** The thread that serializes large messages. It can read values from disk. */
   public Worker readWorker() {
     return scheduler.worker;
   }
@@ -132,9 +141,19 @@ public final class KvService {
    */
   public <H, A> void scan(
       ReadRequest request, int level, Responder<A> responder, Supplier<H> header, Scan<H, A> scan) {
+    fetch(request, level, responder, header, (view, at) -> Draft.of(scan.read(view, at)));
+  }
+
+  /** As {@link #scan}, for a response that contains values. */
+  public <H, A> void fetch(
+      ReadRequest request,
+      int level,
+      Responder<A> responder,
+      Supplier<H> header,
+      Scan<H, Draft<A>> scan) {
     Exchange<A> exchange = exchange(responder);
     PendingScan<H, A> pending =
-        new PendingScan<>(scheduler, machine, request, exchange, header, scan);
+        new PendingScan<>(scheduler, machine, request, exchange, header, scan, 0);
     whenReadable(request, level, exchange, pending::tryOnLoop);
   }
 

@@ -5,6 +5,8 @@ import java.util.function.Supplier;
 import raftkv.node.contract.ReadRequest;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
+import raftkv.ports.ValueUnavailable;
+import raftkv.ports.ValuesNotLoaded;
 import raftkv.state.KvStateMachine;
 import raftkv.state.ReadView;
 import raftkv.state.model.Rejection;
@@ -17,10 +19,14 @@ import raftkv.state.model.Rejection;
  *        |                                         |
  *        +------------&gt; reserve memory &lt;-----------+
  *                         |        |
- *                      respond   wait, then start over
+ *                  load values   wait, then start over
+ *                         |
+ *                      respond
  * </pre>
  *
- * <p>A read that waits drops its result, which would keep overwritten values on the heap.
+ * <p>A read that waits for memory drops its result, which would pin old entries and their files.
+ *
+ * @param attempt how often the worker has failed to read a value
  */
 record PendingScan<H, A>(
     ReadScheduler scheduler,
@@ -28,27 +34,78 @@ record PendingScan<H, A>(
     ReadRequest request,
     Exchange<A> exchange,
     Supplier<H> header,
-    KvService.Scan<H, A> scan) {
-
+    KvService.Scan<H, Draft<A>> scan,
+    int attempt) {
   /** Serializing this many bytes costs about as much as visiting a key. */
   private static final int BYTES_PER_UNIT = 512;
+
+  /** Larger ranges would delay the point reads and watches that share the loader. */
+  private static final long MAX_SHORT_READ_BYTES = 128 << 10;
 
   /** Runs the read if this turn has enough work left for it. The state must be readable. */
   void tryOnLoop() throws Rejection {
     ReadView view = machine.view(scheduler.availableWork());
     try {
-      A response = scan.read(view, header.get());
-      long bytes = exchange.responder.sizeOf(response);
-      view.spend(bytes / BYTES_PER_UNIT);
-      if (exchange.reserve(bytes, this::startOver)) {
-        exchange.responder.succeed(response);
+      Draft<A> draft = scan.read(view, header.get());
+      if (ValueLoader.areCached(draft.entries())) {
+        A response = draft.response().get();
+        long bytes = exchange.responder.sizeOf(response);
+        view.spend(bytes / BYTES_PER_UNIT);
+        if (exchange.reserve(bytes, this::startOver)) {
+          exchange.responder.succeed(response);
+        }
+      } else if (draft.entries().size() == 1 || draft.bytes() <= MAX_SHORT_READ_BYTES) {
+        load(draft);
+      } else {
+        queueForWorker();
       }
-    } catch (ReadView.TooMuchWork tooMuch) {
-      if (exchange.park()) {
-        scheduler.enqueue(exchange.responder.allowance(), () -> askNode(this::startOnWorker));
-      }
+    } catch (ReadView.TooMuchWork | ValuesNotLoaded notOnLoop) {
+      queueForWorker();
     } finally {
       scheduler.charge(view.workDone());
+    }
+  }
+
+  private void load(Draft<A> draft) {
+    if (scheduler.loader.isOverloaded()) {
+      exchange.responder.refuse(Refusal.overloaded("reads that wait for the disk"));
+    } else if (exchange.reserve(draft.bytes(), this::startOver)) {
+      scheduler.loader.load(draft.entries(), values -> exchange.run(() -> onLoaded(draft, values)));
+    }
+  }
+
+  private void onLoaded(Draft<A> draft, LoadedValues values) {
+    ValueUnavailable failure = values.failureOf(draft.entries());
+    if (failure != null) {
+      exchange.responder.refuse(failure.refusal());
+      return;
+    }
+    A response = draft.response().get();
+    if (reserve(exchange.responder.sizeOf(response))) {
+      exchange.responder.succeed(response);
+    }
+  }
+
+  /** Makes sure that this much is reserved. Otherwise the read was refused, or will start over. */
+  boolean reserve(long bytes) {
+    return exchange.holds(bytes) || exchange.reserve(bytes, this::startOver);
+  }
+
+  private void queueForWorker() {
+    if (exchange.park()) {
+      scheduler.enqueue(
+          exchange.responder.allowance(),
+          () -> askNode(readable -> new WorkerScan<>(this).start(readable)));
+    }
+  }
+
+  /** Starts over after a pause, in which others can use the worker and the memory. */
+  void retry(ValueUnavailable failure) {
+    exchange.release();
+    PendingScan<H, A> next =
+        new PendingScan<>(scheduler, machine, request, exchange, header, scan, attempt + 1);
+    if (!scheduler.loader.retry(attempt, next::startOver)) {
+      exchange.responder.refuse(failure.refusal());
     }
   }
 
@@ -58,64 +115,5 @@ record PendingScan<H, A>(
 
   private void askNode(Consumer<Outcome<Long>> next) {
     scheduler.requests.read(KvService.repeated(request, scheduler.requests.nowNanos()), next);
-  }
-
-  /** A step on the loop while this read has the worker. */
-  private interface WorkerStep {
-    /** Returns whether the read still needs the worker. */
-    boolean run() throws Rejection;
-  }
-
-  private void runHoldingWorker(WorkerStep step) {
-    exchange.run(
-        () -> {
-          boolean holding = false;
-          try {
-            holding = step.run();
-          } finally {
-            if (!holding) {
-              scheduler.finish();
-            }
-          }
-        });
-  }
-
-  private void startOnWorker(Outcome<Long> readable) {
-    runHoldingWorker(
-        () -> {
-          Refusal refusal = readable.refusal();
-          if (refusal != null) {
-            exchange.responder.refuse(refusal);
-            return false;
-          }
-          ReadView view = machine.captureView();
-          H captured = header.get();
-          scheduler.worker.execute(
-              () -> {
-                WorkerStep next = readOnWorker(view, captured);
-                scheduler.loop.execute(() -> runHoldingWorker(next));
-              });
-          return true;
-        });
-  }
-
-  private WorkerStep readOnWorker(ReadView view, H captured) {
-    try {
-      A response = scan.read(view, captured);
-      long bytes = exchange.responder.sizeOf(response);
-      return () -> respond(response, bytes);
-    } catch (Rejection | RuntimeException failure) {
-      return () -> {
-        throw failure;
-      };
-    }
-  }
-
-  private boolean respond(A response, long bytes) {
-    boolean reserved = exchange.reserve(bytes, this::startOver);
-    if (reserved) {
-      exchange.responder.succeedOn(scheduler.worker, response, scheduler::finish);
-    }
-    return reserved;
   }
 }

@@ -22,15 +22,18 @@ final class ReadScheduler {
   final Requests requests;
   final EventLoop loop;
   final Worker worker;
+  final ValueLoader loader;
   private final long workPerTurn;
   private final Map<OutboundBudget.@Nullable Share, Deque<Runnable>> queues = new LinkedHashMap<>();
   private long spent;
   private boolean busy;
 
-  ReadScheduler(Requests requests, EventLoop loop, Worker worker, long workPerTurn) {
+  ReadScheduler(
+      Requests requests, EventLoop loop, Worker worker, ValueLoader loader, long workPerTurn) {
     this.requests = requests;
     this.loop = loop;
     this.worker = worker;
+    this.loader = loader;
     this.workPerTurn = workPerTurn;
   }
 

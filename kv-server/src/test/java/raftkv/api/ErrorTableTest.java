@@ -260,6 +260,7 @@ class ErrorTableTest {
         row(Outcome.refused(Refusal.overloaded("queue")), Code.UNAVAILABLE, "OVERLOADED", 100),
         row(Outcome.refused(Refusal.tooStale(-1)), Code.UNAVAILABLE, "TOO_STALE", 300),
         row(Outcome.refused(Refusal.futureIndex(9, 7)), Code.OUT_OF_RANGE, "FUTURE_INDEX", -1),
+        row(Outcome.refused(Refusal.valueDamaged("k")), Code.DATA_LOSS, "VALUE_DAMAGED", -1),
         row(Outcome.refused(Refusal.diverged(FENCE)), Code.DATA_LOSS, "STATE_DIVERGED", -1));
   }
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import raftkv.node.NoValues;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.Outcome;
@@ -42,7 +43,8 @@ class KvServiceTest {
   private final Deque<Runnable> worker = new ArrayDeque<>();
   private final OutboundBudget budget = new OutboundBudget(loop, OutboundBudget.Limits.of(1 << 20));
   private final KvService service =
-      new KvService(requests, machine, loop, budget, worker::add, 640);
+      new KvService(
+          requests, machine, loop, budget, new KvService.Reads(new NoValues(), worker::add, 640));
 
   /** A client whose responses are their own size: that of the values in them. */
   private final class Client implements Responder<Long> {

@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import raftkv.node.NoValues;
 import raftkv.node.VirtualTime;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Outcome;
@@ -52,8 +53,7 @@ class LockServiceTest {
           machine,
           loop,
           new OutboundBudget(loop, OutboundBudget.Limits.of(1 << 24)),
-          this::scanOnWorker,
-          8);
+          new KvService.Reads(new NoValues(), this::scanOnWorker, 8));
   private final WatchRegistry watches =
       new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(1 << 28));
   private final LockService locks = new LockService(service, machine, watches, loop, MAX_KEYS);

@@ -21,8 +21,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.etcd.EtcdServices;
 import raftkv.api.kv.KvServices;
+import raftkv.node.NoValues;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.Outcome;
+import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.ports.Written;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
@@ -68,6 +70,10 @@ final class ServiceFixture implements AutoCloseable {
 
   /** Creates the services. The stub of the data service sends its requests in the given mode. */
   ServiceFixture(CallMode mode) {
+    this(mode, new NoValues());
+  }
+
+  ServiceFixture(CallMode mode, ValueStore values) {
     TreeMap<NodeId, String> addresses = new TreeMap<>();
     addresses.put(new NodeId(2), "two:9002");
     addresses.put(new NodeId(3), "three:9003");
@@ -76,7 +82,11 @@ final class ServiceFixture implements AutoCloseable {
     Errors errors = new Errors(endpoints, ELECTION_NANOS, log);
     KvService service =
         new KvService(
-            requests, machine, loop, budget, this::runOnWorker, KvService.READ_WORK_PER_TURN);
+            requests,
+            machine,
+            loop,
+            budget,
+            new KvService.Reads(values, this::runOnWorker, KvService.READ_WORK_PER_TURN));
     ApiServer.Node node = node(endpoints);
     watches = new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(64 << 20));
     ApiServer.Shared shared = new ApiServer.Shared(service, errors, watches);

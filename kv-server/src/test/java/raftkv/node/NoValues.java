@@ -7,7 +7,7 @@ import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 
 /** The value store of a state machine without large values. */
-final class NoValues implements ValueStore {
+public final class NoValues implements ValueStore {
   @Override
   public Pin pin() {
     return () -> {};

@@ -8,6 +8,7 @@ import java.util.Map;
  * <table>
  *   <caption>Reason to recovery</caption>
  *   <tr><td>NOT_LEADER, NOT_READY, TOO_STALE, STATE_DIVERGED</td><td>another node</td></tr>
+ *   <tr><td>VALUE_DAMAGED</td><td>another node</td></tr>
  *   <tr><td>NO_LEADER, PROPOSAL_DROPPED, OUTCOME_UNKNOWN, OVERLOADED, SEQ_NUM_AHEAD</td>
  *       <td>again, a little later</td></tr>
  *   <tr><td>SESSION_EXPIRED</td><td>a new session, if that is safe</td></tr>
@@ -30,6 +31,7 @@ public enum Recovery {
           Map.entry("NOT_READY", ELSEWHERE),
           Map.entry("TOO_STALE", ELSEWHERE),
           Map.entry("STATE_DIVERGED", ELSEWHERE),
+          Map.entry("VALUE_DAMAGED", ELSEWHERE),
           Map.entry("NO_LEADER", LATER),
           Map.entry("PROPOSAL_DROPPED", LATER),
           Map.entry("OUTCOME_UNKNOWN", LATER),

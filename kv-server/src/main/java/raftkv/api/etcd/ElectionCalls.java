@@ -24,6 +24,7 @@ import raftkv.proto.etcd.election.ResignRequest;
 import raftkv.proto.etcd.election.ResignResponse;
 import raftkv.raft.Bytes;
 import raftkv.service.Allowance;
+import raftkv.service.Draft;
 import raftkv.service.Responder;
 import raftkv.service.lock.LockCommands;
 import raftkv.service.lock.LockService;
@@ -119,7 +120,7 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
           if (first.isEmpty()) {
             throw NO_LEADER.asRuntimeException();
           }
-          return response(header, first.get(0));
+          return Draft.of(first, () -> response(header, first.get(0)));
         });
   }
 

@@ -77,6 +77,7 @@ enum EtcdErrors {
       case LEASE_EXISTS -> LEASE_EXISTS.status(refusal);
       case TOO_MANY_KEYS, ANSWER_TOO_LARGE, KEY_TOO_LARGE, VALUE_TOO_LARGE, MESSAGE_TOO_LARGE ->
           TOO_LARGE.status(refusal);
+      case VALUE_DAMAGED -> inOurWords(Code.DATA_LOSS, refusal);
       case RESPONSE_TOO_LARGE -> inOurWords(Code.RESOURCE_EXHAUSTED, refusal);
       case INVALID_REQUEST,
           SEQ_NUM_REUSED,

@@ -16,6 +16,7 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.raft.ClusterId;
+import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.service.Responder;
 import raftkv.state.KvStateMachine;
@@ -81,8 +82,8 @@ final class EtcdNode {
       boolean serializable,
       long answerBy,
       Caller<A> caller,
-      KvService.Scan<ResponseHeader, A> scan) {
-    service.scan(
+      KvService.Scan<ResponseHeader, Draft<A>> scan) {
+    service.fetch(
         request(serializable, answerBy),
         KvService.HISTORY_LEVEL,
         responder(caller),

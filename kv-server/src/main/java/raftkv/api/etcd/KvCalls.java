@@ -28,6 +28,7 @@ import raftkv.proto.etcd.TxnRequest;
 import raftkv.state.model.Compact;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.RangeQuery;
+import raftkv.state.model.RangeResult;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnResult;
@@ -73,8 +74,9 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
               caller,
               (view, header) -> {
                 view.requireReached(revision);
-                return RangeResponses.range(
-                    view.range(query, revision), request.getKeysOnly(), header);
+                RangeResult range = view.range(query, revision);
+                return RangeResponses.range(range, request.getKeysOnly(), header)
+                    .reading(request.getKeysOnly() ? List.of() : range.entries());
               });
         });
   }
@@ -131,7 +133,10 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
                 isSerializable(request),
                 Call.answerBy(node.requests.nowNanos()),
                 caller,
-                (view, header) -> RangeResponses.transaction(view.transaction(branches), header));
+                (view, header) -> {
+                  TxnResult.Branch result = view.transaction(branches);
+                  return RangeResponses.transaction(result, header).reading(result.entries());
+                });
           }
         });
   }

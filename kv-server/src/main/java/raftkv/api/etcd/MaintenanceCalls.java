@@ -27,6 +27,7 @@ import raftkv.proto.etcd.StatusRequest;
 import raftkv.proto.etcd.StatusResponse;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
+import raftkv.service.Draft;
 import raftkv.state.ReadView;
 import raftkv.state.model.Rejection;
 import raftkv.state.store.KvView;
@@ -133,11 +134,12 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
         caller,
         (view, header) -> {
           long revision = request.getRevision() == 0 ? header.getRevision() : request.getRevision();
-          return HashKVResponse.newBuilder()
-              .setHeader(header)
-              .setHash(hash(view, revision))
-              .setHashRevision(revision)
-              .build();
+          return Draft.of(
+              HashKVResponse.newBuilder()
+                  .setHeader(header)
+                  .setHash(hash(view, revision))
+                  .setHashRevision(revision)
+                  .build());
         });
   }
 

@@ -30,15 +30,20 @@ final class RangeResponses {
 
   /** A {@code RangeResponse} with nothing but {@code kvs}. */
   static WireMessage kvs(List<KvEntry> entries, boolean keysOnly) {
+    return entries(RangeResponse.KVS_FIELD_NUMBER, entries, keysOnly);
+  }
+
+  /** A {@code KeyValue} field for each entry. No value is read until the message is written. */
+  static WireMessage entries(int field, List<KvEntry> entries, boolean keysOnly) {
     long size = 0;
     for (KvEntry entry : entries) {
-      size += WireMessage.fieldSize(RangeResponse.KVS_FIELD_NUMBER, sizeOf(entry, keysOnly));
+      size += WireMessage.fieldSize(field, sizeOf(entry, keysOnly));
     }
     return new WireMessage(
         size,
         out -> {
           for (KvEntry entry : entries) {
-            write(out, entry, keysOnly);
+            write(out, field, entry, keysOnly);
           }
         });
   }
@@ -52,8 +57,7 @@ final class RangeResponses {
                 KeyValue.MOD_REVISION_FIELD_NUMBER, entry.modIndex())
             + CodedOutputStream.computeInt64Size(KeyValue.VERSION_FIELD_NUMBER, entry.version());
     if (hasValue(entry, keysOnly)) {
-      size +=
-          CodedOutputStream.computeByteArraySize(KeyValue.VALUE_FIELD_NUMBER, entry.valueArray());
+      size += (int) WireMessage.fieldSize(KeyValue.VALUE_FIELD_NUMBER, entry.valueLength());
     }
     if (entry.lease() != KvEntry.NO_LEASE) {
       size += CodedOutputStream.computeInt64Size(KeyValue.LEASE_FIELD_NUMBER, entry.lease());
@@ -61,9 +65,9 @@ final class RangeResponses {
     return size;
   }
 
-  private static void write(CodedOutputStream out, KvEntry entry, boolean keysOnly)
+  private static void write(CodedOutputStream out, int field, KvEntry entry, boolean keysOnly)
       throws IOException {
-    WireMessage.beginField(out, RangeResponse.KVS_FIELD_NUMBER, sizeOf(entry, keysOnly));
+    WireMessage.beginField(out, field, sizeOf(entry, keysOnly));
     out.writeByteArray(KeyValue.KEY_FIELD_NUMBER, entry.keyArray());
     out.writeInt64(KeyValue.CREATE_REVISION_FIELD_NUMBER, entry.createIndex());
     out.writeInt64(KeyValue.MOD_REVISION_FIELD_NUMBER, entry.modIndex());
@@ -77,7 +81,7 @@ final class RangeResponses {
   }
 
   private static boolean hasValue(KvEntry entry, boolean keysOnly) {
-    return !keysOnly && entry.valueArray().length > 0;
+    return !keysOnly && entry.valueLength() > 0;
   }
 
   /** A {@code TxnResponse}. As in etcd, the headers of its operations name only the revision. */

@@ -15,6 +15,7 @@ import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.RangeStreamResponse;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.service.Allowance;
+import raftkv.service.Draft;
 import raftkv.state.ReadView;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.RangeQuery;
@@ -88,7 +89,7 @@ final class RangeStream implements Caller<RangeStream.Page> {
     }
   }
 
-  private Page page(ReadView view, Position from) throws Rejection {
+  private Draft<Page> page(ReadView view, Position from) throws Rejection {
     long revision = request.getRevision() > 0 ? request.getRevision() : from.header.getRevision();
     view.requireReached(revision);
     long wanted = request.getLimit() > 0 ? request.getLimit() - from.sent : Long.MAX_VALUE;
@@ -96,16 +97,20 @@ final class RangeStream implements Caller<RangeStream.Page> {
         view.page(from.rest.withLimit(Math.min(wanted, PAGE_KEYS)), revision, PAGE_BYTES);
     List<KvEntry> entries = page.entries();
     if (page.hasMore() && entries.size() < wanted) {
-      return new Page(
-          wrap(RangeResponses.kvs(entries, request.getKeysOnly())),
+      return draft(
+          RangeResponses.kvs(entries, request.getKeysOnly()),
+          entries,
           new Position(from.rest.after(page.lastKey()), from.sent + entries.size(), from.header));
     }
     RangeResult last = new RangeResult(entries, from.sent + page.count(), page.hasMore());
-    return new Page(wrap(RangeResponses.range(last, request.getKeysOnly(), from.header)), null);
+    return draft(RangeResponses.range(last, request.getKeysOnly(), from.header), entries, null);
   }
 
-  private static WireMessage wrap(WireMessage range) {
-    return range.asField(RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER);
+  private Draft<Page> draft(WireMessage range, List<KvEntry> entries, @Nullable Position next) {
+    return range
+        .asField(RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER)
+        .reading(request.getKeysOnly() ? List.of() : entries)
+        .map(message -> new Page(message, next));
   }
 
   @Override

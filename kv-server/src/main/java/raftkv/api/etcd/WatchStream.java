@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
@@ -12,13 +13,12 @@ import raftkv.api.OutboundCall;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
-import raftkv.proto.etcd.Event;
 import raftkv.proto.etcd.WatchCreateRequest;
 import raftkv.proto.etcd.WatchCreateRequest.FilterType;
 import raftkv.proto.etcd.WatchRequest;
 import raftkv.proto.etcd.WatchResponse;
+import raftkv.service.ValueLoader;
 import raftkv.service.watch.ClientWatch;
-import raftkv.service.watch.EventCache;
 import raftkv.service.watch.Subscription;
 import raftkv.state.watch.Batch;
 import raftkv.state.watch.Selection;
@@ -31,27 +31,19 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   /** Further requests stay in the transport until the client reads responses. */
   private static final int MAX_UNANSWERED = 128;
 
-  /** Only an unfragmented revision is larger. This is far above the window of an allowance. */
-  private static final int MAX_BYTES_ON_LOOP = 4 << 20;
-
   private final OutboundCall<?, ?> outbound = OutboundCall.current();
   private final EtcdNode node;
   private final Errors errors;
-  private final EventCache<Event> events;
-  private final ServerCallStreamObserver<WatchResponse> call;
+private final WatchEvents events;
+  private final ServerCallStreamObserver<WireMessage> call;
   private final Subscription subscription;
   private final Map<Long, Watcher> watchers = new HashMap<>();
   private long nextId;
 
-  WatchStream(
-      EtcdNode node,
-      ApiServer.Shared shared,
-      EventCache<Event> events,
-      ServerCallStreamObserver<WatchResponse> call) {
+  WatchStream(EtcdNode node, ApiServer.Shared shared, WatchEvents events, ServerCallStreamObserver<WireMessage> call) {
     this.node = node;
     this.errors = shared.errors();
-    this.events = events;
-    this.call = call;
+    this.events = events; this.call = call;
     this.subscription = shared.watches().subscribe(outbound.allowance(), this);
     call.setOnCancelHandler(subscription::close);
     call.setOnCloseHandler(subscription::close);
@@ -123,16 +115,20 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   /** The newest log entries may have changed no key. Their indexes are future revisions. */
   private void sendProgress(long id, long throughIndex) {
     long revision = Math.min(throughIndex, node.revision());
-    call.onNext(response(id).setHeader(node.header(revision)).build());
+    send(response(id).setHeader(node.header(revision)));
   }
 
   private WatchResponse.Builder response(long id) {
     return WatchResponse.newBuilder().setHeader(node.header()).setWatchId(id);
   }
 
+  private void send(WatchResponse.Builder response) {
+    call.onNext(WireMessage.of(response.build()));
+  }
+
   /** Sends the response to a request, and reads another request in its place. */
   private void answer(WatchResponse.Builder response) {
-    call.onNext(response.build());
+    send(response);
     call.request(1);
   }
 
@@ -151,7 +147,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     return true;
   }
 
-  /** Only shutdown ends the stream. After "no leader", the Go client would not resume it. */
+  /** After "no leader", the Go client would not resume the stream. */
   @Override
   public void ended(Refusal refusal) {
     call.onError(EtcdErrors.STOPPED.status());
@@ -199,12 +195,11 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
     @Override
     public void events(Batch batch) {
-      WatchResponse response =
-          response(id)
-              .setFragment(batch.more())
-              .addAllEvents(events.eventsOf(batch.changes(), withPrevious))
-              .build();
-      if (batch.bytes() > MAX_BYTES_ON_LOOP) {
+      WireMessage head = WireMessage.of(response(id).setFragment(batch.more()).build());
+boolean streamed = ValueLoader.isStreamed(batch.bytes(), batch.changes().size());
+WireMessage body = streamed ? WatchEvents.streamed(batch.changes(), withPrevious) : WireMessage.concat(events.shared(batch.changes(), withPrevious));
+WireMessage response = WireMessage.concat(List.of(head, body));
+if (streamed) {
         outbound.sendOn(node.service.readWorker(), () -> call.onNext(response), () -> {});
       } else {
         call.onNext(response);
@@ -222,13 +217,13 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     }
 
     @Override
-    public void tooLarge(Refusal refusal) {
+    public void undeliverable(Refusal refusal) {
       end(response(id).setCancelReason(refusal.sentence()));
     }
 
     private void end(WatchResponse.Builder response) {
       watchers.remove(id, this);
-      call.onNext(response.setCanceled(true).build());
+      send(response.setCanceled(true));
     }
   }
 }

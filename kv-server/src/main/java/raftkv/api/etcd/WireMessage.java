@@ -14,7 +14,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.service.Draft;
+import raftkv.state.model.KvEntry;
 
 /**
  * A protobuf message that is serialized straight from the store's entries into gRPC's buffers. A
@@ -47,6 +50,26 @@ record WireMessage(long size, Writer writer) {
             part.writer.writeTo(out);
           }
         });
+  }
+
+  /** The message with one field per item. Each is encoded twice: for its size, and to write it. */
+  static <T> WireMessage repeated(int number, List<T> items, Function<T, WireMessage> encode) {
+    long size = 0;
+    for (T item : items) {
+      size += fieldSize(number, encode.apply(item).size);
+    }
+    return new WireMessage(
+        size,
+        out -> {
+          for (T item : items) {
+            encode.apply(item).asField(number).writer.writeTo(out);
+          }
+        });
+  }
+
+  /** This message as a response that reads the values of these entries when it is serialized. */
+  Draft<WireMessage> reading(List<KvEntry> entries) {
+    return new Draft<>(entries, size, () -> this);
   }
 
   /** The message that has this one as its only field. */

@@ -6,6 +6,7 @@ import raftkv.proto.kv.v1.CountResponse;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
+import raftkv.service.Draft;
 import raftkv.state.model.KeyRange;
 
 /** {@code Count} of the data service. */
@@ -27,11 +28,12 @@ final class CountMethod extends DataMethod<CountRequest, CountResponse> {
         answerBy,
         caller,
         (view, header) ->
-            CountResponse.newBuilder()
-                .setHeader(header)
-                .setCount(view.entriesAt(atIndex, keys).count(keys))
-                .setIndex(isNew ? ListMethod.indexOfState(atIndex, header) : 0)
-                .build());
+            Draft.of(
+                CountResponse.newBuilder()
+                    .setHeader(header)
+                    .setCount(view.entriesAt(atIndex, keys).count(keys))
+                    .setIndex(isNew ? ListMethod.indexOfState(atIndex, header) : 0)
+                    .build()));
   }
 
   @Override

@@ -16,6 +16,7 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.ports.Refusal;
 import raftkv.proto.kv.v1.ReadOptions;
 import raftkv.proto.kv.v1.ResponseHeader;
+import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.service.Responder;
 import raftkv.state.KvStateMachine;
@@ -113,7 +114,7 @@ final class DataRequests {
       ReadOptions options,
       long answerBy,
       Caller<A> caller,
-      KvService.Scan<ResponseHeader, A> scan) {
+      KvService.Scan<ResponseHeader, Draft<A>> scan) {
     InvalidRequest.unlessNumber(atIndex, "at_index");
     ReadRequest.Consistency consistency = RequestFields.consistency(options);
     if (atIndex == 0) {
@@ -128,8 +129,11 @@ final class DataRequests {
   }
 
   <A> void scan(
-      ReadRequest request, int level, Caller<A> caller, KvService.Scan<ResponseHeader, A> scan) {
-    service.scan(request, level, responder(caller), this::header, scan);
+      ReadRequest request,
+      int level,
+      Caller<A> caller,
+      KvService.Scan<ResponseHeader, Draft<A>> scan) {
+    service.fetch(request, level, responder(caller), this::header, scan);
   }
 
   /** The keys of a lease in the state that the header names. */

@@ -1,5 +1,6 @@
 package raftkv.api.kv;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Caller;
 import raftkv.proto.kv.v1.GetRequest;
@@ -8,6 +9,7 @@ import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.ResponseHeader;
+import raftkv.service.Draft;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 
@@ -26,7 +28,17 @@ final class GetMethod extends DataMethod<GetRequest, GetResponse> {
         request.getRead(),
         answerBy,
         caller,
-        (view, header) -> response(view.get(key, atIndex), header).setAtIndex(atIndex).build());
+        (view, header) -> draft(view.get(key, atIndex), atIndex, header));
+  }
+
+  private static Draft<GetResponse> draft(
+      @Nullable KvEntry found, long atIndex, ResponseHeader header) {
+    Draft<GetResponse> once =
+        Draft.of(
+            found == null ? List.of() : List.of(found),
+            () -> response(found, header).setAtIndex(atIndex).build());
+    // The response has the value in two fields.
+    return new Draft<>(once.entries(), 2 * once.bytes(), once.response());
   }
 
   private static GetResponse.Builder response(@Nullable KvEntry found, ResponseHeader header) {

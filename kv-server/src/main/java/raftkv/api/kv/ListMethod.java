@@ -1,5 +1,6 @@
 package raftkv.api.kv;
 
+import java.util.List;
 import raftkv.api.Caller;
 import raftkv.api.InvalidRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
@@ -8,6 +9,7 @@ import raftkv.proto.kv.v1.ListResponse;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.ResponseHeader;
+import raftkv.service.Draft;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.RangeQuery;
@@ -38,7 +40,9 @@ final class ListMethod extends DataMethod<ListRequest, ListResponse> {
         caller,
         (view, header) -> {
           RangeResult page = view.page(query, atIndex, fields.limits().maxPageBytes());
-          return response(request, page, atIndex, header);
+          return Draft.of(
+              request.getKeysOnly() ? List.of() : page.entries(),
+              () -> response(request, page, atIndex, header));
         });
   }
 

@@ -11,6 +11,7 @@ import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.proto.kv.v1.Routing;
 import raftkv.proto.kv.v1.TxnRequest;
 import raftkv.proto.kv.v1.TxnResponse;
+import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.Rejection;
@@ -43,8 +44,10 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
         new ReadRequest(RequestFields.consistency(request.getRead()), answerBy),
         KvService.HISTORY_LEVEL,
         caller,
-        (view, header) ->
-            response(withinLimits(view.transaction(txn.branches()))).setHeader(header).build());
+        (view, header) -> {
+          TxnResult.Branch result = withinLimits(view.transaction(txn.branches()));
+          return Draft.of(result.entries(), () -> response(result).setHeader(header).build());
+        });
   }
 
   private static TxnResult.Branch withinLimits(TxnResult.Branch result) throws Rejection {

@@ -135,7 +135,7 @@ final class WatchStreams {
     }
 
     @Override
-    public void tooLarge(Refusal refusal) {
+    public void undeliverable(Refusal refusal) {
       ended(refusal);
     }
 

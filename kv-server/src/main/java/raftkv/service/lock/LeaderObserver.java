@@ -4,7 +4,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.ReadRequest;
 import raftkv.ports.Refusal;
+import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
+import raftkv.service.ValueLoader;
 import raftkv.service.lock.WaitingLine.Tenure;
 import raftkv.service.watch.ChangeFeed;
 import raftkv.state.model.KeyRange;
@@ -28,6 +30,7 @@ final class LeaderObserver implements Lines.Task, ChangeFeed.Listener {
   private @Nullable Place sentLeader;
   private long sentModIndex;
   private boolean readInFlight;
+  private boolean loading;
   private boolean closed;
 
   LeaderObserver(Lines lines, Bytes name, LockService.LeaderSink sink) {
@@ -98,11 +101,37 @@ final class LeaderObserver implements Lines.Task, ChangeFeed.Listener {
     return true;
   }
 
-  /** Sends an entry unless it was sent before. Returns false if the sink is full. */
+  /** Sends an entry unless it was sent before. Returns false if it has to wait. */
   private boolean send(@Nullable KvEntry entry) {
     if (entry == null || (Place.of(entry).equals(sentLeader) && entry.modIndex() <= sentModIndex)) {
       return true;
     }
+    if (closed || loading) {
+      return false;
+    }
+    List<KvEntry> entries = List.of(entry);
+    if (ValueLoader.areCached(entries)) {
+      return offer(entry);
+    }
+    loading = true;
+    lines.service.loader().load(entries, values -> onLoaded(entry, values.failureOf(entries)));
+    return false;
+  }
+
+  private void onLoaded(KvEntry entry, @Nullable ValueUnavailable failure) {
+    loading = false;
+    try {
+      if (failure != null) {
+        refuse(failure.refusal());
+      } else if (offer(entry)) {
+        resume();
+      }
+    } catch (RuntimeException thrown) {
+      fail(thrown);
+    }
+  }
+
+  private boolean offer(KvEntry entry) {
     if (closed || !sink.offer(entry, this::resume)) {
       return false;
     }

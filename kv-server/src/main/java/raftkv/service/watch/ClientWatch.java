@@ -3,7 +3,9 @@ package raftkv.service.watch;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Refusal;
+import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Check;
+import raftkv.service.ValueLoader;
 import raftkv.state.watch.Batch;
 import raftkv.state.watch.Quota;
 import raftkv.state.watch.Selection;
@@ -29,7 +31,10 @@ public final class ClientWatch {
      */
     void started(long from, boolean available);
 
-    /** Sends at least one event. */
+    /**
+     * Sends at least one event. The values are available during this call or, if the message {@link
+     * ValueLoader#isStreamed is streamed}, in a task that it gives to the read worker.
+     */
     void events(Batch batch);
 
     /** Every change of the watch up to this log index has been sent. */
@@ -38,8 +43,8 @@ public final class ClientWatch {
     /** The last call: changes that were not sent are gone, and the history begins at that index. */
     void compacted(long oldest);
 
-    /** The last call: the next message is larger than the outbound budget could ever hold. */
-    void tooLarge(Refusal refusal);
+    /** The last call: the next message exceeds the outbound budget, or has a damaged value. */
+    void undeliverable(Refusal refusal);
   }
 
   final long heapBytes;
@@ -64,7 +69,9 @@ public final class ClientWatch {
     this.heapBytes = WatchLimits.heapBytes(request.selection().range());
   }
 
-  /** Closes the watch. The receiver is not called again. */
+  /**
+   * Closes the watch, from {@link Subscription#respondInOrder}. The receiver is not called again.
+   */
   public void close() {
     closed = true;
     if (cursor != null) {
@@ -141,14 +148,30 @@ public final class ClientWatch {
     } else if (batch.bytes() > maxBytes) {
       if (stream.reserve(0)) {
         close();
-        receiver.tooLarge(tooLarge(batch.bytes(), maxBytes));
+        receiver.undeliverable(tooLarge(batch.bytes(), maxBytes));
       }
     } else if (stream.reserve(batch.bytes())) {
       quota.spendBytes(batch.bytes());
       quiet = false;
       progressDue = false;
       open.advance(batch);
+      stream.send(EventMessage.of(this, batch, request.selection().withPrevious()));
+    }
+  }
+
+  /** Sends events, unless one of their values has failed to load. */
+  void deliver(Batch batch, @Nullable ValueUnavailable failure) {
+    if (closed) {
+      return;
+    }
+    if (failure == null) {
       receiver.events(batch);
+    } else if (failure.isDamaged()) {
+      close();
+      receiver.undeliverable(failure.refusal());
+    } else {
+      // Clients resume a broken stream, but not a cancelled watch.
+      stream.end(failure.refusal());
     }
   }
 

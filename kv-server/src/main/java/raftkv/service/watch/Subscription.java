@@ -1,7 +1,9 @@
 package raftkv.service.watch;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -13,13 +15,19 @@ import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.service.Allowance;
 import raftkv.service.KvService;
+import raftkv.service.LoadedValues;
 import raftkv.service.Responder;
+import raftkv.service.ValueLoader;
+import raftkv.state.model.KvEntry;
 import raftkv.state.watch.Quota;
 
 /**
  * One client stream with any number of watches. Its requests are answered in the order of their
  * arrival, and its watches take turns. It buffers no events: while its allowance refuses, it sends
  * nothing and its watches stay where they are. Owned by the loop.
+ *
+ * <p>Events whose values are on disk reserve their memory first, and the stream pauses until they
+ * are loaded and sent. So loaded values and pinned files never wait for a client.
  *
  * <p>The caller bounds the unanswered requests, by reading more only as responses are sent.
  */
@@ -54,6 +62,9 @@ public final class Subscription extends Subscriber {
 
   /** The watches that may have something to send, in the order in which they will. */
   private final Set<ClientWatch> due = new LinkedHashSet<>();
+
+  /** The messages that will share the next load, bounded by the window of the allowance. */
+  private final List<EventMessage> unloaded = new ArrayList<>();
 
   private @Nullable ProgressRequest progressRequest;
   private EventLoop.@Nullable Timer progressRecheck;
@@ -168,11 +179,18 @@ public final class Subscription extends Subscriber {
       }
     } else if (!due.isEmpty()) {
       serveNextWatch(quota);
+      if (!unloaded.isEmpty()) {
+        load(quota);
+      }
     } else {
       answerProgressRequest(quota);
       return false;
     }
-    return !blocked && (hasResponse() || !due.isEmpty() || progressRequest != null);
+    return !blocked && hasWork();
+  }
+
+  private boolean hasWork() {
+    return hasResponse() || !due.isEmpty() || progressRequest != null;
   }
 
   private boolean hasResponse() {
@@ -189,6 +207,53 @@ public final class Subscription extends Subscriber {
     watch.sendNext(quota);
     if (!blocked && !watch.isInRevision() && due.remove(watch) && watch.hasUnread()) {
       due.add(watch);
+    }
+  }
+
+  void send(EventMessage message) {
+    if (unloaded.isEmpty() && ValueLoader.areCached(message.stored())) {
+      message.watch().deliver(message.batch(), null);
+    } else {
+      unloaded.add(message);
+    }
+  }
+
+  /** Adds the events of the other watches, so that they do not take one trip each. */
+  private void load(Quota quota) {
+    boolean streamed = unloaded.get(0).isStreamed();
+    for (; !streamed && !blocked && !due.isEmpty() && !quota.isSpent(); quota.spendOperation()) {
+      serveNextWatch(quota);
+    }
+    List<EventMessage> messages = List.copyOf(unloaded);
+    unloaded.clear();
+    List<KvEntry> entries = new ArrayList<>();
+    messages.forEach(message -> entries.addAll(message.stored()));
+    blocked = true;
+    allowance.retain(true);
+    ValueLoader loader = registry.service.loader();
+    if (loader.isOverloaded()) {
+      end(Refusal.overloaded("reads that wait for the disk"));
+    } else if (streamed) {
+      loader.verify(entries, values -> onLoaded(messages, values));
+    } else {
+      loader.load(entries, values -> onLoaded(messages, values));
+    }
+  }
+
+  private void onLoaded(List<EventMessage> messages, LoadedValues values) {
+    allowance.retain(false);
+    try {
+      for (EventMessage message : messages) {
+        if (!closed && !allowance.isClosed()) {
+          message.watch().deliver(message.batch(), values.failureOf(message.stored()));
+        }
+      }
+    } catch (RuntimeException failure) {
+      fail(failure);
+    }
+    blocked = false;
+    if (hasWork()) {
+      registry.schedule(this);
     }
   }
 
@@ -217,6 +282,12 @@ public final class Subscription extends Subscriber {
   /** Reserves memory for a message with events of that size, or pauses until there is some. */
   boolean reserve(long eventBytes) {
     long bytes = MESSAGE_OVERHEAD_BYTES + eventBytes;
+    if (!unloaded.isEmpty()) {
+      // Anything else would overtake the events. The end of the load resumes the stream.
+      boolean sharesLoad = eventBytes > 0 && eventBytes <= ValueLoader.MAX_BYTES_ON_LOOP;
+      blocked = !(sharesLoad && allowance.tryReserve(bytes));
+      return !blocked;
+    }
     if (allowance.tryReserve(bytes)) {
       return true;
     }

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueUnavailable;
 import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
@@ -187,7 +188,11 @@ public class KvEntry {
 
   /** The array of {@link #value}. Callers must not change it. */
   public byte[] valueArray() {
-    return value instanceof ValueHandle handle ? handle.bytes() : (byte[]) value;
+    try {
+      return value instanceof ValueHandle handle ? handle.bytes() : (byte[]) value;
+    } catch (ValueUnavailable failure) {
+      throw failure.ofKey(key);
+    }
   }
 
   public long hashHigh() {

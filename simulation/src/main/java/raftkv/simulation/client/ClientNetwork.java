@@ -19,6 +19,7 @@ import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
 import raftkv.service.Allowance;
+import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.service.Responder;
@@ -116,23 +117,24 @@ public final class ClientNetwork {
   }
 
   /** Sends a read of keys, which may run on the read worker. Its header is the number of leases. */
-  void scan(
+  <A> void scan(
       int endpoint,
       ReadRequest.Consistency consistency,
       int level,
-      KvService.Scan<Integer, ?> scan,
+      KvService.Scan<Integer, Draft<A>> scan,
       long timeoutNanos,
       Consumer<Reply> to) {
     SimNode node = nodes.get(endpoint);
     new Call(node, to, timeoutNanos)
         .deliver(
             served ->
-                served.service.scan(
+                served.service.fetch(
                     new ReadRequest(consistency, served.answerBy()),
                     level,
                     served,
                     () -> served.answered(node.machine().leases().count()),
-                    (view, header) -> header.with(scan.read(view, (Integer) header.result()))));
+                    (view, header) ->
+                        scan.read(view, (Integer) header.result()).map(header::with)));
   }
 
   /** Renews a lease. The result is its time. */

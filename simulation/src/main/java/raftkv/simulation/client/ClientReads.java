@@ -96,7 +96,7 @@ final class ClientReads {
               to,
               consistency(),
               KvService.ANY_LEVEL,
-              (view, leases) -> new Seen(view.range(query, 0)),
+              (view, leases) -> Serialized.draft(view.range(query, 0)).map(Seen::new),
               timeoutNanos,
               answer -> reply.accept(to, answer));
     }

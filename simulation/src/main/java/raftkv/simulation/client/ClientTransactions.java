@@ -8,6 +8,7 @@ import raftkv.client.session.RequestKind;
 import raftkv.client.session.Step;
 import raftkv.node.contract.ReadRequest;
 import raftkv.raft.Bytes;
+import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.simulation.check.EventCounts;
 import raftkv.simulation.check.ReferenceModel;
@@ -203,7 +204,7 @@ final class ClientTransactions {
       client.shared().eventCounts().count(EventCounts.Kind.PAST_READ);
       ReadRequest.Consistency reached = new ReadRequest.Stale(index, 0);
       new Read(
-              new Question(reached, (view, leases) -> Seen.past(view, query, index, leases)),
+              new Question(reached, (view, leases) -> Seen.at(view, query, index, leases)),
               entries -> {})
           .begin();
     }
@@ -211,10 +212,10 @@ final class ClientTransactions {
 
   /** What a node is asked: how new its state has to be, and how to read it. */
   private record Question(
-      ReadRequest.Consistency consistency, KvService.Scan<Integer, View> view) {}
+      ReadRequest.Consistency consistency, KvService.Scan<Integer, Draft<View>> view) {}
 
   private static Question now(RangeQuery query) {
-    return new Question(NOW, (view, leases) -> new Seen(query, 0, view.range(query, 0), leases));
+    return new Question(NOW, (view, leases) -> Seen.at(view, query, 0, leases));
   }
 
   /** What a read saw. */
@@ -231,11 +232,12 @@ final class ClientTransactions {
       return Reply.sizeOf(range.entries());
     }
 
-    static View past(ReadView view, RangeQuery query, long index, long leases) {
+    static Draft<View> at(ReadView view, RangeQuery query, long index, long leases) {
       try {
-        return new Seen(query, index, view.range(query, index), leases);
+        return Serialized.draft(view.range(query, index))
+            .map(range -> new Seen(query, index, range, leases));
       } catch (Rejection rejection) {
-        return new Compacted(index, rejection.number());
+        return Draft.of(new Compacted(index, rejection.number()));
       }
     }
 
@@ -259,9 +261,10 @@ final class ClientTransactions {
 
   /** The result of a transaction that only reads. */
   private record Branch(TxnBranches branches, TxnResult result) implements View {
-    static View read(ReadView view, TxnBranches branches) {
+    static Draft<View> read(ReadView view, TxnBranches branches) {
       try {
-        return new Branch(branches, view.transaction(branches));
+        TxnResult.Branch result = view.transaction(branches);
+        return Draft.of(result.entries(), () -> new Branch(branches, Serialized.copy(result)));
       } catch (Rejection rejection) {
         throw new IllegalStateException("a read was refused: " + rejection.reason(), rejection);
       }

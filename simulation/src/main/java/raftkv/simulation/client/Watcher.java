@@ -3,6 +3,7 @@ package raftkv.simulation.client;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.Requests;
 import raftkv.ports.Refusal;
@@ -211,10 +212,14 @@ public final class Watcher {
 
     @Override
     public void events(Batch batch) {
+      List<History.Change> sent =
+          batch.changes().stream()
+              .map(change -> Serialized.copy(change, selection.withPrevious()))
+              .toList();
       via.send(
           batch.changes().stream().mapToLong(selection::eventBytes).sum(),
           () -> {
-            received.addAll(batch.changes());
+            received.addAll(sent);
             if (!batch.more()) {
               reached(batch.through());
             }
@@ -249,7 +254,7 @@ public final class Watcher {
     }
 
     @Override
-    public void tooLarge(Refusal refusal) {
+    public void undeliverable(Refusal refusal) {
       via.send(0, via::startOver);
     }
   }

@@ -227,4 +227,8 @@ final class NodeRun {
     snapshotThread.pause(nanos);
     loadThread.pause(nanos);
   }
+
+  ValueStore values() {
+    return values;
+  }
 }

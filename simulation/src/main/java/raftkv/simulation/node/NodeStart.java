@@ -24,6 +24,7 @@ import raftkv.storage.DataDirectory;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.snapshot.StoredSnapshot;
+import raftkv.storage.values.ValueFiles;
 import raftkv.storage.wal.DamagedLog;
 import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
@@ -36,7 +37,7 @@ final class NodeStart {
   /** Told how far the start has come. */
   interface Progress {
     /** The node restores its log. It answers requests, but does not serve yet. */
-    void answers(Requests requests);
+    void answers(Requests requests, ValueFiles files);
 
     /** The node runs. */
     void runs(NodeRun run);
@@ -148,7 +149,7 @@ final class NodeStart {
                   directory.values(),
                   stored),
               outcome -> environment.timeline().after(0, () -> goOn(damaged, outcome)));
-      progress.answers(restoration.requests());
+      progress.answers(restoration.requests(), directory.values());
       restoration.start();
     }
 

@@ -5,6 +5,7 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
+import raftkv.ports.ValueStore;
 import raftkv.raft.NodeId;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
@@ -15,6 +16,8 @@ import raftkv.simulation.time.SimThread;
 import raftkv.simulation.time.SimWorker;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.KvStateMachine;
+import raftkv.storage.values.FileValueStore;
+import raftkv.storage.values.ValueFiles;
 import raftkv.storage.wal.RecoveredLog;
 
 /** One machine of the cluster. Its disk survives the processes that run on it. */
@@ -37,6 +40,7 @@ public final class SimNode {
   private @Nullable Requests requests;
   private @Nullable KvService service;
   private @Nullable OutboundBudget budget;
+  private KvService.@Nullable Reads reads;
   private int starts;
   private int newestLevel = 1;
 
@@ -125,24 +129,25 @@ public final class SimNode {
     }
 
     @Override
-    public void answers(Requests instead) {
-      serve(instead, new KvStateMachine());
+    public void answers(Requests instead, ValueFiles files) {
+      SimThread loader = new SimThread(environment.timeline(), of, Timeline.MICRO);
+      serve(instead, new KvStateMachine(), new FileValueStore(files, new SimWorker(loader)));
     }
 
     @Override
     public void runs(NodeRun run) {
       process = run;
-      serve(run.requests(), run.machine());
+      serve(run.requests(), run.machine(), run.values());
     }
 
-    private void serve(Requests node, KvStateMachine machine) {
+    private void serve(Requests node, KvStateMachine machine, ValueStore values) {
       Pressure pressure = environment.tuning().pressure();
       SimEventLoop running = Objects.requireNonNull(loop);
       SimThread reader = new SimThread(environment.timeline(), of, 2 * Timeline.MILLI);
       requests = node;
       budget = new OutboundBudget(running, pressure.outbound());
-      service =
-          new KvService(node, machine, running, budget, new SimWorker(reader), pressure.readWork());
+      reads = new KvService.Reads(values, new SimWorker(reader), pressure.readWork());
+      service = new KvService(node, machine, running, budget, reads);
     }
 
     @Override
@@ -175,6 +180,7 @@ public final class SimNode {
     loop = null;
     requests = null;
     service = null;
+    reads = null;
     budget = null;
     environment.network().processEnded(id(), how == End.KILLED);
     if (how == End.KILLED) {
@@ -245,6 +251,11 @@ public final class SimNode {
   /** The request layer that both APIs use in production; null exactly when {@link #requests} is. */
   public @Nullable KvService service() {
     return service;
+  }
+
+  /** The values and the read worker of the running process. */
+  public KvService.Reads reads() {
+    return Objects.requireNonNull(reads);
   }
 
   /** The memory for responses and watch events; null exactly when {@link #requests} is. */

@@ -1,0 +1,93 @@
+package raftkv.service;
+
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValueCache;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueScope;
+import raftkv.ports.ValueUnavailable;
+import raftkv.state.model.KvEntry;
+
+/**
+ * The values that a worker has read for some responses, so that these do not depend on the cache.
+ * Above its limit it drops the least recently used. Used by one thread at a time.
+ */
+public final class LoadedValues {
+  private static final int MAX_FAILURES = 1_024;
+
+  private final Map<ValueHandle, byte[]> values = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<ValueHandle, ValueUnavailable> failures = new HashMap<>();
+  private final long maxBytes;
+  private long bytes;
+
+  LoadedValues(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  /** Reads and verifies values, on a worker. It goes on after a failure, to report more damage. */
+  void load(List<KvEntry> entries) {
+    for (KvEntry entry : entries) {
+      ValueHandle handle = entry.handle();
+      if (handle != null && !values.containsKey(handle) && !failures.containsKey(handle)) {
+        try {
+          keep(handle, entry.valueArray());
+        } catch (ValueUnavailable failure) {
+          failures.put(handle, failure);
+          // A bounded instance serves one response, which has failed by now.
+          if (maxBytes < Long.MAX_VALUE && failures.size() == MAX_FAILURES) {
+            return;
+          }
+        }
+      }
+    }
+  }
+
+  private void keep(ValueHandle handle, byte[] value) {
+    if (values.put(handle, value) == null) {
+      bytes += value.length;
+    }
+    while (bytes > maxBytes && values.size() > 1) {
+      Iterator<byte[]> oldest = values.values().iterator();
+      bytes -= oldest.next().length;
+      oldest.remove();
+    }
+  }
+
+  /** Why one of these values could not be loaded, or null if all were. */
+  public @Nullable ValueUnavailable failureOf(List<KvEntry> entries) {
+    if (!failures.isEmpty()) {
+      for (KvEntry entry : entries) {
+        ValueUnavailable failure = failures.get(entry.handle());
+        if (failure != null) {
+          return failure;
+        }
+      }
+    }
+    return null;
+  }
+
+  /** Runs a task with these values. On a worker, it reads any others from disk. */
+  void run(Runnable task) {
+    ValueScope.Source outer = ValueScope.current();
+    ValueScope.run(handle -> find(handle, outer), task);
+  }
+
+  private byte @Nullable [] find(ValueHandle handle, ValueScope.@Nullable Source outer) {
+    byte[] value = values.get(handle);
+    if (value == null && outer != null) {
+      value = outer.find(handle);
+      if (value != null) {
+        keep(handle, value);
+      }
+    }
+    return value;
+  }
+
+  void addTo(ValueCache cache) {
+    values.forEach(cache::add);
+  }
+}

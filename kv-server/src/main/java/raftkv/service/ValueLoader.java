@@ -1,0 +1,171 @@
+package raftkv.service;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.Consumer;
+import raftkv.ports.EventLoop;
+import raftkv.ports.ValueCache;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueStore;
+import raftkv.ports.Worker;
+import raftkv.state.model.KvEntry;
+
+/**
+ * Loads the values of responses and watch events. Loads that arrive together share one trip to the
+ * worker, which reads each value once. Only one trip is in flight, which bounds the heap and the
+ * time that apply waits for the same worker. Owned by the loop.
+ */
+public final class ValueLoader {
+  /** The most that the loop serializes at once. Larger messages are streamed on the read worker. */
+  public static final long MAX_BYTES_ON_LOOP = 4 << 20;
+
+  /** With doubling pauses, a failed read is retried for 1.6 s: time for a repair from a peer. */
+  private static final int RETRIES = 6;
+
+  private static final long FIRST_PAUSE_NANOS = 25_000_000L;
+  private static final int LOADS_PER_TRIP = 256;
+
+  /** Open calls are limited, but if the disk hangs, the loads of cancelled ones pile up. */
+  private static final int MAX_QUEUED_ENTRIES = 1 << 18;
+
+  private record Load(
+      List<KvEntry> entries, Consumer<LoadedValues> done, ValueStore.Pin pin, int attempt) {
+    Load again() {
+      return new Load(entries, done, pin, attempt + 1);
+    }
+  }
+
+  private final EventLoop loop;
+  private final ValueStore store;
+  private final Worker readWorker;
+  private final ValueCache cache;
+  private final Queue<Load> queue = new ArrayDeque<>();
+  private long queuedEntries;
+  private boolean busy;
+
+  ValueLoader(EventLoop loop, ValueStore store, Worker readWorker, ValueCache cache) {
+    this.loop = loop;
+    this.store = store;
+    this.readWorker = readWorker;
+    this.cache = cache;
+  }
+
+  /** Whether the present task of the loop can use these values without loading them. */
+  public static boolean areCached(List<KvEntry> entries) {
+    for (KvEntry entry : entries) {
+      ValueHandle handle = entry.handle();
+      if (handle != null && handle.cached() == null) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether a message is too large to hold its values on the heap, or to serialize on the loop. */
+  public static boolean isStreamed(long bytes, int items) {
+    return bytes > MAX_BYTES_ON_LOOP && items > 1;
+  }
+
+  /**
+   * Loads the values of entries that were taken from the state in this task, or under a pin.
+   *
+   * @param done runs on the loop, where it can use all values that have not failed. Must not throw
+   */
+  public void load(List<KvEntry> entries, Consumer<LoadedValues> done) {
+    enqueue(new Load(entries, done, store.pin(), 0));
+  }
+
+  /**
+   * Checks the values of a streamed message without keeping them: once gRPC has begun a message, it
+   * can no longer send an error.
+   *
+   * @param done runs on the loop, and may submit a task to the read worker that reads them again
+   */
+  public void verify(List<KvEntry> entries, Consumer<LoadedValues> done) {
+    verify(new Load(entries, done, store.pin(), 0));
+  }
+
+  private void verify(Load load) {
+    LoadedValues values = new LoadedValues(0);
+    readWorker.execute(
+        () -> {
+          values.load(load.entries);
+          loop.execute(() -> onVerified(load, values));
+        });
+  }
+
+  private void onVerified(Load load, LoadedValues values) {
+    if (values.failureOf(load.entries) == null
+        || !retry(load.attempt, () -> verify(load.again()))) {
+      load.done.accept(values);
+      readWorker.execute(load.pin::release);
+    }
+  }
+
+  ValueStore.Pin pin() {
+    return store.pin();
+  }
+
+  /** Whether new reads should be refused. */
+  public boolean isOverloaded() {
+    return queuedEntries >= MAX_QUEUED_ENTRIES;
+  }
+
+  /** Schedules the next attempt after a failed one, counted from 0, unless that was the last. */
+  boolean retry(int attempt, Runnable next) {
+    if (attempt < RETRIES) {
+      loop.schedule(next, FIRST_PAUSE_NANOS << attempt);
+    }
+    return attempt < RETRIES;
+  }
+
+  private void enqueue(Load load) {
+    queue.add(load);
+    queuedEntries += load.entries.size();
+    if (!busy) {
+      busy = true;
+      loop.execute(this::startTrip);
+    }
+  }
+
+  private void startTrip() {
+    List<Load> trip = new ArrayList<>();
+    long bytes = 0;
+    while (!queue.isEmpty() && bytes < MAX_BYTES_ON_LOOP && trip.size() < LOADS_PER_TRIP) {
+      Load next = queue.remove();
+      queuedEntries -= next.entries.size();
+      trip.add(next);
+      for (KvEntry entry : next.entries) {
+        bytes += entry.sizeBytes();
+      }
+    }
+    busy = !trip.isEmpty();
+    if (busy) {
+      store.loader().execute(() -> read(trip));
+    }
+  }
+
+  /** Runs on the worker. */
+  private void read(List<Load> trip) {
+    LoadedValues values = new LoadedValues(Long.MAX_VALUE);
+    trip.forEach(load -> values.load(load.entries));
+    loop.execute(() -> onRead(trip, values));
+  }
+
+  private void onRead(List<Load> trip, LoadedValues values) {
+
+    values.addTo(cache);
+    for (Load load : trip) {
+      if (values.failureOf(load.entries) == null
+          || !retry(load.attempt, () -> enqueue(load.again()))) {
+        values.run(() -> load.done.accept(values));
+        load.pin.release();
+      }
+    }
+    // Many trips can pass before the next turn trims the cache.
+    cache.trim();
+    startTrip();
+  }
+}

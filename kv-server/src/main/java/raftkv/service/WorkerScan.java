@@ -1,0 +1,130 @@
+package raftkv.service;
+
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.ports.ValueStore;
+import raftkv.ports.ValueUnavailable;
+import raftkv.state.ReadView;
+import raftkv.state.model.Rejection;
+
+/**
+ * A {@link PendingScan} while it has the read worker. Its steps alternate between the worker and
+ * the loop, and none waits for a client, so the capture and the pin are short-lived.
+ *
+ * <p>All values are verified before the first byte is sent. Those of a response above {@link
+ * #KEPT_BYTES} are read a second time, one by one, as they are serialized.
+ */
+final class WorkerScan<H, A> {
+  private static final long KEPT_BYTES = 8 << 20;
+
+  private interface LoopStep {
+    /** Returns whether the read still needs the worker. */
+    boolean run() throws Rejection;
+  }
+
+  private interface WorkerStep {
+    LoopStep run() throws Rejection;
+  }
+
+  private final PendingScan<H, A> read;
+  private final ReadScheduler scheduler;
+  private final Responder<A> responder;
+  private final ValueStore.Pin pin;
+  private final LoadedValues values = new LoadedValues(KEPT_BYTES);
+
+  WorkerScan(PendingScan<H, A> read) {
+    this.read = read;
+    this.scheduler = read.scheduler();
+    this.responder = read.exchange().responder;
+    this.pin = scheduler.loader.pin();
+  }
+
+  void start(Outcome<Long> readable) {
+    onLoop(
+        () -> {
+          Refusal refusal = readable.refusal();
+          if (refusal != null) {
+            responder.refuse(refusal);
+            return false;
+          }
+          ReadView view = read.machine().captureView();
+          H header = read.header().get();
+          return continueOnWorker(() -> scan(view, header));
+        });
+  }
+
+  private LoopStep scan(ReadView view, H header) throws Rejection {
+    Draft<A> draft = read.scan().read(view, header);
+    if (draft.bytes() <= KEPT_BYTES || draft.entries().isEmpty()) {
+      return build(draft);
+    }
+    return () -> read.reserve(draft.bytes()) && continueOnWorker(() -> build(draft));
+  }
+
+  private LoopStep build(Draft<A> draft) {
+    values.load(draft.entries());
+    ValueUnavailable failure = values.failureOf(draft.entries());
+    if (failure != null) {
+      throw failure;
+    }
+    A response = draft.response().get();
+    long bytes = responder.sizeOf(response);
+    return () -> respond(response, bytes);
+  }
+
+  private boolean respond(A response, long bytes) {
+    boolean reserved = read.reserve(bytes);
+    if (reserved) {
+      values.run(() -> responder.succeedOn(this::execute, response, this::finish));
+    }
+    return reserved;
+  }
+
+  private void execute(Runnable task) {
+    scheduler.worker.execute(() -> values.run(task));
+  }
+
+  private boolean continueOnWorker(WorkerStep step) {
+    execute(
+        () -> {
+          LoopStep next = contain(step);
+          scheduler.loop.execute(() -> onLoop(next));
+        });
+    return true;
+  }
+
+  private LoopStep contain(WorkerStep step) {
+    try {
+      return step.run();
+    } catch (ValueUnavailable failure) {
+      return () -> {
+        read.retry(failure);
+        return false;
+      };
+    } catch (Rejection | RuntimeException failure) {
+      return () -> {
+        throw failure;
+      };
+    }
+  }
+
+  private void onLoop(LoopStep step) {
+    read.exchange()
+        .run(
+            () -> {
+              boolean holding = false;
+              try {
+                holding = step.run();
+              } finally {
+                if (!holding) {
+                  finish();
+                }
+              }
+            });
+  }
+
+  private void finish() {
+    pin.release();
+    scheduler.finish();
+  }
+}
