@@ -1,6 +1,7 @@
 package raftkv.cli;
 
 import java.io.DataInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -26,11 +27,15 @@ final class BackupFile implements AutoCloseable {
 
   private static final int BUFFER_BYTES = 1 << 16;
 
+  /** One fsync of gigabytes at the end would stall the WAL of a node on the same device. */
+  private static final long SYNC_BYTES = 8 << 20;
+
   private final Path target;
   private final Path unfinished;
   private final FileChannel channel;
   private final AtExit atExit;
   private long sizeBytes;
+  private long syncedBytes;
   private boolean complete;
 
   private BackupFile(Path target, Path unfinished, FileChannel channel) {
@@ -49,11 +54,24 @@ final class BackupFile implements AutoCloseable {
         target, unfinished, FileChannel.open(unfinished, StandardOpenOption.WRITE));
   }
 
+  /** Fails early instead of filling the disk. Some file systems report no size, and pass. */
+  void requireSpace(long bytes) throws IOException {
+    File file = unfinished.toFile();
+    long free = file.getUsableSpace();
+    if (file.getTotalSpace() > 0 && free < bytes) {
+      throw new IOException("not enough disk space: " + bytes + " bytes needed, " + free + " free");
+    }
+  }
+
   /** Adds bytes at the end. */
   void write(ByteBuffer bytes) throws IOException {
     sizeBytes += bytes.remaining();
     while (bytes.hasRemaining()) {
       channel.write(bytes);
+    }
+    if (sizeBytes - syncedBytes >= SYNC_BYTES) {
+      channel.force(false);
+      syncedBytes = sizeBytes;
     }
   }
 

@@ -89,9 +89,13 @@ final class BackupTransfer {
       if (shown == null) {
         first = message;
         shown = root.progress(message.getSizeBytes());
+        shown.logWhenHidden("kv-cli: backup: bytes received");
         progress = shown;
       }
       try {
+        if (file.sizeBytes() == 0) {
+          file.requireSpace(first.getSizeBytes());
+        }
         for (ByteBuffer part : message.getData().asReadOnlyByteBufferList()) {
           file.write(part);
         }

@@ -7,6 +7,7 @@ import java.util.Locale;
 final class Progress implements AutoCloseable {
   private static final int WIDTH = 30;
   private static final long GAP_NANOS = 100_000_000L;
+  private static final long LOG_GAP_NANOS = 10_000_000_000L;
   private static final double SECOND = 1e9;
 
   private final PrintStream out;
@@ -15,6 +16,7 @@ final class Progress implements AutoCloseable {
   private final long startedNanos;
   private long drawnNanos;
   private long before;
+  private String logLabel = "";
 
   /**
    * Creates a bar without drawing it.
@@ -34,10 +36,19 @@ final class Progress implements AutoCloseable {
     before = done;
   }
 
+  /** Prints a line every ten seconds if there is no bar, for logs of long runs. */
+  void logWhenHidden(String label) {
+    logLabel = label;
+  }
+
   void show(long done, long nowNanos) {
     if (shown && nowNanos - drawnNanos >= GAP_NANOS) {
       drawnNanos = nowNanos;
       draw(done, nowNanos);
+    } else if (!logLabel.isEmpty() && nowNanos - drawnNanos >= LOG_GAP_NANOS) {
+      drawnNanos = nowNanos;
+      out.printf(Locale.ROOT, "%s: %,d of %,d%n", logLabel, done, total);
+      out.flush();
     }
   }
 

@@ -1,8 +1,12 @@
 package raftkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -131,5 +135,29 @@ class BackupCommandTest {
     assertThat(fixture.call(command, directory.resolve("missing/kv").toString()).err())
         .contains("no such file or directory")
         .doesNotContain("Exception");
+  }
+
+  @Test
+  void aBackupLargerThanTheDiskIsRefused() throws IOException {
+    try (BackupFile file = BackupFile.beside(Path.of(file()))) {
+      assertThatThrownBy(() -> file.requireSpace(Long.MAX_VALUE))
+          .hasMessageContaining("not enough disk space");
+    }
+    assertThat(names()).isEmpty();
+  }
+
+  @Test
+  void aLongRunWithoutATerminalLogsItsProgress() {
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    try (Progress progress =
+        new Progress(
+            new PrintStream(err, true, StandardCharsets.UTF_8), false, 15_000_000_000L, 0)) {
+      progress.logWhenHidden("received");
+      for (long second = 0; second < 15; second++) {
+        progress.show(second * 1_000_000_000, second * 1_000_000_000);
+      }
+    }
+    assertThat(err.toString(StandardCharsets.UTF_8))
+        .isEqualTo("received: 10,000,000,000 of 15,000,000,000\n");
   }
 }
