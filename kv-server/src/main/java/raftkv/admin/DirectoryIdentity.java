@@ -38,7 +38,7 @@ final class DirectoryIdentity {
     if (!Files.isDirectory(directory)) {
       throw new NoSuchFileException(directory.toString(), null, "it is not a directory");
     }
-    boolean holdsData = holdsData(disk);
+    boolean holdsData = DataDirectory.holdsData(disk.list());
     try {
       DataDirectory.Owner owner = DataDirectory.ownerOf(disk);
       if (owner == null && !holdsData) {
@@ -67,15 +67,5 @@ final class DirectoryIdentity {
         DumpLine.of(IDENTITY, IDENTITY, 0)
             .with("node", owner.node().value())
             .with("cluster", String.valueOf(owner.cluster())));
-  }
-
-  private static boolean holdsData(Disk disk) throws IOException {
-    for (String name : disk.list()) {
-      if (name.startsWith(DataDirectory.SEGMENT_PREFIX)
-          || name.startsWith(DataDirectory.SNAPSHOT_PREFIX)) {
-        return true;
-      }
-    }
-    return false;
   }
 }

@@ -4,8 +4,10 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import raftkv.raft.NodeId;
@@ -15,6 +17,7 @@ import raftkv.raft.NodeId;
  *
  * @param source a backup, or the data directory of a node
  * @param uncommitted whether the whole log of such a directory counts
+ * @param skipDamaged whether to salvage what is intact in such a directory
  * @param self the node whose directory is made
  * @param members all nodes of the new cluster
  * @param word tells the new cluster from others that are restored from the same source
@@ -24,6 +27,7 @@ import raftkv.raft.NodeId;
 record RestoreRequest(
     Path source,
     boolean uncommitted,
+    boolean skipDamaged,
     NodeId self,
     SortedSet<NodeId> members,
     String word,
@@ -34,6 +38,8 @@ record RestoreRequest(
 
   /** Takes the entries of a directory that are not known to be committed. */
   static final String UNCOMMITTED = "--uncommitted";
+
+  static final String SKIP_DAMAGED = "--skip-damaged";
 
   /**
    * The default and minimum gap. The old cluster may have issued indexes after the backup, as
@@ -52,6 +58,9 @@ record RestoreRequest(
         FILE            a backup, or the data directory of a stopped node
         --uncommitted   from a data directory, also apply the entries that it does not
                         know to be committed; they may include acknowledged writes
+        --skip-damaged  from a data directory, drop the keys whose values are damaged,
+                        and list them on stderr; the log is applied up to the first
+                        entry whose effect cannot be determined
         --index-gap N   continue N indexes after the source; default and minimum
                         1000000000, the same on all members. When you restore a backup
                         again, raise it so that the new cluster starts above all
@@ -74,7 +83,7 @@ record RestoreRequest(
   static RestoreRequest parse(List<String> arguments) throws Wrong {
     Map<String, String> options = new HashMap<>();
     String source = "";
-    boolean uncommitted = false;
+    Set<String> flags = new HashSet<>();
     for (int i = 0; i < arguments.size(); i++) {
       String word = arguments.get(i);
       int equals = word.startsWith("--") ? word.indexOf('=') : -1;
@@ -83,8 +92,8 @@ record RestoreRequest(
         check(equals >= 0 || i + 1 < arguments.size(), name + " needs a value");
         String value = equals >= 0 ? word.substring(equals + 1) : arguments.get(++i);
         check(options.put(name, value) == null, name + " is given twice");
-      } else if (word.equals(UNCOMMITTED)) {
-        uncommitted = true;
+      } else if (word.equals(UNCOMMITTED) || word.equals(SKIP_DAMAGED)) {
+        flags.add(word);
       } else {
         check(!word.startsWith("--"), "unknown option " + word);
         check(source.isEmpty(), "one word too many: '" + word + "'");
@@ -100,7 +109,8 @@ record RestoreRequest(
     check(members.contains(self), "--members does not contain --id " + self);
     return new RestoreRequest(
         path(source),
-        uncommitted,
+        flags.contains(UNCOMMITTED),
+        flags.contains(SKIP_DAMAGED),
         self,
         members,
         String.valueOf(options.get("--cluster")),

@@ -4,18 +4,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
 import raftkv.state.image.KvStateReader;
 import raftkv.state.image.StateListener;
 import raftkv.state.model.KvEntry;
 import raftkv.storage.DumpLine;
-import raftkv.storage.ReadOnlyDisk;
 import raftkv.storage.snapshot.SnapshotDump;
 
 /** {@code snapshot-dump FILE}: prints every part of a snapshot, and every key and session in it. */
 record SnapshotDumpTool(Path file) implements Tool {
   @Override
-  public ExitCode run(Printer printer) throws IOException, WrongFile {
+  public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
     Path absolute = file.toAbsolutePath().normalize();
     Path directory = absolute.getParent();
     String name = String.valueOf(absolute.getFileName());
@@ -25,10 +25,11 @@ record SnapshotDumpTool(Path file) implements Tool {
     if (directory == null || Files.isDirectory(absolute)) {
       throw new WrongFile(file + " is a directory: name one of its files snapshot-*.snap");
     }
-    ReadOnlyDisk disk = new ReadOnlyDisk(directory);
+    Disk disk = progress.reading(directory);
     if (!SnapshotDump.isSnapshot(disk, name)) {
       throw new WrongFile(file + " is not a snapshot");
     }
+    progress.begin("reading", Files.size(absolute));
     SnapshotDump.dump(disk, name, KvStateReader.reporting(new Contents(name, printer)), printer);
     return printer.exitCode();
   }

@@ -12,7 +12,7 @@ interface Tool {
    * @throws IOException if the file or directory cannot be read
    * @throws WrongFile if it is not a file or directory of a node
    */
-  ExitCode run(Printer printer) throws IOException, WrongFile;
+  ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile;
 
   /** The path does not name what the tool inspects. */
   final class WrongFile extends Exception {

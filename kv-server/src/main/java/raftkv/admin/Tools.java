@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
+import raftkv.storage.FileDisk;
 import raftkv.storage.IoCause;
 
 /** Runs the tool that the command line names. */
@@ -27,7 +28,7 @@ public final class Tools {
    *
    * @param arguments the tool's name and its arguments
    * @param out for the results
-   * @param err for an error
+   * @param err for errors, warnings and progress
    * @return the exit code
    */
   public static ExitCode run(String[] arguments, PrintStream out, PrintStream err) {
@@ -40,20 +41,23 @@ public final class Tools {
       }
       return ExitCode.CLEAN;
     }
+    Progress progress =
+        new Progress(line -> err.println("kv-server " + name + ": " + line), System::nanoTime);
     if (name.equals(RESTORE)) {
-      return new RestoreTool(out, err).run(rest);
+      return new RestoreTool(out, err, FileDisk::open, progress).run(rest);
     }
     Printer.Form form = rest.remove("--json") ? Printer.Form.JSON : Printer.Form.TEXT;
     if (rest.size() != 1 || rest.get(0).startsWith("--")) {
       err.println("kv-server " + name + ": needs one path: " + usage(name));
       return ExitCode.USAGE;
     }
-    return run(name, rest.get(0), new Printer(out, form), err);
+    return run(name, rest.get(0), new Printer(out, form), progress, err);
   }
 
-  private static ExitCode run(String name, String path, Printer printer, PrintStream err) {
+  private static ExitCode run(
+      String name, String path, Printer printer, Progress progress, PrintStream err) {
     try {
-      return tool(name, Path.of(path)).run(printer);
+      return tool(name, Path.of(path)).run(printer, progress);
     } catch (Tool.WrongFile foreign) {
       err.println("kv-server " + name + ": " + foreign.getMessage());
       return ExitCode.IDENTITY;

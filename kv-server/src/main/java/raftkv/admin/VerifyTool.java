@@ -2,44 +2,56 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
 import raftkv.ports.Fence;
-import raftkv.ports.SnapshotFile;
-import raftkv.ports.StateImage;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.DurableState;
-import raftkv.raft.LogEntry;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.DumpLine;
 import raftkv.storage.FileFenceStore;
 import raftkv.storage.OverlayDisk;
-import raftkv.storage.ReadOnlyDisk;
-import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.SnapshotDump;
-import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.WalConfig;
 
 /**
  * {@code verify DIR}: runs a start in the directory, without changing anything, and prints the
- * result. Reads every snapshot completely, and applies the entries that are known to be committed.
+ * result. Reads every snapshot completely, applies the entries that are known to be committed, and
+ * checks every value that the state or a checkpoint refers to.
  */
 record VerifyTool(Path directory) implements Tool {
-  private static final String LOG = "segment-*";
+  static final String LOG = "segment-*";
 
   @Override
-  public ExitCode run(Printer printer) throws IOException, WrongFile {
-    Disk files = new ReadOnlyDisk(directory);
+  public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
+    Disk files = progress.reading(directory);
     DataDirectory.Owner owner = DirectoryIdentity.read(directory, files, printer).owner();
-    for (String name : SnapshotDump.names(files)) {
-      snapshot(files, name, printer);
+    List<String> snapshots = SnapshotDump.names(files);
+    List<String> checkpoints = new ArrayList<>();
+    for (String name : snapshots) {
+      progress.begin("verifying " + name, 0);
+      snapshot(
+          files,
+          name,
+          printer.andThen(
+              line -> {
+                if (line.kind().equals(SnapshotDump.MANIFEST)) {
+                  checkpoints.add(name);
+                }
+              }));
     }
     if (owner != null) {
-      start(new OverlayDisk(files), owner, printer);
+      contents(new OverlayDisk(files), owner, checkpoints, printer, progress);
+    }
+    if (printer.faults() > 0 && !snapshots.equals(SnapshotDump.names(files))) {
+      warn(printer, ".", "a running node has replaced files: stop it and verify again");
     }
     printer.accept(
         DumpLine.of("result", ".", 0)
@@ -49,7 +61,8 @@ record VerifyTool(Path directory) implements Tool {
   }
 
   /** Verifies a snapshot; does not print its chunks and members. */
-  private static void snapshot(Disk files, String name, Printer printer) throws IOException {
+  private static void snapshot(Disk files, String name, Consumer<DumpLine> printer)
+      throws IOException {
     SnapshotDump.dump(
         files,
         name,
@@ -62,25 +75,52 @@ record VerifyTool(Path directory) implements Tool {
         });
   }
 
-  private static void start(Disk disk, DataDirectory.Owner owner, Printer printer) {
-    try {
-      DataDirectory opened =
-          DataDirectory.open(disk, owner.node(), line -> warn(printer, "identity", line));
-      RecoveredLog log =
-          LogRecovery.recover(opened, WalConfig.DEFAULT, line -> warn(printer, LOG, line));
-      KvStateMachine machine = new KvStateMachine();
-      SnapshotRecovery.Found found =
-          SnapshotRecovery.recover(
-              opened,
-              new FileSnapshotStore.Readers(machine::reader, machine::checker),
-              line -> warn(printer, "snapshot-*", line));
-      SnapshotFile newest = found.newest();
-      DurableState durable = log.startingFrom(newest == null ? null : newest.meta());
-      log(durable, printer);
-      replay(machine, found.image(), durable, printer);
+  private static void contents(
+      Disk disk,
+      DataDirectory.Owner owner,
+      List<String> checkpoints,
+      Printer printer,
+      Progress progress)
+      throws IOException {
+    try (DataDirectory opened =
+        DataDirectory.open(disk, owner.node(), line -> warn(printer, "identity", line))) {
+      progress.begin("loading the index", 0);
+      Replay replay = new Replay(opened, false, line -> warn(printer, "snapshot-*", line));
+      progress.begin("replaying the log", 0);
+      boolean started = start(opened, replay, printer);
+      progress.begin("checking values", replay.machine().storedValueBytes());
+      ValueCheck values = new ValueCheck(opened.values(), printer);
+      if (started) {
+        values.state(replay.machine());
+      }
+      for (String name : checkpoints) {
+        if (disk.exists(name)) {
+          progress.begin("checking the values of " + name, 0);
+          values.checkpoint(disk, name);
+        }
+      }
+      values.printSummary();
       fence(FileFenceStore.find(disk), printer);
     } catch (StorageFailure failure) {
       fault(printer, failure.exitCode(), LOG, String.valueOf(failure.getMessage()));
+    }
+  }
+
+  /** Applies the committed entries. Returns whether that leaves a consistent state to check. */
+  private static boolean start(DataDirectory opened, Replay replay, Printer printer) {
+    try {
+      RecoveredLog log =
+          LogRecovery.recover(opened, WalConfig.DEFAULT, line -> warn(printer, LOG, line));
+      log(log.startingFrom(replay.snapshot()), printer);
+      replay.apply(log.entries().after(replay.last().index() - 1), log::locate, log.commitIndex());
+      state(replay.machine(), printer);
+      return true;
+    } catch (Replay.Blocked | IllegalStateException stopped) {
+      fault(printer, ExitCode.DAMAGED, LOG, String.valueOf(stopped.getMessage()));
+      return stopped instanceof Replay.Blocked;
+    } catch (StorageFailure failure) {
+      fault(printer, failure.exitCode(), LOG, String.valueOf(failure.getMessage()));
+      return false;
     }
   }
 
@@ -96,25 +136,7 @@ record VerifyTool(Path directory) implements Tool {
             .with("admitted", durable.hardState().admitted()));
   }
 
-  /** Applies the committed entries, and compares the state's hash with its contents. */
-  private static void replay(
-      KvStateMachine machine, @Nullable StateImage image, DurableState durable, Printer printer) {
-    if (image != null) {
-      machine.restore(image);
-    }
-    try {
-      for (LogEntry entry : durable.entries()) {
-        if (entry.index() == machine.appliedIndex() + 1 && entry.index() <= durable.commitIndex()) {
-          machine.apply(entry);
-        }
-      }
-    } catch (IllegalStateException unexpected) {
-      fault(printer, ExitCode.DAMAGED, LOG, String.valueOf(unexpected.getMessage()));
-      return;
-    }
-    if (!machine.hash().equals(machine.recomputeHash())) {
-      fault(printer, ExitCode.DAMAGED, LOG, "the state's hash differs from that of its contents");
-    }
+  private static void state(KvStateMachine machine, Printer printer) {
     printer.accept(
         DumpLine.of("state", ".", 0)
             .with("applied", machine.appliedIndex())

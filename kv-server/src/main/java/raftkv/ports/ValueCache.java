@@ -1,6 +1,7 @@
 package raftkv.ports;
 
 import java.util.ArrayDeque;
+import java.util.function.ToLongFunction;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogPosition;
 
@@ -26,9 +27,14 @@ public final class ValueCache {
 
   /** Points new values at their log entries, as far as those are durable. */
   public void place(LogStore log) {
+    place(log::locate);
+  }
+
+  /** The same for a log that is only read, with a function like {@link LogStore#locate}. */
+  public void place(ToLongFunction<LogPosition> locations) {
     for (Unplaced next = unplaced.peek(); next != null; next = unplaced.peek()) {
       if (next.handle.location() == ValueLocation.NONE) {
-        long entry = log.locate(next.entry);
+        long entry = locations.applyAsLong(next.entry);
         if (entry < 0) {
           return;
         }

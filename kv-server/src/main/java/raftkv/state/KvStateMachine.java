@@ -31,7 +31,6 @@ import raftkv.raft.Settings;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.KvImage;
 import raftkv.state.image.KvStateReader;
-import raftkv.state.image.NewBeginning;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Cancel;
@@ -226,15 +225,6 @@ public final class KvStateMachine implements StateMachine {
         .map(KvEntry::handle)
         .filter(handle -> handle != null && handle.cached() == null)
         .toList();
-  }
-
-  /**
-   * Makes this the first state of a restored cluster: {@link NewBeginning}.
-   *
-   * @param index the index of the new state
-   */
-  public void beginAnew(long index, Membership members) {
-    restore(NewBeginning.of((KvCapture) captureState(), index, members));
   }
 
   @Override

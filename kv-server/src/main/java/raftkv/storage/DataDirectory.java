@@ -29,6 +29,9 @@ public final class DataDirectory implements AutoCloseable {
   /** The prefix of snapshots' file names. */
   public static final String SNAPSHOT_PREFIX = "snapshot-";
 
+  /** The prefix of the temporary files from which a log is rebuilt. */
+  public static final String REPAIR_PREFIX = "repair-";
+
   /** The suffix of unfinished files, which are ignored. */
   public static final String UNFINISHED_SUFFIX = ".tmp";
 
@@ -255,14 +258,22 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static boolean holdsData(List<String> names) {
-    return names.stream()
-        .filter(
-            name ->
-                name.startsWith(SEGMENT_PREFIX)
-                    || name.startsWith(SNAPSHOT_PREFIX)
-                    || ValueNames.idOf(name) > 0)
-        .anyMatch(name -> !name.endsWith(UNFINISHED_SUFFIX));
+  /** Whether a name is that of the lock, the identity or a data file, finished or not. */
+  public static boolean isNodeFile(String name) {
+    return isData(name)
+        || name.startsWith(REPAIR_PREFIX)
+        || List.of(LOCK, IDENTITY, IDENTITY + UNFINISHED_SUFFIX).contains(name);
+  }
+
+  /** Whether the names include a finished segment, snapshot or value file. */
+  public static boolean holdsData(List<String> names) {
+    return names.stream().anyMatch(name -> isData(name) && !name.endsWith(UNFINISHED_SUFFIX));
+  }
+
+  private static boolean isData(String name) {
+    return name.startsWith(SEGMENT_PREFIX)
+        || name.startsWith(SNAPSHOT_PREFIX)
+        || ValueNames.idOf(name) > 0;
   }
 
   private static byte[] read(Disk disk) throws IOException {

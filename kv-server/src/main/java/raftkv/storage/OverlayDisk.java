@@ -1,12 +1,13 @@
 package raftkv.storage;
 
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -16,18 +17,17 @@ import raftkv.ports.DiskFile;
 
 /**
  * Keeps all changes in memory and only reads the disk below, so that the code of a start can run
- * over a directory without changing it. For one thread; a changed file is in memory as a whole.
+ * over a directory without changing it. For one thread; only changed pages take memory.
  */
 public final class OverlayDisk implements Disk {
+  private static final int PAGE_BYTES = 4096;
+
   private final Disk below;
 
-  /** Files that were created or written to. */
-  private final Map<String, Content> changed = new TreeMap<>();
+  /** The files that were opened, created or renamed, by their present names. */
+  private final Map<String, Content> files = new TreeMap<>();
 
-  /** Renamed files: the new name, and the name on the disk below. */
-  private final Map<String, String> renamed = new TreeMap<>();
-
-  /** Names on the disk below that were deleted or renamed. */
+  /** Names on the disk below that were deleted, renamed or replaced. */
   private final Set<String> hidden = new TreeSet<>();
 
   /** Creates the overlay; the disk below is never changed, and may be read-only. */
@@ -39,16 +39,17 @@ public final class OverlayDisk implements Disk {
   public List<String> list() throws IOException {
     TreeSet<String> names = new TreeSet<>(below.list());
     names.removeAll(hidden);
-    names.addAll(renamed.keySet());
-    names.addAll(changed.keySet());
+    files.keySet().stream().filter(this::isAdded).forEach(names::add);
     return List.copyOf(names);
   }
 
   @Override
   public boolean exists(String name) throws IOException {
-    return changed.containsKey(name)
-        || renamed.containsKey(name)
-        || (!hidden.contains(name) && below.exists(name));
+    return hidden.contains(name) ? isAdded(name) : below.exists(name);
+  }
+
+  private boolean isAdded(String name) {
+    return hidden.contains(name) && files.containsKey(name);
   }
 
   @Override
@@ -56,46 +57,38 @@ public final class OverlayDisk implements Disk {
     if (exists(name)) {
       throw new FileAlreadyExistsException(name);
     }
-    Content content = new Content();
-    changed.put(name, content);
-    return new OverlayFile(name, null, content);
+    hidden.add(name);
+    files.put(name, new Content(null));
+    return open(name);
   }
 
   @Override
   public DiskFile open(String name) throws IOException {
-    Content content = changed.get(name);
-    if (content != null) {
-      return new OverlayFile(name, null, content);
+    Content content = content(name);
+    return new OverlayFile(content.original == null ? null : below.open(content.original), content);
+  }
+
+  private Content content(String name) throws IOException {
+    if (hidden.contains(name) && !isAdded(name)) {
+      throw new NoSuchFileException(name);
     }
-    String original = renamed.get(name);
-    if (original == null && hidden.contains(name)) {
-      throw new FileNotFoundException(name);
-    }
-    return new OverlayFile(name, below.open(original == null ? name : original), null);
+    return files.computeIfAbsent(name, Content::new);
   }
 
   @Override
   public void rename(String from, String to) throws IOException {
-    Content content = changed.get(from);
-    String original = renamed.getOrDefault(from, from);
+    Content content = content(from);
     delete(from);
-    changed.remove(to);
-    renamed.remove(to);
     hidden.add(to);
-    if (content == null) {
-      renamed.put(to, original);
-    } else {
-      changed.put(to, content);
-    }
+    files.put(to, content);
   }
 
   @Override
   public void delete(String name) throws IOException {
     if (!exists(name)) {
-      throw new FileNotFoundException(name);
+      throw new NoSuchFileException(name);
     }
-    changed.remove(name);
-    renamed.remove(name);
+    files.remove(name);
     hidden.add(name);
   }
 
@@ -120,64 +113,59 @@ public final class OverlayDisk implements Disk {
   }
 
   private static final class Content {
-    private byte[] bytes = {};
+    /** The name on the disk below; null for a new file. */
+    final @Nullable String original;
 
-    static Content of(DiskFile file) throws IOException {
-      Content content = new Content();
-      ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(file.sizeBytes()));
-      content.bytes = Arrays.copyOf(all.array(), file.read(all, 0));
-      return content;
-    }
+    /** The changed pages, by offset. */
+    final NavigableMap<Long, byte[]> pages = new TreeMap<>();
 
-    void write(ByteBuffer source, long offset) {
-      int from = Math.toIntExact(offset);
-      int end = from + source.remaining();
-      if (end > bytes.length) {
-        bytes = Arrays.copyOf(bytes, end);
-      }
-      source.get(bytes, from, end - from);
-    }
+    long writtenEnd;
 
-    int read(ByteBuffer target, long offset) {
-      int count = (int) Math.max(0, Math.min(target.remaining(), bytes.length - offset));
-      if (count > 0) {
-        target.put(bytes, (int) offset, count);
-      }
-      return count;
+    Content(@Nullable String original) {
+      this.original = original;
     }
   }
 
-  private final class OverlayFile implements DiskFile {
-    private final String name;
-
-    /** The file on the disk below, which is read until the first write. */
-    private final @Nullable DiskFile original;
-
-    private @Nullable Content content;
-
-    OverlayFile(String name, @Nullable DiskFile original, @Nullable Content content) {
-      this.name = name;
-      this.original = original;
-      this.content = content;
-    }
-
+  private record OverlayFile(@Nullable DiskFile original, Content content) implements DiskFile {
     @Override
     public void write(ByteBuffer[] buffers, long offset) throws IOException {
       long at = offset;
-      Content mine = own();
       for (ByteBuffer buffer : buffers) {
-        int length = buffer.remaining();
-        mine.write(buffer, at);
-        at += length;
+        while (buffer.hasRemaining()) {
+          at += writePage(buffer, at);
+          content.writtenEnd = Math.max(content.writtenEnd, at);
+        }
       }
+    }
+
+    /** Recovery mostly writes zeros to new files, or the bytes that are there: neither is kept. */
+    private int writePage(ByteBuffer source, long at) throws IOException {
+      int skip = (int) (at % PAGE_BYTES);
+      int count = Math.min(source.remaining(), PAGE_BYTES - skip);
+      byte[] before = new byte[PAGE_BYTES];
+      read(ByteBuffer.wrap(before), at - skip);
+      byte[] after = before.clone();
+      source.get(after, skip, count);
+      if (!Arrays.equals(before, after)) {
+        content.pages.put(at - skip, after);
+      }
+      return count;
     }
 
     @Override
     public int read(ByteBuffer target, long offset) throws IOException {
-      DiskFile file = original;
-      return content != null || file == null
-          ? own().read(target, offset)
-          : file.read(target, offset);
+      int start = target.position();
+      long end = offset + (original == null ? 0 : original.read(target, offset));
+      for (; end < content.writtenEnd && target.hasRemaining(); end++) {
+        target.put((byte) 0);
+      }
+      for (var page : content.pages.subMap(offset - offset % PAGE_BYTES, end).entrySet()) {
+        long from = Math.max(offset, page.getKey());
+        int count = (int) (Math.min(end, page.getKey() + PAGE_BYTES) - from);
+        target.put(
+            start + (int) (from - offset), page.getValue(), (int) (from % PAGE_BYTES), count);
+      }
+      return (int) (end - offset);
     }
 
     @Override
@@ -187,8 +175,7 @@ public final class OverlayDisk implements Disk {
 
     @Override
     public long sizeBytes() throws IOException {
-      DiskFile file = original;
-      return content != null || file == null ? own().bytes.length : file.sizeBytes();
+      return Math.max(content.writtenEnd, original == null ? 0 : original.sizeBytes());
     }
 
     @Override
@@ -196,16 +183,6 @@ public final class OverlayDisk implements Disk {
       if (original != null) {
         original.close();
       }
-    }
-
-    private Content own() throws IOException {
-      Content mine = content;
-      if (mine == null) {
-        mine = original == null ? new Content() : Content.of(original);
-        content = mine;
-        changed.put(name, mine);
-      }
-      return mine;
     }
   }
 }

@@ -6,6 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.DirectoryNotForced;
 import raftkv.ports.Disk;
@@ -17,9 +18,16 @@ import raftkv.ports.DiskFile;
  */
 public final class ReadOnlyDisk implements Disk {
   private final Path directory;
+  private final IntConsumer onRead;
 
   /** Creates the disk; the directory need not exist. */
   public ReadOnlyDisk(Path directory) {
+    this(directory, bytes -> {});
+  }
+
+  /** Also reports the size of each read. */
+  public ReadOnlyDisk(Path directory, IntConsumer onRead) {
+    this.onRead = onRead;
     this.directory = directory.toAbsolutePath().normalize();
   }
 
@@ -35,7 +43,8 @@ public final class ReadOnlyDisk implements Disk {
 
   @Override
   public DiskFile open(String name) throws IOException {
-    return new ReadOnlyFile(FileChannel.open(directory.resolve(name), StandardOpenOption.READ));
+    return new ReadOnlyFile(
+        FileChannel.open(directory.resolve(name), StandardOpenOption.READ), onRead);
   }
 
   @Override
@@ -77,10 +86,12 @@ public final class ReadOnlyDisk implements Disk {
     return new IOException("this directory is only read");
   }
 
-  private record ReadOnlyFile(FileChannel channel) implements DiskFile {
+  private record ReadOnlyFile(FileChannel channel, IntConsumer onRead) implements DiskFile {
     @Override
     public int read(ByteBuffer target, long offset) throws IOException {
-      return ChannelFile.readFully(channel, target, offset);
+      int count = ChannelFile.readFully(channel, target, offset);
+      onRead.accept(count);
+      return count;
     }
 
     @Override

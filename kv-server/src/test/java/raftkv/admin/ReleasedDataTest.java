@@ -22,6 +22,7 @@ import raftkv.raft.Bytes;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KeyRange;
 import raftkv.state.store.EntrySource;
+import raftkv.storage.FileDisk;
 
 /**
  * Data directories that earlier versions have written open unchanged, with all that is in them. The
@@ -33,6 +34,7 @@ import raftkv.state.store.EntrySource;
  */
 class ReleasedDataTest {
   @TempDir Path directory;
+  private final Progress quiet = new Progress(line -> {}, () -> 0);
 
   @ParameterizedTest
   @CsvSource({
@@ -59,8 +61,10 @@ class ReleasedDataTest {
     unpack("5349f795.zip");
     List<String> notes = new ArrayList<>();
 
-    KvStateMachine committed = RestoreSource.read(directory, false, notes::add).machine();
-    KvStateMachine whole = RestoreSource.read(directory, true, notes::add).machine();
+    KvStateMachine committed =
+        DirectorySource.read(directory, false, false, quiet, notes::add).machine();
+    KvStateMachine whole =
+        DirectorySource.read(directory, true, false, quiet, notes::add).machine();
 
     // The last put was acknowledged, but no later WAL record says that it is committed.
     assertThat(notes).singleElement().asString().contains("may include acknowledged writes");
@@ -79,7 +83,7 @@ class ReleasedDataTest {
     PrintStream both = new PrintStream(out, true, StandardCharsets.UTF_8);
 
     ExitCode code =
-        new RestoreTool(both, both)
+        new RestoreTool(both, both, FileDisk::open, quiet)
             .run(
                 List.of(
                     backup.toString(),
@@ -93,8 +97,10 @@ class ReleasedDataTest {
         .contains("dropping 3:\n  leased/a\n  leased/b\n  ttl/invoice\n")
         .contains("index 18: 2 keys, hash 3db8552996dad5ba1f7c4122bd044819")
         .contains("cluster f3296022e9c092e5decf1c5474583487");
-    assertThat(RestoreSource.read(backup, false, note -> {}).machine().recomputeHash())
+    assertThat(BackupSource.read(backup, quiet).machine().recomputeHash())
         .hasToString("e46cc5a3cca819077a0867e685007737");
+    assertThat(DirectorySource.read(directory, false, false, quiet, note -> {}).machine().level())
+        .isEqualTo(2);
   }
 
   private static List<String> contents(EntrySource entries) {

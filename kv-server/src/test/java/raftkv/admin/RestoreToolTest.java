@@ -135,7 +135,7 @@ final class RestoreToolTest {
   void everyFlippedByteIsRefused() throws Exception {
     for (Path file : List.of(backup, savedByEtcdctl())) {
       byte[] intact = Files.readAllBytes(file);
-      RestoreSource.read(file, false, line -> {});
+      BackupSource.read(file, new Progress(line -> {}, () -> 0));
       for (int at = 0; at < intact.length; at++) {
         assertRefused(flipped(intact, at), at);
       }
@@ -160,6 +160,7 @@ final class RestoreToolTest {
 
   @Test
   void theFileOfEtcdctlIsTheSameBackup() throws Exception {
+    assertThat(run("snapshot-dump", savedByEtcdctl().toString()).code).isEqualTo(ExitCode.CLEAN);
     restore(savedByEtcdctl(), 1, "word");
     restore(backup, 2, "word");
 

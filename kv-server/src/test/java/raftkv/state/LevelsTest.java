@@ -11,6 +11,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.ports.StateHash;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
+import raftkv.state.image.KvCapture;
+import raftkv.state.image.NewBeginning;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.ModelLimits;
 
@@ -50,7 +52,9 @@ final class LevelsTest {
     assertThat(reloaded.level()).isEqualTo(level);
     assertThat(reloaded.history().oldest).isEqualTo(2);
 
-    reloaded.beginAnew(100, reloaded.membership());
+    reloaded.restore(
+        new NewBeginning((KvCapture) reloaded.captureState(), entry -> true)
+            .at(100, reloaded.membership()));
     assertThat(reloaded.level()).isEqualTo(level);
     assertThat(reloaded.hash()).isEqualTo(reloaded.recomputeHash());
   }

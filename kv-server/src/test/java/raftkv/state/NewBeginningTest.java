@@ -12,6 +12,8 @@ import raftkv.raft.Incarnation;
 import raftkv.raft.LogPosition;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.state.image.KvCapture;
+import raftkv.state.image.NewBeginning;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;
@@ -43,7 +45,8 @@ final class NewBeginningTest {
 
   private KvStateMachine begunAnew() {
     KvStateMachine machine = old.machine;
-    machine.beginAnew(INDEX, MEMBERS);
+    machine.restore(
+        new NewBeginning((KvCapture) machine.captureState(), entry -> true).at(INDEX, MEMBERS));
     assertThat(machine.hash()).isEqualTo(machine.recomputeHash());
     return machine;
   }

@@ -65,7 +65,12 @@ public final class KvStateReader implements StateReader {
 
   /** Returns a reader that builds the state. */
   public static KvStateReader building() {
-    return new KvStateReader(new StateBuilder(), null);
+    return new KvStateReader(new StateBuilder(false), null);
+  }
+
+  /** Like {@link #building}, but drops the values that belong on disk after hashing them. */
+  public static KvStateReader indexing() {
+    return new KvStateReader(new StateBuilder(true), null);
   }
 
   /** Returns a reader that only computes the hash. */
@@ -237,7 +242,7 @@ public final class KvStateReader implements StateReader {
   }
 
   private @Nullable KvEntry takeEntry(ByteReader reader, StoredItems.@Nullable Reference stored) {
-    boolean expected = entries < head().entries() && sessions == 0;
+    boolean expected = entries < head().entries() && sessions == 0 && changes == 0;
     MalformedInput.unless(expected, "there are more entries than the head says");
     Bytes key = reader.sized();
     MalformedInput.unless(isAfter(key, lastKey), "keys do not ascend");

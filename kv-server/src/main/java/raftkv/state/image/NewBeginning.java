@@ -2,9 +2,12 @@ package raftkv.state.image;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import raftkv.raft.Membership;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.KvEntry;
+import raftkv.state.model.KvLimits;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.SettingsHash;
 import raftkv.state.sessions.Session;
@@ -21,38 +24,56 @@ import raftkv.state.store.KvStore;
  * one.
  */
 public final class NewBeginning {
-  private NewBeginning() {}
+  private final List<KvEntry> entries;
+  private final HashSum sum = new HashSum();
+  private final KvLimits keyLimits;
+  private final int level;
+  private final @Nullable ModelLimits modelLimits;
 
   /**
-   * Makes the state.
+   * Collects the entries. Nothing else of the earlier state is retained, so its tree and history
+   * can be freed before the new tree is built.
    *
-   * @param old the earlier state
-   * @param index the index of the new state, above all that the earlier cluster has used
-   * @param members the members of the new cluster
+   * @param filter sees every entry, and may exclude more than {@link #keeps} does
    */
-  public static KvImage of(KvCapture old, long index, Membership members) {
-    HashSum sum = new HashSum();
-    List<KvEntry> entries = new ArrayList<>();
+  public NewBeginning(KvCapture old, Predicate<KvEntry> filter) {
+    ModelCapture model = old.model();
+    keyLimits = old.limits();
+    level = model == null ? 1 : model.level();
+    modelLimits = model == null ? null : model.limits().withoutHeaps();
+    entries = new ArrayList<>(Math.toIntExact(old.entries().count()));
     old.entries()
         .scan(
             entry -> {
-              if (entry.lease() == KvEntry.NO_LEASE) {
+              if (filter.test(entry) && keeps(entry)) {
                 entries.add(entry);
                 sum.add(entry);
               }
               return true;
             });
-    sum.add(SettingsHash.of(members, old.limits()));
+  }
+
+  public static boolean keeps(KvEntry entry) {
+    return entry.lease() == KvEntry.NO_LEASE;
+  }
+
+  /**
+   * Builds the state. Called once.
+   *
+   * @param index the index of the new state, above all that the earlier cluster has used
+   * @param members the members of the new cluster
+   */
+  public KvImage at(long index, Membership members) {
+    sum.add(SettingsHash.of(members, keyLimits));
     Sessions sessions = noSessions(sum, index - 1);
-    sessions.limit(old.limits());
+    sessions.limit(keyLimits);
     KvImage.Model model = null;
-    ModelCapture more = old.model();
-    if (more != null) {
-      sessions.limit(more.limits());
-      model = model(more.level(), more.limits().withoutHeaps(), index, sum);
+    if (modelLimits != null) {
+      sessions.limit(modelLimits);
+      model = model(level, modelLimits, index, sum);
     }
     KvImage.Parts parts = new KvImage.Parts(KvStore.bulkLoad(entries), sessions, sum, model);
-    return new KvImage(index, sum.value(), members, old.limits(), parts);
+    return new KvImage(index, sum.value(), members, keyLimits, parts);
   }
 
   private static Sessions noSessions(HashSum sum, long evictedThrough) {

@@ -2,10 +2,10 @@ package raftkv.state.image;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.state.lease.Lease;
@@ -26,12 +26,18 @@ import raftkv.state.store.KvStore;
  * KvStateReader}, where verification runs it too. For one thread.
  */
 final class StateBuilder {
-  private final List<KvEntry> entries = new ArrayList<>();
+  /** The location of a dropped value: there is no file 0. */
+  private static final long DROPPED = ValueLocation.of(0, 1);
+
+  private final boolean indexOnly;
+  private boolean dropsValues;
+  private List<KvEntry> entries = new ArrayList<>();
+  private @Nullable KvStore tree;
   private final CapturedTable<Session> table = new CapturedTable<>();
   private final List<SessionSlot> slots = new ArrayList<>();
   private final List<CompletedRequest> stored = new ArrayList<>();
 
-  private final List<PastChange> changes = new ArrayList<>();
+  private final HistoryBuilder changes = new HistoryBuilder();
   private @Nullable LeaseTable leases;
   private @Nullable StateHead head;
   private HashSum sum = new HashSum();
@@ -45,11 +51,16 @@ final class StateBuilder {
     }
   }
 
+  StateBuilder(boolean indexOnly) {
+    this.indexOnly = indexOnly;
+  }
+
   /** Begins with the head. The sum collects the hashes of all items. */
   void begin(StateHead first, HashSum allItems) {
     head = first;
     sum = allItems;
     ModelHead model = first.model();
+    dropsValues = indexOnly && model != null && model.level() >= ValueHandle.FIRST_LEVEL;
     leases = new LeaseTable(allItems, model == null ? 0 : model.tickedMillis());
   }
 
@@ -60,6 +71,7 @@ final class StateBuilder {
 
   /** Adds an entry. Keys have to ascend. */
   void add(KvEntry entry) {
+    maybeDropValue(entry);
     entries.add(entry);
     if (leases().owns(entry)) {
       leases().attach(entry);
@@ -68,7 +80,25 @@ final class StateBuilder {
 
   /** Adds a change of the history, in log order. */
   void add(PastChange change) {
-    changes.add(change);
+    maybeDropValue(change.before);
+    changes.add(change, tree());
+  }
+
+  private void maybeDropValue(@Nullable KvEntry entry) {
+    ValueHandle handle = dropsValues && entry != null ? entry.handle() : null;
+    if (handle != null) {
+      handle.move(ValueLocation.NONE, DROPPED);
+      handle.evict();
+    }
+  }
+
+  /** Called after the last entry. Frees the list before the history needs memory. */
+  private KvStore tree() {
+    if (tree == null) {
+      tree = KvStore.bulkLoad(entries);
+      entries = List.of();
+    }
+    return tree;
   }
 
   private LeaseTable leases() {
@@ -103,34 +133,14 @@ final class StateBuilder {
     }
     slots.forEach(sessions::admit);
     stored.forEach(sessions::admitAnswer);
-    KvStore store = KvStore.bulkLoad(entries);
-    return new KvImage.Parts(store, sessions, sum, model == null ? null : model(model, store));
+    KvStore store = tree();
+    return new KvImage.Parts(store, sessions, sum, model == null ? null : model(model));
   }
 
-  /**
-   * The entry after a change is the one before the next change of the same key, or else that of
-   * now. So the changes are completed from the newest to the oldest.
-   */
-  private KvImage.Model model(ModelHead model, KvStore store) {
-    Map<Bytes, KvEntry> later = new HashMap<>();
-    List<History.Change> complete = new ArrayList<>(changes.size());
-    for (int i = changes.size() - 1; i >= 0; i--) {
-      PastChange change = changes.get(i);
-      KvEntry after = null;
-      if (!change.isDelete()) {
-        KvEntry replaced = later.remove(change.key);
-        after = replaced == null ? store.get(KvEntry.exact(change.key)) : replaced;
-      }
-      if (change.before != null) {
-        later.put(change.key, change.before);
-      }
-      complete.add(new History.Change(change.index, change.before, after));
-    }
+  private KvImage.Model model(ModelHead model) {
     long maxBytes = model.limits().maxHistoryBytes();
     History history = new History(sum, maxBytes, model.start(), model.compacted());
-    for (int i = complete.size() - 1; i >= 0; i--) {
-      history.admit(complete.get(i));
-    }
+    changes.moveTo(history);
     leases().limit(model.limits());
     return new KvImage.Model(model.level(), model.limits(), leases(), history);
   }

@@ -21,10 +21,10 @@ public interface StateListener {
   default void change(long index, byte[] key, @Nullable KvEntry before) {}
 
   /** A session. Its completed requests follow. */
-  void session(SessionFacts session);
+  default void session(SessionFacts session) {}
 
   /** A completed request of the last session. */
-  void completed(CompletedFacts done);
+  default void completed(CompletedFacts done) {}
 
   /**
    * A session.

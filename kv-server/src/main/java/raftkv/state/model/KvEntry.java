@@ -107,6 +107,17 @@ public class KvEntry {
     return of(key, new Contents(kind, handle, high, low), versions(), lease());
   }
 
+  /** Returns this entry with an equal key array, so that the versions of a key share one. */
+  public KvEntry withKey(byte[] shared) {
+    return of(shared, new Contents(kind, value, hashHigh, hashLow), versions(), lease());
+  }
+
+  /** Whether these bytes are the value, judging by the hash. Needs no disk access. */
+  public boolean hasValue(Bytes candidate) {
+    ItemHash hash = hash(key(), new KvValue(kind, candidate), versions(), lease());
+    return hash.high() == hashHigh && hash.low() == hashLow;
+  }
+
   private Versions versions() {
     return new Versions(createIndex, modIndex, version);
   }

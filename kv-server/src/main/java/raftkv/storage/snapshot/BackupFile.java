@@ -15,6 +15,7 @@ import raftkv.ports.StateCapture;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
+import raftkv.raft.Bytes;
 import raftkv.storage.FileAccess;
 import raftkv.storage.IoCause;
 import raftkv.storage.values.ValueFiles;
@@ -41,12 +42,14 @@ public final class BackupFile {
    */
   public static Contents read(Disk disk, String name, StateReader reader) {
     try (DiskFile file = FileAccess.open(disk, name)) {
-      long length = lengthIn(file);
-      SnapshotFileReader reading = new SnapshotFileReader(file, new SnapshotParser(reader));
-      while (reading.offset() < length) {
-        reading.next((int) Math.min(SnapshotFileReader.PIECE_BYTES, length - reading.offset()));
+      if (Manifest.read(file, file.sizeBytes()) != null) {
+        throw new StorageFailure(
+            ExitCode.USAGE,
+            disk.describe(name)
+                + " is a checkpoint, not a backup: its large values are in other files. Restore from the whole data directory, or make a backup with 'kv-cli backup'");
       }
-      SnapshotParser.Verified verified = reading.finish();
+      SnapshotParser.Verified verified =
+          verify(file, new SnapshotFileReader(file, new SnapshotParser(reader)));
       return new Contents(verified.file(), verified.image());
     } catch (DamagedSnapshot damaged) {
       boolean newer = damaged.reason() == DamagedSnapshot.Reason.NEWER_FORMAT;
@@ -63,10 +66,15 @@ public final class BackupFile {
 
   /** Writes a state as the newest snapshot of a data directory. It is durable on return. */
   public static SnapshotFile write(
-      Disk disk, StateCapture state, long term, Supplier<StateReader> checkers) {
-    SnapshotSaver saver = new SnapshotSaver(new ValueFiles(disk), state, term, checkers, 0);
+      ValueFiles values,
+      StateCapture state,
+      long term,
+      Supplier<StateReader> checkers,
+      Runnable betweenSteps) {
+    SnapshotSaver saver = new SnapshotSaver(values, state, term, checkers, 0);
     Saved saved = saver.step();
     while (saved == null) {
+      betweenSteps.run();
       saved = saver.step();
     }
     if (saved instanceof Saved.Durable durable) {
@@ -79,12 +87,32 @@ public final class BackupFile {
         ? new StorageFailure(
             ExitCode.UNAVAILABLE,
             "no snapshot can be written to "
-                + (disk.describe("") + ": " + lacks.shortage().condition()))
+                + (values.disk().describe("") + ": " + lacks.shortage().condition()))
         : new StorageFailure(ExitCode.INVARIANT, "the state differs from what was written");
   }
 
+  /** Verifies a self-contained snapshot and etcd's trailer, if it has one, in a single pass. */
+  static SnapshotParser.Verified verify(DiskFile file, SnapshotFileReader reading)
+      throws IOException, DamagedSnapshot {
+    long length = lengthIn(file);
+    if (length == file.sizeBytes()) {
+      return reading.verify();
+    }
+    MessageDigest digest = sha256();
+    for (long at = 0; at < length; at += SnapshotFileReader.PIECE_BYTES) {
+      Bytes piece = reading.next((int) Math.min(SnapshotFileReader.PIECE_BYTES, length - at));
+      digest.update(piece.array(), piece.offset(), piece.length());
+    }
+    int padding = (int) (-length & (BLOCK_BYTES - 1));
+    digest.update(bytes(file, length, padding));
+    if (!Arrays.equals(digest.digest(), bytes(file, length + padding, DIGEST_BYTES))) {
+      throw new DamagedSnapshot(length + padding, "the checksum at the end differs");
+    }
+    return reading.finish();
+  }
+
   /** Returns the length of the snapshot in a file, without the end that etcd's clients need. */
-  private static long lengthIn(DiskFile file) throws IOException, DamagedSnapshot {
+  private static long lengthIn(DiskFile file) throws IOException {
     long sizeBytes = file.sizeBytes();
     long end = sizeBytes - DIGEST_BYTES;
     if (sizeBytes % BLOCK_BYTES != DIGEST_BYTES
@@ -92,15 +120,12 @@ public final class BackupFile {
         || isFooterAt(file, sizeBytes)) {
       return sizeBytes;
     }
-    if (!Arrays.equals(digest(file, end), bytes(file, end, DIGEST_BYTES))) {
-      throw new DamagedSnapshot(end, "the checksum at the end differs");
-    }
     for (long length = end; length > end - BLOCK_BYTES; length--) {
       if (isFooterAt(file, length)) {
         return length;
       }
     }
-    throw new DamagedSnapshot(0, "there is no intact snapshot header");
+    return sizeBytes;
   }
 
   /** Whether a snapshot's footer ends there. It names its own offset. */
@@ -114,17 +139,12 @@ public final class BackupFile {
     }
   }
 
-  private static byte[] digest(DiskFile file, long end) throws IOException {
-    MessageDigest digest;
+  private static MessageDigest sha256() {
     try {
-      digest = MessageDigest.getInstance("SHA-256");
+      return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException impossible) {
       throw new IllegalStateException("this Java has no SHA-256", impossible);
     }
-    for (long at = 0; at < end; at += SnapshotFileReader.PIECE_BYTES) {
-      digest.update(bytes(file, at, (int) Math.min(SnapshotFileReader.PIECE_BYTES, end - at)));
-    }
-    return digest.digest();
   }
 
   private static byte[] bytes(DiskFile file, long offset, int length) throws IOException {

@@ -14,6 +14,9 @@ import raftkv.storage.DumpLine;
 
 /** Lists the parts of a snapshot file, up to the first damage. Only reads. */
 public final class SnapshotDump implements SnapshotParser.Parts {
+  /** The kind of line that only a checkpoint has. */
+  public static final String MANIFEST = "manifest";
+
   private final String name;
   private final Consumer<DumpLine> lines;
 
@@ -53,17 +56,22 @@ public final class SnapshotDump implements SnapshotParser.Parts {
   public static void dump(Disk disk, String name, StateReader reader, Consumer<DumpLine> lines)
       throws IOException {
     SnapshotDump dump = new SnapshotDump(name, lines);
-    try (SnapshotFileReader reading =
-        new SnapshotFileReader(disk.open(name), new SnapshotParser(reader, dump))) {
-      dump.readAll(reading);
+    try (DiskFile file = disk.open(name)) {
+      dump.readAll(file, new SnapshotFileReader(file, new SnapshotParser(reader, dump)));
     }
   }
 
-  private void readAll(SnapshotFileReader reading) {
-    SnapshotParser.Verified verified = null;
+  private void readAll(DiskFile file, SnapshotFileReader reading) {
     try {
-      while (verified == null) {
-        verified = reading.step();
+      Manifest manifest = Manifest.read(file, file.sizeBytes());
+      boolean backup = manifest == null && SnapshotNames.position(name) == null;
+      SnapshotParser.Verified verified =
+          backup ? BackupFile.verify(file, reading) : reading.verify();
+      if (manifest != null) {
+        lines.accept(
+            DumpLine.of(MANIFEST, name, reading.offset())
+                .with("valueFiles", manifest.files().size())
+                .with("backupBytes", manifest.streamBytes()));
       }
       lines.accept(
           DumpLine.of("verified", name, 0)

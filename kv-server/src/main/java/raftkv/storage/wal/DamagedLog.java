@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LogFragments;
+import raftkv.ports.LogStore;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.ValueLocation;
 import raftkv.raft.Check;
@@ -81,6 +82,11 @@ public final class DamagedLog {
   /** The intact parts of the log. */
   public LogFragments fragments() {
     return fragments;
+  }
+
+  /** Like {@link LogStore#locate}, for an intact entry in the damaged segments. */
+  public long locate(LogPosition position) {
+    return ((SalvagedEntries) fragments.store()).locate(position);
   }
 
   /** Describes the damage, a line for each place. */

@@ -76,10 +76,10 @@ final class EntryRun {
     resize(points);
   }
 
-  /** The offset of that entry if it is large, otherwise -1. */
-  int offsetOfLarge(long index) {
+  /** The segment and offset of a large entry, as in {@link LogStore#locate}; otherwise -1. */
+  long locate(long index) {
     int point = pointOf(index);
-    return keys[point] == largeKey(index) ? offsets[point] : -1;
+    return keys[point] == largeKey(index) ? (segment << 32) | offsets[point] : -1;
   }
 
   long meanEntryBytes() {

@@ -60,8 +60,7 @@ final class LogIndex {
   /** See {@link LogStore#locate}. */
   synchronized long locate(LogPosition position) {
     EntryRun run = runOf(position.index(), position.term());
-    int offset = run == null ? -1 : run.offsetOfLarge(position.index());
-    return run == null || offset < 0 ? -1 : (run.segment << 32) | offset;
+    return run == null ? -1 : run.locate(position.index());
   }
 
   /** See {@link EntryRun#slice}. Null unless the span's first entry is durable in this log. */

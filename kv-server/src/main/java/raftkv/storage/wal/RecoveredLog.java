@@ -104,6 +104,11 @@ public final class RecoveredLog {
     return Math.min(state.commitIndex(), base.index() + entries.size());
   }
 
+  /** See {@link LogStore#locate}. */
+  public long locate(LogPosition position) {
+    return writer.index().locate(position);
+  }
+
   /** What the recovery did. */
   public Facts facts() {
     return facts;

@@ -8,6 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
+import raftkv.storage.DataDirectory;
 import raftkv.storage.FileAccess;
 
 /**
@@ -16,7 +17,7 @@ import raftkv.storage.FileAccess;
  * without that commit it deletes them.
  */
 final class RepairFiles {
-  private static final String PREFIX = "repair-";
+  private static final String PREFIX = DataDirectory.REPAIR_PREFIX;
   private static final Pattern STAGED =
       Pattern.compile(PREFIX + "([0-9]{1,18})-([0-9]{1,18})\\.staged");
   private static final Pattern FETCHED = Pattern.compile(PREFIX + "[0-9]+\\.fetched");

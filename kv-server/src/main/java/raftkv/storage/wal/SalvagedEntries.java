@@ -9,6 +9,7 @@ import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.LogFragments;
 import raftkv.raft.LogEntry;
+import raftkv.raft.LogPosition;
 import raftkv.raft.LogSpan;
 
 /**
@@ -66,10 +67,20 @@ final class SalvagedEntries implements LogFragments.Store {
     return reader.read(span, maxBytes);
   }
 
+  synchronized long locate(LogPosition position) {
+    EntryRun run = runOf(position.index(), position.term());
+    return run == null ? -1 : run.locate(position.index());
+  }
+
   private @Nullable EntryRun slice(LogSpan span, int maxBytes) {
+    EntryRun run = runOf(span.firstIndex(), span.term());
+    return run == null ? null : run.slice(span, maxBytes);
+  }
+
+  private @Nullable EntryRun runOf(long index, long term) {
     for (int i = runs.size() - 1; i >= 0; i--) {
-      if (runs.get(i).contains(span.firstIndex(), span.term())) {
-        return runs.get(i).slice(span, maxBytes);
+      if (runs.get(i).contains(index, term)) {
+        return runs.get(i);
       }
     }
     return null;

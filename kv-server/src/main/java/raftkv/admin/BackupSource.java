@@ -1,0 +1,63 @@
+package raftkv.admin;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.BiConsumer;
+import raftkv.ports.Disk;
+import raftkv.ports.ExitCode;
+import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueHandle;
+import raftkv.raft.Check;
+import raftkv.raft.LogPosition;
+import raftkv.state.KvStateMachine;
+import raftkv.state.image.KvStateReader;
+import raftkv.state.model.KvEntry;
+import raftkv.storage.snapshot.BackupFile;
+
+/**
+ * A backup file. The first pass verifies it and builds the index; the second streams its values.
+ */
+record BackupSource(
+    KvStateMachine machine, LogPosition last, Disk disk, String name, long sizeBytes)
+    implements RestoreSource {
+  static BackupSource read(Path source, Progress progress) throws IOException {
+    Path file = source.toAbsolutePath().normalize();
+    Path directory = file.getParent();
+    if (directory == null || !Files.isRegularFile(file)) {
+      throw new StorageFailure(
+          ExitCode.UNAVAILABLE, source + " is not a regular file: save the backup to one first");
+    }
+    Disk disk = progress.reading(directory);
+    String name = String.valueOf(file.getFileName());
+    progress.begin("verifying the backup", Files.size(file));
+    BackupFile.Contents contents = BackupFile.read(disk, name, KvStateReader.indexing());
+    KvStateMachine machine = new KvStateMachine();
+    machine.restore(contents.image());
+    return new BackupSource(
+        machine, contents.file().meta().lastIncluded(), disk, name, Files.size(file));
+  }
+
+  @Override
+  public boolean isLost(KvEntry entry) {
+    return false;
+  }
+
+  @Override
+  public void copyValues(BiConsumer<ValueHandle, byte[]> target, Progress progress) {
+    progress.begin("copying values", sizeBytes);
+    BackupFile.read(disk, name, KvStateReader.reporting(entry -> copy(entry, target)));
+  }
+
+  private void copy(KvEntry read, BiConsumer<ValueHandle, byte[]> target) {
+    KvEntry kept = read.handle() == null ? null : machine.get(read.key());
+    if (kept != null && kept.equals(read)) {
+      target.accept(Check.present(kept.handle(), "the value is large"), read.valueArray());
+    }
+  }
+
+  @Override
+  public void close() {
+    // Each pass closes the file.
+  }
+}

@@ -1,0 +1,199 @@
+package raftkv.admin;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import raftkv.ports.ExitCode;
+import raftkv.ports.Fence;
+import raftkv.ports.LogFragments;
+import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueUnavailable;
+import raftkv.raft.Bytes;
+import raftkv.raft.LogEntry;
+import raftkv.raft.LogPosition;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.KvEntry;
+import raftkv.storage.DataDirectory;
+import raftkv.storage.FileFenceStore;
+import raftkv.storage.OverlayDisk;
+import raftkv.storage.wal.DamagedLog;
+import raftkv.storage.wal.LogRecovery;
+import raftkv.storage.wal.RecoveredLog;
+import raftkv.storage.wal.WalConfig;
+
+/** The data directory of a stopped node: its newest valid snapshot, and the log after it. */
+final class DirectorySource implements RestoreSource {
+  private static final String REMEDY =
+      "; use another node's directory, or salvage the rest with " + RestoreRequest.SKIP_DAMAGED;
+
+  private final DataDirectory directory;
+  private final boolean skipDamaged;
+  private final Consumer<String> notes;
+  private final Replay replay;
+
+  private DirectorySource(DataDirectory directory, boolean skipDamaged, Consumer<String> notes) {
+    this.directory = directory;
+    this.skipDamaged = skipDamaged;
+    this.notes = notes;
+    this.replay = new Replay(directory, skipDamaged, notes);
+  }
+
+  static DirectorySource read(
+      Path source,
+      boolean uncommitted,
+      boolean skipDamaged,
+      Progress progress,
+      Consumer<String> notes) {
+    OverlayDisk disk = new OverlayDisk(progress.reading(source));
+    Fence fence = FileFenceStore.find(disk);
+    if (fence != null) {
+      throw new StorageFailure(
+          ExitCode.DAMAGED,
+          source + " has a state that differs from the majority's since index " + fence.index());
+    }
+    DataDirectory opened = DataDirectory.open(disk, ownerOf(source, disk).node(), notes);
+    progress.begin("loading the index", 0);
+    DirectorySource state = new DirectorySource(opened, skipDamaged, notes);
+    progress.begin("replaying the log", 0);
+    state.applyLog(uncommitted);
+    if (state.last().isZero()) {
+      throw new StorageFailure(ExitCode.IDENTITY, "nothing in this directory is committed");
+    }
+    return state;
+  }
+
+  private static DataDirectory.Owner ownerOf(Path source, OverlayDisk disk) {
+    DataDirectory.Owner owner;
+    try {
+      owner = DataDirectory.ownerOf(disk);
+    } catch (IOException unreadable) {
+      throw new StorageFailure(
+          ExitCode.UNAVAILABLE, source + " cannot be read: " + unreadable.getMessage());
+    }
+    if (owner == null || owner.cluster() == null) {
+      throw new StorageFailure(
+          ExitCode.IDENTITY, source + " is not the data directory of a member of a cluster");
+    }
+    return owner;
+  }
+
+  private void applyLog(boolean uncommitted) {
+    RecoveredLog log;
+    try {
+      log = LogRecovery.recover(directory, WalConfig.DEFAULT, notes);
+      log.checkReaches(replay.snapshot());
+    } catch (StorageFailure failure) {
+      if (failure.exitCode() != ExitCode.DAMAGED) {
+        throw failure;
+      }
+      requireSkipping(failure);
+      notes.accept("warning: acknowledged writes may be missing: " + failure.getMessage());
+      DamagedLog damaged = DamagedLog.examine(directory, WalConfig.DEFAULT, replay.snapshot());
+      LogFragments intact = damaged.fragments();
+      long end = intact.last().index();
+      apply(intact.entries(), damaged::locate, uncommitted ? end : intact.commitIndex(), end);
+      return;
+    }
+    long end = log.entries().last().index();
+    apply(
+        log.entries().after(last().index() - 1),
+        log::locate,
+        uncommitted ? end : log.commitIndex(),
+        end);
+  }
+
+  private void requireSkipping(Exception damage) {
+    if (!skipDamaged) {
+      throw new StorageFailure(ExitCode.DAMAGED, damage.getMessage() + REMEDY, damage);
+    }
+  }
+
+  private void apply(
+      Iterable<LogEntry> log, ToLongFunction<LogPosition> locations, long limit, long end) {
+    try {
+      replay.apply(log, locations, limit);
+      if (last().index() < limit) {
+        warnLeftOut(
+            end,
+            "may include acknowledged writes, because the first of them is lost or does not continue the snapshot");
+      } else {
+        warnLeftOut(
+            end,
+            "are not known to be committed but may include acknowledged writes; to keep them, restore every member with "
+                + RestoreRequest.UNCOMMITTED);
+      }
+    } catch (Replay.Blocked blocked) {
+      requireSkipping(blocked);
+      warnLeftOut(end, "may include acknowledged writes, because " + blocked.getMessage());
+    }
+  }
+
+  private void warnLeftOut(long end, String reason) {
+    long first = last().index() + 1;
+    if (first <= end) {
+      notes.accept("warning: left out: entries " + first + " to " + end + ", which " + reason);
+    }
+  }
+
+  @Override
+  public KvStateMachine machine() {
+    return replay.machine();
+  }
+
+  @Override
+  public LogPosition last() {
+    return replay.last();
+  }
+
+  @Override
+  public boolean isLost(KvEntry entry) {
+    ValueHandle handle = entry.handle();
+    try {
+      return skipDamaged
+          && handle != null
+          && !entry.hasValue(Bytes.wrap(directory.values().read(handle)));
+    } catch (ValueUnavailable failure) {
+      Replay.requireDamage(failure);
+      return true;
+    }
+  }
+
+  @Override
+  public void copyValues(BiConsumer<ValueHandle, byte[]> target, Progress progress) {
+    progress.begin("copying values", machine().storedValueBytes());
+    machine()
+        .now()
+        .scan(
+            entry -> {
+              ValueHandle handle = entry.handle();
+              if (handle != null) {
+                target.accept(handle, valueOf(entry, handle));
+              }
+              return true;
+            });
+  }
+
+  private byte[] valueOf(KvEntry entry, ValueHandle handle) {
+    try {
+      byte[] value = directory.values().read(handle);
+      if (!entry.hasValue(Bytes.wrap(value))) {
+        throw new ValueUnavailable("the value does not match its entry's hash", true);
+      }
+      return value;
+    } catch (ValueUnavailable failure) {
+      Replay.requireDamage(failure);
+      throw new StorageFailure(
+          ExitCode.DAMAGED,
+          "key " + Printer.printable(entry.keyText()) + ": " + failure.getMessage() + REMEDY,
+          failure);
+    }
+  }
+
+  @Override
+  public void close() {
+    directory.close();
+  }
+}

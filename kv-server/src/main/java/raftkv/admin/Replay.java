@@ -1,0 +1,136 @@
+package raftkv.admin;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.ExitCode;
+import raftkv.ports.LogStore;
+import raftkv.ports.SnapshotFile;
+import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueScope;
+import raftkv.ports.ValueUnavailable;
+import raftkv.ports.ValuesNotLoaded;
+import raftkv.raft.LogEntry;
+import raftkv.raft.LogPosition;
+import raftkv.raft.SnapshotMeta;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.CommandCodec;
+import raftkv.storage.DataDirectory;
+import raftkv.storage.snapshot.FileSnapshotStore;
+import raftkv.storage.snapshot.SnapshotRecovery;
+import raftkv.storage.values.ValueFiles;
+
+/** Rebuilds the state of a data directory as a node would, leaving large values on disk. */
+final class Replay {
+  private static final int OPEN_FILES = 128;
+
+  private final KvStateMachine machine = new KvStateMachine();
+  private final ValueFiles values;
+  private final @Nullable SnapshotMeta snapshot;
+  private final boolean salvaging;
+  private LogPosition last;
+
+  /** An entry cannot be applied without a damaged value. The state is that before the entry. */
+  static final class Blocked extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    Blocked(LogEntry entry, ValueUnavailable cause) {
+      super("entry " + entry.index() + " needs a damaged value: " + cause.getMessage(), cause);
+    }
+  }
+
+  /**
+   * Loads the newest valid snapshot.
+   *
+   * @param salvaging whether commands may get {@link StandIns} for damaged values
+   */
+  Replay(DataDirectory directory, boolean salvaging, Consumer<String> warnings) {
+    SnapshotRecovery.Found found =
+        SnapshotRecovery.recover(
+            directory, new FileSnapshotStore.Readers(machine::reader, machine::checker), warnings);
+    SnapshotFile newest = found.newest();
+    this.values = directory.values();
+    this.salvaging = salvaging;
+    this.snapshot = newest == null ? null : newest.meta();
+    this.last = snapshot == null ? LogPosition.ZERO : snapshot.lastIncluded();
+    if (found.image() != null) {
+      machine.restore(found.image());
+    }
+    values.configure(values.fileBytes(), OPEN_FILES);
+  }
+
+  KvStateMachine machine() {
+    return machine;
+  }
+
+  @Nullable SnapshotMeta snapshot() {
+    return snapshot;
+  }
+
+  /** The position of the last applied entry. */
+  LogPosition last() {
+    return last;
+  }
+
+  /**
+   * Applies the entries that continue the state, up to an index.
+   *
+   * @param locations works like {@link LogStore#locate}
+   */
+  void apply(Iterable<LogEntry> log, ToLongFunction<LogPosition> locations, long throughIndex)
+      throws Blocked {
+    for (LogEntry entry : log) {
+      // A snapshot from a peer replaces a log that conflicts with it (safety rule 6.6).
+      boolean conflicts = entry.index() == last.index() && entry.term() != last.term();
+      if (conflicts || entry.index() > Math.min(throughIndex, last.index() + 1)) {
+        return;
+      }
+      if (entry.index() > last.index()) {
+        apply(entry);
+        last = entry.position();
+        machine.valueCache().place(locations);
+        machine.valueCache().trim(0);
+      }
+    }
+  }
+
+  /** Each attempt loads more values, and the replicated limits bound what one command reads. */
+  private void apply(LogEntry entry) throws Blocked {
+    Map<ValueHandle, byte[]> loaded = new HashMap<>();
+    while (machine.appliedIndex() < entry.index()) {
+      try {
+        ValueScope.run(loaded::get, () -> machine.apply(entry));
+      } catch (ValuesNotLoaded missing) {
+        for (ValueHandle handle : missing.handles()) {
+          loaded.put(handle, load(handle, entry));
+        }
+      }
+    }
+  }
+
+  private byte[] load(ValueHandle handle, LogEntry entry) throws Blocked {
+    try {
+      return values.read(handle);
+    } catch (ValueUnavailable failure) {
+      requireDamage(failure);
+      byte[] standIn =
+          salvaging
+              ? StandIns.find(handle, CommandCodec.decode(entry.body()), machine.now())
+              : null;
+      if (standIn == null) {
+        throw new Blocked(entry, failure);
+      }
+      return standIn;
+    }
+  }
+
+  /** Ends the tool if the value may be intact, for example in a file without read permission. */
+  static void requireDamage(ValueUnavailable failure) {
+    if (!failure.isDamaged()) {
+      throw new StorageFailure(ExitCode.UNAVAILABLE, String.valueOf(failure.getMessage()), failure);
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package raftkv.admin;
+
+import java.util.function.Consumer;
+import raftkv.ports.StateHash;
+import raftkv.ports.StateReader;
+import raftkv.ports.ValueHandle;
+import raftkv.state.image.NewBeginning;
+import raftkv.state.model.KvEntry;
+import raftkv.state.store.HashSum;
+
+/**
+ * Sees each entry of the source once: decides whether it is restored, and reports those that are
+ * not.
+ */
+final class RestoreSelection {
+  private static final int LISTED_LEASED_KEYS = 20;
+
+  /** What a checkpoint adds to a key and its value or handle, rounded up. */
+  private static final int ITEM_BYTES = 40;
+
+  private final RestoreSource source;
+  private final Consumer<String> notes;
+  private final HashSum hash = new HashSum();
+  private final StringBuilder leasedKeys = new StringBuilder();
+  private long leased;
+  private long lost;
+  private long valueBytes;
+  private long diskBytes;
+
+  RestoreSelection(RestoreSource source, Consumer<String> notes) {
+    this.source = source;
+    this.notes = notes;
+  }
+
+  boolean select(KvEntry entry) {
+    if (!NewBeginning.keeps(entry)) {
+      if (++leased <= LISTED_LEASED_KEYS) {
+        leasedKeys.append("\n  ").append(Printer.printable(entry.keyText()));
+      }
+      return false;
+    }
+    if (source.isLost(entry)) {
+      lost++;
+      hash.add(entry);
+      notes.accept("lost key: " + Printer.printable(entry.keyText()));
+      return false;
+    }
+    diskBytes += ITEM_BYTES + entry.sizeBytes();
+    if (entry.handle() != null && source.machine().level() >= ValueHandle.FIRST_LEVEL) {
+      valueBytes += entry.valueLength();
+      diskBytes += StateReader.HANDLE_BYTES;
+    }
+    return true;
+  }
+
+  void printSummary() {
+    if (leased > 0) {
+      long unlisted = leased - LISTED_LEASED_KEYS;
+      notes.accept(
+          "warning: keys with a lease or TTL are not restored; dropping "
+              + (leased + ":" + leasedKeys)
+              + (unlisted > 0 ? "\n  and " + unlisted + " more" : ""));
+    }
+    if (lost > 0) {
+      notes.accept("warning: keys lost to damaged values: " + lost);
+    }
+  }
+
+  /**
+   * Mixes the lost keys into the source's hash: members that lost different ones must not form one
+   * cluster.
+   */
+  StateHash fingerprint(StateHash ofSource) {
+    StateHash ofLost = hash.value();
+    return new StateHash(ofSource.high() ^ ofLost.high(), ofSource.low() ^ ofLost.low());
+  }
+
+  /** The size of the values that go to value files. */
+  long valueBytes() {
+    return valueBytes;
+  }
+
+  /** The size of the value files and the checkpoint. */
+  long diskBytes() {
+    return diskBytes;
+  }
+}

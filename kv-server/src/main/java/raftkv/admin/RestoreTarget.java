@@ -1,0 +1,176 @@
+package raftkv.admin;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import raftkv.ports.Disk;
+import raftkv.ports.ExitCode;
+import raftkv.ports.StateCapture;
+import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueHandle;
+import raftkv.raft.Bytes;
+import raftkv.raft.Check;
+import raftkv.raft.ClusterId;
+import raftkv.raft.HardState;
+import raftkv.raft.LogPosition;
+import raftkv.raft.Membership;
+import raftkv.state.KvStateMachine;
+import raftkv.storage.DataDirectory;
+import raftkv.storage.IoCause;
+import raftkv.storage.QuietCleanup;
+import raftkv.storage.Shortages;
+import raftkv.storage.snapshot.BackupFile;
+import raftkv.storage.values.ValueWriter;
+import raftkv.storage.wal.RestoredLog;
+import raftkv.storage.wal.WalConfig;
+
+/**
+ * The directory that a restore writes. A failure or a signal removes what was written. After a
+ * crash the files remain, but no node starts from them, because the identity is written last.
+ */
+final class RestoreTarget implements AutoCloseable {
+  private static final long CLEANUP_SECONDS = 60;
+
+  private final Path path;
+  private final boolean existed;
+  private final DataDirectory directory;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Thread onSignal = new Thread(this::cancel, "restore-cleanup");
+  private volatile boolean cancelled;
+  private long copiedBytes;
+  private boolean complete;
+
+  /** Creates and locks the directory. */
+  RestoreTarget(RestoreRequest request, ClusterId cluster, Function<Path, Disk> disks)
+      throws IOException, RestoreRequest.Wrong {
+    // Reading the source may have taken minutes, and only this run's files may be removed.
+    check(request);
+    path = request.directory();
+    existed = Files.exists(path);
+    directory = DataDirectory.claim(disks.apply(path), request.self(), cluster);
+    Runtime.getRuntime().addShutdownHook(onSignal);
+  }
+
+  /** Checks that the directory is absent or empty. */
+  static void check(RestoreRequest request) throws IOException, RestoreRequest.Wrong {
+    Path path = request.directory();
+    if (!Files.exists(path)) {
+      return;
+    }
+    if (!Files.isDirectory(path)) {
+      throw new RestoreRequest.Wrong("--data-dir " + path + " is not a directory");
+    }
+    try (Stream<Path> files = Files.list(path)) {
+      if (files.anyMatch(file -> !file.endsWith("lost+found"))) {
+        throw new RestoreRequest.Wrong("--data-dir " + path + " is not empty");
+      }
+    }
+  }
+
+  /** Writes values, checkpoint, log and identity, each durable before the next. */
+  void write(RestoreSource source, RestoreSelection selection, Progress progress)
+      throws IOException {
+    requireSpace(selection.diskBytes() + WalConfig.DEFAULT.segmentSizeBytes());
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
+    KvStateMachine machine = source.machine();
+    StateCapture state = machine.captureState();
+    long term = source.last().term();
+    try (ValueWriter values = new ValueWriter(directory.values())) {
+      if (selection.valueBytes() > 0) {
+        source.copyValues((handle, value) -> store(values, handle, value), progress);
+        values.sync();
+      }
+      if (copiedBytes != selection.valueBytes()) {
+        throw new StorageFailure(ExitCode.UNAVAILABLE, "the source changed while it was read");
+      }
+      progress.begin("writing the index", 0);
+      BackupFile.write(
+          directory.values(),
+          state,
+          term,
+          machine::checker,
+          () -> {
+            stopIfCancelled();
+            progress.advance(0);
+          });
+    }
+    Membership.Named self =
+        Check.present(state.membership().named(directory.node()), "a restored node is a member");
+    RestoredLog.write(
+        directory,
+        new HardState(term, null, self.incarnation(), false),
+        new LogPosition(state.index(), term));
+    stopIfCancelled();
+    directory.complete();
+    complete = true;
+  }
+
+  private void requireSpace(long bytes) {
+    long free = directory.disk().freeSpaceBytes();
+    if (free < bytes) {
+      throw new StorageFailure(
+          ExitCode.UNAVAILABLE,
+          "not enough disk space for "
+              + path
+              + (": "
+                  + Progress.megabytes(bytes)
+                  + " needed, "
+                  + Progress.megabytes(free)
+                  + " free"));
+    }
+  }
+
+  private void store(ValueWriter values, ValueHandle handle, byte[] value) {
+    stopIfCancelled();
+    try {
+      handle.move(handle.location(), values.append(Bytes.wrap(value)));
+      copiedBytes += value.length;
+    } catch (IOException e) {
+      throw new StorageFailure(
+          Shortages.of(e) == null ? ExitCode.WRITE_FAILED : ExitCode.UNAVAILABLE,
+          "cannot write to " + path + ": " + IoCause.of(e),
+          e);
+    }
+  }
+
+  private void stopIfCancelled() {
+    if (cancelled) {
+      throw new StorageFailure(ExitCode.UNAVAILABLE, "interrupted: nothing was restored");
+    }
+  }
+
+  /** Delays the exit until the writing thread has cleaned up. */
+  private void cancel() {
+    cancelled = true;
+    QuietCleanup.close(() -> closed.await(CLEANUP_SECONDS, TimeUnit.SECONDS));
+  }
+
+  @Override
+  public void close() throws IOException {
+    try (directory) {
+      if (!complete) {
+        remove();
+      }
+    } finally {
+      closed.countDown();
+      QuietCleanup.close(() -> Runtime.getRuntime().removeShutdownHook(onSignal));
+    }
+  }
+
+  /** In name order, the identity goes before the data. */
+  private void remove() throws IOException {
+    for (String name : directory.disk().list()) {
+      if (DataDirectory.isNodeFile(name)) {
+        directory.disk().delete(name);
+      }
+    }
+    if (!existed) {
+      Files.delete(path);
+    }
+  }
+}
