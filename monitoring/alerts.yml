@@ -55,6 +55,17 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The store of {{ $labels.instance }} is full: delete keys, or raise KV_HEAP"
+      - alert: RaftkvValuesDamaged
+        expr: raftkv_values_damaged > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot repair {{ $value }} damaged values: see its log"
+      - alert: RaftkvValuesRepaired
+        expr: increase(raftkv_values_repaired_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired damaged values: check its disk"
       - alert: RaftkvCertificateEnds
         expr: raftkv_certificate_end_seconds - time() < 30 * 86400
         labels: {severity: warning}

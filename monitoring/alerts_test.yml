@@ -135,3 +135,20 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
             exp_annotations: {summary: "kv1:9101 has 900 clients, and will refuse more soon"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_values_damaged{instance="kv1:9101",job="raftkv"}', values: '0x4 3x10 0x10'}
+      - {series: 'raftkv_values_repaired_total{instance="kv1:9101",job="raftkv"}', values: '0x15 3x80'}
+    alert_rule_test:
+      - {eval_time: 7m, alertname: RaftkvValuesDamaged, exp_alerts: []}
+      - eval_time: 12m
+        alertname: RaftkvValuesDamaged
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "critical"}
+            exp_annotations: {summary: "kv1:9101 cannot repair 3 damaged values: see its log"}
+      - eval_time: 20m
+        alertname: RaftkvValuesRepaired
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "kv1:9101 has repaired damaged values: check its disk"}
+      - {eval_time: 90m, alertname: RaftkvValuesRepaired, exp_alerts: []}

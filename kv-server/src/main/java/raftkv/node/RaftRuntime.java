@@ -23,8 +23,7 @@ import raftkv.node.turn.LatenessWatch;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TurnClock;
-import raftkv.node.values.ApplyLoader;
-import raftkv.node.values.ValueUpkeep;
+import raftkv.node.values.Values;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.EventLoop;
 import raftkv.ports.ExitCode;
@@ -78,8 +77,7 @@ public final class RaftRuntime {
   private final AfterTurn afterTurn;
   private final Leases leases;
   private final LimitMonitor limits;
-  private final ApplyLoader loader;
-  private final ValueUpkeep values;
+  private final Values values;
   private final Requests requests;
 
   private long persistedTicket;
@@ -107,8 +105,7 @@ public final class RaftRuntime {
     this.capacityWatch = new CapacityWatch(context, ports.log());
     this.replicas = new ReplicaCheck(context, ports, ring, inbox, this::onDiverged);
     this.snapshots = new Snapshots(context, ports, inbox, replicas, routers);
-    this.loader = new ApplyLoader(context, ports, inbox);
-    this.values = new ValueUpkeep(context, ports, snapshots.own);
+    this.values = new Values(context, ports, inbox, snapshots, replicas);
     this.level = new StateLevel(context, ports);
     level.scan(log);
     this.stopping = new StopSequence(context, routers);
@@ -118,7 +115,7 @@ public final class RaftRuntime {
         new StatusReport(
             context,
             ports,
-            new StatusReport.Monitors(diskWatch, turnClock, limits),
+            new StatusReport.Monitors(diskWatch, turnClock, limits, values),
             snapshots,
             level,
             notices.leaders);
@@ -218,7 +215,6 @@ public final class RaftRuntime {
     }
     routers.watchLeadership();
     leases.advance();
-    loader.check();
     snapshots.watch();
     level.watch();
     limits.check();
@@ -305,6 +301,10 @@ public final class RaftRuntime {
       replicas.onStatement(peer, digest.index(), digest.hash());
     } else if (message instanceof PeerMessage.DigestWanted wanted) {
       replicas.onAsked(peer, wanted.index());
+    } else if (message instanceof PeerMessage.ValueRequest request) {
+      values.onRequest(peer, request);
+    } else if (message instanceof PeerMessage.ValueResponse response) {
+      values.onResponse(peer, response);
     } else {
       snapshots.sending.onWanted(peer, ((PeerMessage.SnapshotWanted) message).minIndex());
     }
@@ -335,7 +335,7 @@ public final class RaftRuntime {
     for (Notice notice : ready.notices()) {
       notices.write(notice);
     }
-    loader.withValues(() -> apply(ready.committed()));
+    values.loader.withValues(() -> apply(ready.committed()));
     for (ReadOutcome outcome : ready.reads()) {
       routers.reads.onOutcome(outcome);
     }
@@ -378,7 +378,7 @@ public final class RaftRuntime {
       try {
         answer = applyOne(entry);
       } catch (ValuesNotLoaded missing) {
-        loader.load(
+        values.loader.load(
             missing.handles(), committed.subList(committed.indexOf(entry), committed.size()));
         break;
       }

@@ -11,6 +11,7 @@ import raftkv.node.turn.DiskWatch;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TurnClock;
+import raftkv.node.values.Values;
 import raftkv.ports.Fence;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
@@ -29,7 +30,7 @@ final class StatusReport {
   private final long startedNanos;
 
   /** The parts that observe the node in each turn. */
-  record Monitors(DiskWatch disk, TurnClock turns, LimitMonitor limits) {}
+  record Monitors(DiskWatch disk, TurnClock turns, LimitMonitor limits, Values values) {}
 
   StatusReport(
       NodeContext context,
@@ -66,7 +67,8 @@ final class StatusReport {
         members(view),
         snapshots.status(),
         monitors.turns.status(),
-        monitors.limits.status());
+        monitors.limits.status(),
+        monitors.values.status());
   }
 
   /** Raises the level of the state as soon as all programs know it. */
@@ -97,6 +99,9 @@ final class StatusReport {
     if (context.doubt() != null) {
       return "diverged";
     }
+    if (context.applyStalls()) {
+      return "waiting for a value";
+    }
     if (ports.machine().appliedIndex() < context.replayTarget()) {
       return "recovering";
     }
@@ -107,6 +112,10 @@ final class StatusReport {
     if (!inContact) {
       return "no contact with the leader";
     }
+    return storageCondition();
+  }
+
+  private String storageCondition() {
     if (monitors.disk.isLate()) {
       return "disk hangs";
     }
@@ -114,7 +123,10 @@ final class StatusReport {
     if (shortage != null) {
       return shortage.condition();
     }
-    return monitors.limits.status().isFull() ? NodeStatus.STORE_FULL : "";
+    if (monitors.limits.status().isFull()) {
+      return NodeStatus.STORE_FULL;
+    }
+    return monitors.values.status().damaged() > 0 ? NodeStatus.VALUES_DAMAGED : "";
   }
 
   private List<NodeStatus.MemberStatus> members(NodeView view) {

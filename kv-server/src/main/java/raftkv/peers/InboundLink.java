@@ -101,6 +101,10 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
           deliver(MessageReader.leaseAsked(frame.getLeaseAsked()), frame.getSerializedSize());
       case LEASE_ANSWER ->
           deliver(MessageReader.leaseAnswer(frame.getLeaseAnswer()), frame.getSerializedSize());
+      case VALUE_REQUEST ->
+          deliver(ValueCodec.decode(frame.getValueRequest()), frame.getSerializedSize());
+      case VALUE_RESPONSE ->
+          deliver(ValueCodec.decode(frame.getValueResponse()), frame.getSerializedSize());
       case SNAPSHOT_WANTED ->
           deliver(
               MessageReader.snapshotWanted(frame.getSnapshotWanted()), frame.getSerializedSize());

@@ -52,6 +52,12 @@ final class MessageWriter {
     if (message instanceof PeerMessage.LeaseAnswer answer) {
       return frame.setLeaseAnswer(leaseAnswer(answer)).build();
     }
+    if (message instanceof PeerMessage.ValueRequest request) {
+      return frame.setValueRequest(ValueCodec.encode(request)).build();
+    }
+    if (message instanceof PeerMessage.ValueResponse response) {
+      return frame.setValueResponse(ValueCodec.encode(response)).build();
+    }
     if (message instanceof PeerMessage.SnapshotWanted wanted) {
       return frame
           .setSnapshotWanted(SnapshotWanted.newBuilder().setMinIndex(wanted.minIndex()))

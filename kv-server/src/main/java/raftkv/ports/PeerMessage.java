@@ -1,5 +1,7 @@
 package raftkv.ports;
 
+import java.util.List;
+import raftkv.raft.Bytes;
 import raftkv.raft.Envelope;
 
 /** A message on the stream between two nodes. */
@@ -25,4 +27,17 @@ public sealed interface PeerMessage {
    * Repeated until a snapshot arrives.
    */
   record SnapshotWanted(long minIndex) implements PeerMessage {}
+
+  /** Requests values whose copies on the sender's disk are damaged (ADR 60). Only from level 3. */
+  record ValueRequest(long id, List<ValueVersion> versions) implements PeerMessage {
+    /**
+     * A request is complete once its keys and values have this size, so a response fits a frame.
+     */
+    public static final int BATCH_BYTES = 512 << 10;
+
+    public static final int MAX_VERSIONS = BATCH_BYTES / ValueHandle.MIN_BYTES;
+  }
+
+  /** The requested values in order; empty where the sender has no intact copy. */
+  record ValueResponse(long id, List<Bytes> values) implements PeerMessage {}
 }

@@ -31,4 +31,9 @@ public interface StateCapture {
   default Iterator<List<ValueHandle>> valueHandles() {
     return Collections.emptyIterator();
   }
+
+  /** The values of {@link #valueHandles} by key and revision. */
+  default ValueIndex valueIndex() {
+    throw new UnsupportedOperationException("this state has no values on disk");
+  }
 }

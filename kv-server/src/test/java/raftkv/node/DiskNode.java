@@ -118,7 +118,7 @@ final class DiskNode {
     runtime.start();
   }
 
-  private static WalTimer timer(VirtualTime.Loop on) {
+  static WalTimer timer(VirtualTime.Loop on) {
     return new WalTimer() {
       @Override
       public long nowNanos() {

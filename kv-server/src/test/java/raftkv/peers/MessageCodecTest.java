@@ -9,6 +9,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
+import raftkv.ports.ValueVersion;
 import raftkv.proto.raft.v1.CoreMessage;
 import raftkv.proto.raft.v1.ExchangeRequest;
 import raftkv.proto.raft.v1.Standing;
@@ -103,6 +105,8 @@ class MessageCodecTest {
             PeerMessage.DigestWanted.class,
             PeerMessage.LeaseAsked.class,
             PeerMessage.LeaseAnswer.class,
+            PeerMessage.ValueRequest.class,
+            PeerMessage.ValueResponse.class,
             PeerMessage.SnapshotWanted.class);
   }
 
@@ -125,6 +129,23 @@ class MessageCodecTest {
 
     assertThat(MessageReader.digestWanted(first.getDigestWanted())).isEqualTo(digest);
     assertThat(MessageReader.snapshotWanted(second.getSnapshotWanted())).isEqualTo(snapshot);
+  }
+
+  @Test
+  void valueMessagesRoundTripUpToTheirLimit() {
+    Bytes bytes = Bytes.wrap(new byte[] {1, 2});
+    int limit = PeerMessage.ValueRequest.MAX_VERSIONS;
+    var request =
+        new PeerMessage.ValueRequest(5, Collections.nCopies(limit, new ValueVersion(bytes, 7)));
+    var response = new PeerMessage.ValueResponse(5, List.of(Bytes.EMPTY, bytes));
+
+    var sent = travel(MessageWriter.frame(request)).getValueRequest();
+    var tooLong = sent.toBuilder().addVersions(sent.getVersions(0)).build();
+
+    assertThat(ValueCodec.decode(sent)).isEqualTo(request);
+    assertThat(ValueCodec.decode(travel(MessageWriter.frame(response)).getValueResponse()))
+        .isEqualTo(response);
+    assertThatThrownBy(() -> ValueCodec.decode(tooLong)).isInstanceOf(BadPeerMessage.class);
   }
 
   @Test

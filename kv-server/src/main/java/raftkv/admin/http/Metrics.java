@@ -30,6 +30,7 @@ public record Metrics(CallMetrics calls, DurationHistogram forces, LongSupplier 
       addMembers(text, facts.status());
       addData(text, facts);
       addLog(text, facts.status());
+      addValues(text, facts.status().values());
     }
     text.histogram("raftkv_disk_force_seconds", "Time to make written bytes durable.")
         .durations(forces)
@@ -139,6 +140,19 @@ public record Metrics(CallMetrics calls, DurationHistogram forces, LongSupplier 
         .value(status.turns().totalNanos() / NANOS);
     text.counter("raftkv_loop_slow_turns_total", "Turns of more than 50 ms.")
         .value(status.turns().slowTurns());
+  }
+
+  private static void addValues(PrometheusText text, NodeStatus.ValueStatus values) {
+    text.gauge("raftkv_value_file_bytes", "Size of the value files, without the WAL.")
+        .value(values.fileBytes());
+    text.gauge("raftkv_values_damaged", "Values that are damaged on disk and not repaired yet.")
+        .value(values.damaged());
+    text.counter("raftkv_values_repaired_total", "Damaged values replaced with an intact copy.")
+        .value(values.repaired());
+    text.counter("raftkv_scrubbed_bytes_total", "Size of the values that the scrub has checked.")
+        .value(values.scrubbedBytes());
+    text.counter("raftkv_scrubs_total", "Completed scrubs of all values on disk.")
+        .value(values.scrubs());
   }
 
   private void addCalls(PrometheusText text) {

@@ -19,8 +19,8 @@ import raftkv.raft.NodeView;
  *     program knows a newer one; else empty
  * @param condition empty if the node is healthy, else its problem: "forming: waiting for members 2,
  *     3", "no leader", "no contact with the leader", "fenced", "diverged", "stopping", "disk
- *     hangs", "disk full" or another {@link Shortage}, "store is full", "recovering", "comparing
- *     its state"
+ *     hangs", "disk full" or another {@link Shortage}, "store is full", "values are damaged",
+ *     "waiting for a value", "recovering", "comparing its state"
  * @param fence the durable fence of this replica, or null
  * @param contactAgeNanos on the leader: the time since a majority was known to follow it; on other
  *     nodes: the time since the last message from the leader; -1 if there was none
@@ -30,6 +30,7 @@ import raftkv.raft.NodeView;
  * @param members all members in ascending order, this node included
  * @param snapshots the stored snapshots, and the log after them
  * @param turns statistics of the event loop
+ * @param values the large values on disk
  */
 public record NodeStatus(
     NodeId self,
@@ -45,7 +46,12 @@ public record NodeStatus(
     List<MemberStatus> members,
     SnapshotStatus snapshots,
     TurnStatus turns,
-    StoreStatus store) {
+    StoreStatus store,
+    ValueStatus values) {
+
+  /** The condition of a node that serves everything except some damaged values. */
+  public static final String VALUES_DAMAGED = "values are damaged";
+
   /** The condition of a node whose data has reached the cap on the index, or the quota. */
   public static final String STORE_FULL = "store is full";
 
@@ -62,7 +68,7 @@ public record NodeStatus(
    * still serves everything except new writes.
    */
   public boolean isServing() {
-    return condition.isEmpty() || isShort() || isOutOfSpace();
+    return condition.isEmpty() || isShort() || isOutOfSpace() || condition.equals(VALUES_DAMAGED);
   }
 
   /** Whether the store or the disk is full, so that only deletes are accepted. */
@@ -155,5 +161,19 @@ public record NodeStatus(
   public record StoreStatus(long maxIndexBytes, boolean isFull, long historyAgeNanos) {
     /** Before the state is loaded. */
     public static final StoreStatus UNKNOWN = new StoreStatus(0, false, 0);
+  }
+
+  /**
+   * The large values on disk. Totals count from startup.
+   *
+   * @param fileBytes the size of the value files, without the WAL
+   * @param damaged the number of values that are damaged and not repaired yet
+   * @param repaired the total number of repaired values
+   * @param scrubbedBytes the total size of the values that the scrub has checked
+   * @param scrubs the total number of complete scrubs
+   */
+  public record ValueStatus(
+      long fileBytes, long damaged, long repaired, long scrubbedBytes, long scrubs) {
+    public static final ValueStatus UNKNOWN = new ValueStatus(0, 0, 0, 0, 0);
   }
 }

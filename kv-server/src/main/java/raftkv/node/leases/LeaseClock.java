@@ -17,7 +17,7 @@ import raftkv.raft.RaftConfig;
 /**
  * Times all leases during one term of this leader, and proposes their expiry. It gives each lease
  * one election timeout more than its holder is told: too long is allowed, too short is not (safety
- * rule 10.3). Pauses of this process do not count.
+ * rule 10.3). Pauses of this process and of apply do not count.
  *
  * <p>Each turn and each log entry handles at most one batch of leases. Owned by the loop.
  */
@@ -206,6 +206,6 @@ final class LeaseClock {
   }
 
   private long nowMillis() {
-    return Math.floorDiv(context.awakeNanos(), MILLISECOND);
+    return Math.floorDiv(context.leaseNanos(), MILLISECOND);
   }
 }

@@ -130,7 +130,8 @@ final class RestoringRequests implements Requests {
         List.copyOf(members),
         new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
         new NodeStatus.TurnStatus(0, 0, 0, 0),
-        NodeStatus.StoreStatus.UNKNOWN);
+        NodeStatus.StoreStatus.UNKNOWN,
+        NodeStatus.ValueStatus.UNKNOWN);
   }
 
   private NodeView view() {

@@ -27,7 +27,8 @@ import raftkv.raft.SnapshotMeta;
 /**
  * Receives a snapshot from the leader. Stores its pieces, and when the snapshot is durable, gives
  * it to the core and the state machine. A fenced replica requests a snapshot, and accepts any after
- * which its log continues. Only this lifts the fence (safety rule 7.1). Owned by the loop; calls of
+ * which its log continues. Only this lifts the fence (safety rule 7.1). A replica that lacks a
+ * value for its next entry requests one that covers the entry (ADR 60). Owned by the loop; calls of
  * the transport on other threads are passed to the loop.
  */
 final class SnapshotReceiving {
@@ -51,6 +52,9 @@ final class SnapshotReceiving {
   /** Whether the snapshot replaces the state of a fenced replica. */
   private boolean heals;
 
+  /** The last entry that could not be applied because a value was lost. */
+  private long blockedIndex;
+
   SnapshotReceiving(
       NodeContext context,
       NodePorts ports,
@@ -66,16 +70,36 @@ final class SnapshotReceiving {
     this.routers = routers;
   }
 
-  /** Starts the timer that requests a snapshot while this replica is fenced. */
+  /** Starts the timer that requests a snapshot while this replica is fenced or blocked. */
   void start() {
     context.deadlines.at(context.now() + ASK_NANOS, this::maybeAsk);
   }
 
+  void skipBlockedEntry() {
+    blockedIndex = ports.machine().appliedIndex() + 1;
+  }
+
+  private boolean isBlocked() {
+    return context.awaitsValues() && blockedIndex == ports.machine().appliedIndex() + 1;
+  }
+
+  private boolean unblocks(long index) {
+    return isBlocked() && index >= blockedIndex;
+  }
+
+  /** Whether this node reaches the state at that index by applying its own log. */
+  private boolean reachesByLog(long index) {
+    return !context.isFenced() && index <= context.raft.commitIndex() && !unblocks(index);
+  }
+
   private void maybeAsk() {
     NodeId leader = context.raft.leader();
-    boolean needed = context.reportedFence() != null && arriving == null && !context.loadsState();
+    boolean needed =
+        (context.reportedFence() != null || isBlocked())
+            && arriving == null
+            && !context.loadsState();
     if (needed && leader != null && !leader.equals(context.self())) {
-      long minIndex = context.raft.logBase().index();
+      long minIndex = isBlocked() ? blockedIndex : context.raft.logBase().index();
       ports.transport().send(leader, new PeerMessage.SnapshotWanted(minIndex));
     }
     start();
@@ -93,7 +117,7 @@ final class SnapshotReceiving {
       return new SnapshotAnswer.Declined("stopping");
     } else if (term < context.raft.term()) {
       return new SnapshotAnswer.Declined("it is from an earlier term");
-    } else if (!fenced && index <= context.raft.commitIndex()) {
+    } else if (reachesByLog(index)) {
       return new SnapshotAnswer.Have();
     } else if (fenced && context.reportedFence() == null) {
       return new SnapshotAnswer.Declined("the fence is being written");
@@ -182,6 +206,8 @@ final class SnapshotReceiving {
     heals = context.reportedFence() != null;
     if (heals) {
       heals = context.raft.restoreFenced(arrival.from, arrival.term, meta);
+    } else if (unblocks(meta.lastIncluded().index())) {
+      context.raft.restoreFenced(arrival.from, arrival.term, meta);
     } else {
       context.raft.snapshotArrived(arrival.from, arrival.term, meta);
     }
@@ -316,7 +342,7 @@ final class SnapshotReceiving {
      */
     boolean isNeedless() {
       long index = file.meta().lastIncluded().index();
-      return !finishing && !context.isFenced() && index <= context.raft.commitIndex();
+      return !finishing && reachesByLog(index);
     }
 
     /**

@@ -87,6 +87,13 @@ public final class Snapshots {
     own.watch();
   }
 
+  /**
+   * Requests a snapshot that covers the next entry, which needs a value that no peer has any more.
+   */
+  public void skipBlockedEntry() {
+    receiving.skipBlockedEntry();
+  }
+
   public void onDiverged() {
     own.onDiverged();
   }

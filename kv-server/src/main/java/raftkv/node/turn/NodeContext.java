@@ -48,6 +48,8 @@ public final class NodeContext {
   private boolean applyLags;
   private boolean awaitsValues;
   private boolean loadsState;
+  private boolean applyStalls;
+  private final ApplyPauses applyPauses = new ApplyPauses();
   private boolean diskHangs;
   private boolean levelRises;
   private @Nullable Shortage shortage;
@@ -79,6 +81,7 @@ public final class NodeContext {
   public void tick(long now) {
     nowNanos = Math.max(nowNanos, now);
     pauses.onTurn(nowNanos);
+    applyPauses.advanceTo(awakeNanos());
   }
 
   /** The time at which the turn began. */
@@ -216,7 +219,7 @@ public final class NodeContext {
 
   public void awaitsValues(boolean waits) {
     awaitsValues = waits;
-    raft.pauseApply(isApplyPaused());
+    onPauseChanged();
   }
 
   /** Whether the state was released, and a worker loads that of a snapshot. */
@@ -226,7 +229,30 @@ public final class NodeContext {
 
   public void loadsState(boolean loads) {
     loadsState = loads;
+    onPauseChanged();
+  }
+
+  private void onPauseChanged() {
     raft.pauseApply(isApplyPaused());
+    applyPauses.paused(isApplyPaused());
+    updateAbilities();
+  }
+
+  /** Whether apply has waited for values for so long that another node should lead. */
+  public boolean applyStalls() {
+    return applyStalls;
+  }
+
+  public void applyStalls(boolean stalls) {
+    if (stalls != applyStalls) {
+      applyStalls = stalls;
+      updateAbilities();
+    }
+  }
+
+  /** The clock of leases. It stops while the process or apply is paused, as renewals do. */
+  public long leaseNanos() {
+    return awakeNanos() - applyPauses.totalNanos();
   }
 
   public boolean isApplyPaused() {
@@ -305,7 +331,8 @@ public final class NodeContext {
 
   /** Tells the core whether this node may lead, if that has changed. */
   public void updateAbilities() {
-    boolean healthy = !isFenced() && !diskHangs && !isShort() && !stopping;
+    boolean healthy =
+        !isFenced() && !diskHangs && !isShort() && !stopping && !loadsState && !applyStalls;
     Abilities now = new Abilities(healthy, healthy, !isShort());
     if (!now.equals(abilities)) {
       abilities = now;

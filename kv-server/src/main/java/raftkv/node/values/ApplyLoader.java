@@ -1,7 +1,7 @@
 package raftkv.node.values;
 
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -10,7 +10,6 @@ import java.util.Set;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
-import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.ValueHandle;
@@ -26,25 +25,36 @@ import raftkv.raft.LogEntry;
 public final class ApplyLoader {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final long PREFETCH_BYTES = 4 << 20;
+  private static final long WARNING_NANOS = 10_000_000_000L;
   private static final long RETRY_NANOS = 100_000_000L;
   private static final long HAND_OVER_NANOS = 1_000_000_000L;
 
   private final NodeContext context;
   private final NodePorts ports;
-  private final Inbox inbox;
+  private final ValueWorker worker;
 
   /** What one command may read, and one prefetch. The cache could evict these too early. */
-  private Map<ValueHandle, byte[]> loaded = new IdentityHashMap<>();
+  private Map<ValueHandle, byte[]> loaded = new HashMap<>();
+
+  /** The pause in progress. Results for an earlier one are ignored. */
+  private @Nullable Pause pause;
 
   private long blockedIndex;
   private long prefetchedThrough;
   private long handOverNanos;
-  private boolean warned;
+  private long nextWarningNanos = Long.MIN_VALUE;
 
-  public ApplyLoader(NodeContext context, NodePorts ports, Inbox inbox) {
+  private static final class Pause {
+    final Set<ValueHandle> missing = new LinkedHashSet<>();
+    boolean failed;
+  }
+
+  private record Read(Map<ValueHandle, byte[]> values, List<String> failures) {}
+
+  ApplyLoader(NodeContext context, NodePorts ports, ValueWorker worker) {
     this.context = context;
     this.ports = ports;
-    this.inbox = inbox;
+    this.worker = worker;
   }
 
   /** Runs a batch of apply with access to the loaded values. */
@@ -54,7 +64,7 @@ public final class ApplyLoader {
     } else {
       ValueScope.run(loaded::get, apply);
       if (ports.machine().appliedIndex() >= prefetchedThrough) {
-        loaded = new IdentityHashMap<>();
+        loaded = new HashMap<>();
       }
     }
   }
@@ -65,12 +75,15 @@ public final class ApplyLoader {
     if (unapplied.get(0).index() != blockedIndex) {
       blockedIndex = unapplied.get(0).index();
       handOverNanos = context.now() + HAND_OVER_NANOS;
-      warned = false;
-      loaded = new IdentityHashMap<>();
+
+      loaded = new HashMap<>();
       prefetch(unapplied, wanted);
     }
     context.awaitsValues(true);
-    ports.values().loader().execute(() -> read(wanted, missing));
+    Pause begun = new Pause();
+    begun.missing.addAll(missing);
+    pause = begun;
+    read(begun, List.copyOf(wanted));
   }
 
   /** One trip to the worker serves the following commands too. */
@@ -87,40 +100,82 @@ public final class ApplyLoader {
     }
   }
 
+  private void read(Pause during, List<ValueHandle> wanted) {
+    if (during.equals(pause)) {
+      worker.run(() -> readAll(wanted), result -> onRead(during, result));
+    }
+  }
+
   /** Runs on the worker. */
-  private void read(Set<ValueHandle> wanted, List<ValueHandle> missing) {
-    Map<ValueHandle, byte[]> values = new LinkedHashMap<>();
-    List<String> failures = new ArrayList<>();
+  private static Read readAll(List<ValueHandle> wanted) {
+    Read read = new Read(new LinkedHashMap<>(), new ArrayList<>());
     for (ValueHandle handle : wanted) {
       try {
-        values.put(handle, handle.bytes());
+        read.values.put(handle, handle.bytes());
       } catch (ValueUnavailable failure) {
-        failures.add(String.valueOf(failure.getMessage()));
+        read.failures.add(String.valueOf(failure.getMessage()));
       }
     }
-    String failure = values.keySet().containsAll(missing) ? null : failures.get(0);
-    inbox.onLoop(() -> onRead(values, failure));
+    return read;
   }
 
-  private void onRead(Map<ValueHandle, byte[]> values, @Nullable String failure) {
-    loaded.putAll(values);
-    if (failure == null) {
-      context.awaitsValues(false);
-    } else {
-      if (!warned) {
-        LOG.warn("apply waits at index {}: {} node={}", blockedIndex, failure, context.self());
+  private void onRead(Pause during, Read read) {
+    if (!during.equals(pause)) {
+      return;
+    }
+    loaded.putAll(read.values);
+    read.values.keySet().forEach(during.missing::remove);
+    if (during.missing.isEmpty()) {
+      resume();
+      return;
+    }
+    if (!during.failed && context.now() >= nextWarningNanos) {
+      nextWarningNanos = context.now() + WARNING_NANOS;
+      LOG.warn(
+          "apply waits at index {}: {} node={}",
+          blockedIndex,
+          read.failures.get(0),
+          context.self());
+    }
+    during.failed = true;
+    context.deadlines.at(
+        context.now() + RETRY_NANOS, () -> read(during, List.copyOf(during.missing)));
+  }
+
+  /** A copy of the values that apply waits for and that the disk has failed to return. */
+  Set<ValueHandle> unreadable() {
+    return pause != null && pause.failed ? Set.copyOf(pause.missing) : Set.of();
+  }
+
+  /** Takes a verified value from a peer, if apply waits for it. */
+  void supply(ValueHandle handle, byte[] value) {
+    if (pause != null && pause.missing.remove(handle)) {
+      loaded.put(handle, value);
+      if (pause.missing.isEmpty()) {
+        resume();
       }
-      warned = true;
-      context.deadlines.at(context.clock() + RETRY_NANOS, () -> context.awaitsValues(false));
     }
-    context.wake();
   }
 
-  /** Transfers leadership if apply has been paused for too long. Called once a turn. */
-  public void check() {
-    if (context.awaitsValues() && context.now() >= handOverNanos && context.raft.isLeader()) {
-      handOverNanos = context.now() + HAND_OVER_NANOS;
-      context.raft.transferLeadership(null);
+  /** Stops waiting for the values of a state that is being replaced. */
+  void reset() {
+    loaded = new HashMap<>();
+    blockedIndex = 0;
+    if (pause != null) {
+      resume();
     }
+  }
+
+  private void resume() {
+    pause = null;
+    context.awaitsValues(false);
+  }
+
+  /**
+   * Gives up leadership, and avoids it, while apply has been paused for too long. Called once a
+   * turn.
+   */
+  void check() {
+    context.applyStalls(pause != null && context.now() >= handOverNanos);
   }
 }

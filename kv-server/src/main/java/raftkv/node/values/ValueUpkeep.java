@@ -8,9 +8,9 @@ import raftkv.ports.ValueHandle;
 
 /**
  * Evicts values that have reached the disk, and requests the checkpoints that log growth would not
- * bring about: after an upgrade, and after large deletes or compactions. Owned by the loop.
+ * bring about: after large deletes or compactions. Owned by the loop.
  */
-public final class ValueUpkeep {
+final class ValueUpkeep {
   private static final int EVICTIONS_PER_TURN = 8_192;
 
   /** One checkpoint moves the values, and the next releases the files of its predecessor. */
@@ -19,20 +19,19 @@ public final class ValueUpkeep {
   private final NodeContext context;
   private final NodePorts ports;
   private final Snapshotter snapshotter;
-  private int level;
+
   private long checkNanos = Long.MIN_VALUE;
   private long lastGarbage;
   private int attemptsLeft = ATTEMPTS;
 
-  public ValueUpkeep(NodeContext context, NodePorts ports, Snapshotter snapshotter) {
+  ValueUpkeep(NodeContext context, NodePorts ports, Snapshotter snapshotter) {
     this.context = context;
     this.ports = ports;
     this.snapshotter = snapshotter;
-    this.level = ports.machine().level();
   }
 
   /** Called at the end of each turn, after watches have read the turn's values. */
-  public void check() {
+  void check() {
     ValueCache cache = ports.machine().valueCache();
     cache.place(ports.log());
     cache.trim(ports.valueCacheBytes());
@@ -47,23 +46,12 @@ public final class ValueUpkeep {
       }
       stored.evict();
     }
-    migrate();
+
     if (snapshotter.isBusy()) {
       checkNanos = context.now() + context.config.snapshots().retryNanos();
     } else if (context.now() >= checkNanos) {
       checkNanos = context.now() + context.config.snapshots().retryNanos();
       reclaim();
-    }
-  }
-
-  /** Values of an earlier level are only in memory until the first checkpoint. */
-  private void migrate() {
-    int before = level;
-    level = ports.machine().level();
-    if (before < ValueHandle.FIRST_LEVEL
-        && level >= ValueHandle.FIRST_LEVEL
-        && ports.machine().storedValueBytes() > 0) {
-      snapshotter.wantRewrite();
     }
   }
 

@@ -1,5 +1,6 @@
 /**
- * The node's side of values on disk: loading them for apply, and keeping memory and disk bounded.
+ * The node's side of values on disk: loading them for apply, repairing them, and keeping memory and
+ * disk bounded.
  */
 @NullMarked
 package raftkv.node.values;

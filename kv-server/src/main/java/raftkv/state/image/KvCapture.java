@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
 import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueIndex;
 import raftkv.raft.Bytes;
+import raftkv.raft.Check;
 import raftkv.raft.Membership;
 import raftkv.state.model.KvLimits;
 import raftkv.state.sessions.Session;
@@ -39,6 +41,11 @@ public record KvCapture(
   public Iterator<List<ValueHandle>> valueHandles() {
     return model == null || model.level() < ValueHandle.FIRST_LEVEL
         ? Collections.emptyIterator()
-        : new LargeEntries<>(entries, model.history(), (entry, handle) -> handle);
+        : new LargeEntries(entries, model.history()).handles();
+  }
+
+  @Override
+  public ValueIndex valueIndex() {
+    return new LargeEntries(entries, Check.present(model, "the state has a history").history());
   }
 }

@@ -29,6 +29,9 @@ public final class ValueFiles {
   private final OpenFiles open = new OpenFiles(this::openFile);
   private final AtomicLong totalBytes = new AtomicLong();
 
+  /** The id of the newest segment that the log has dropped since startup. */
+  private final AtomicLong lastDropped = new AtomicLong();
+
   /** The size of each value file. Segments that the log still owns are not listed. */
   private final Map<Long, Long> sizes = new ConcurrentSkipListMap<>();
 
@@ -137,8 +140,7 @@ public final class ValueFiles {
     try {
       loan = open.borrow(ValueLocation.file(location));
     } catch (NoSuchFileException missing) {
-      throw unavailable(
-          location, "the file is missing", references.isNeeded(ValueLocation.file(location)));
+      throw unavailable(location, "the file is missing", shouldExist(ValueLocation.file(location)));
     } catch (IOException denied) {
       throw unavailable(location, IoCause.of(denied), false);
     }
@@ -154,6 +156,10 @@ public final class ValueFiles {
     } finally {
       open.giveBack(loan);
     }
+  }
+
+  private boolean shouldExist(long id) {
+    return references.isNeeded(id) || (id % 2 == 0 && id > lastDropped.get());
   }
 
   private ValueUnavailable unavailable(long location, String cause, boolean damaged) {
@@ -189,6 +195,7 @@ public final class ValueFiles {
    */
   public boolean adopt(long segment) throws IOException {
     long id = ValueLocation.fileOfSegment(segment);
+    lastDropped.accumulateAndGet(id, Math::max);
     if (!references.claimSegment(id)) {
       open.invalidate(id);
       return false;

@@ -103,6 +103,7 @@ class DataSafetyTest {
         List.of(members),
         new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
         new NodeStatus.TurnStatus(0, 0, 0, 0),
-        NodeStatus.StoreStatus.UNKNOWN);
+        NodeStatus.StoreStatus.UNKNOWN,
+        NodeStatus.ValueStatus.UNKNOWN);
   }
 }

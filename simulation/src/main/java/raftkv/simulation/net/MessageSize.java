@@ -1,6 +1,7 @@
 package raftkv.simulation.net;
 
 import raftkv.ports.PeerMessage;
+import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
 import raftkv.raft.RaftMessage;
 
@@ -17,6 +18,10 @@ final class MessageSize {
       for (LogEntry entry : append.entries()) {
         bytes += entry.sizeBytes();
       }
+    } else if (message instanceof PeerMessage.ValueRequest request) {
+      bytes += request.versions().stream().mapToInt(each -> each.key().length() + Long.BYTES).sum();
+    } else if (message instanceof PeerMessage.ValueResponse response) {
+      bytes += response.values().stream().mapToInt(Bytes::length).sum();
     }
     return bytes;
   }

@@ -1,0 +1,73 @@
+package raftkv.node.values;
+
+import raftkv.node.contract.NodeStatus;
+import raftkv.node.integrity.ReplicaCheck;
+import raftkv.node.snapshots.Snapshots;
+import raftkv.node.turn.Inbox;
+import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
+import raftkv.ports.PeerMessage;
+import raftkv.raft.NodeId;
+
+/** Loads, evicts, scrubs and repairs a node's large values. Owned by the loop. */
+public final class Values {
+  public final ApplyLoader loader;
+
+  private final NodeContext context;
+  private final NodePorts ports;
+  private final ValueUpkeep upkeep;
+  private final ValueServer server;
+  private final ValueFetcher fetcher;
+  private final ValueRepair repair;
+  private final Scrub scrub;
+
+  public Values(
+      NodeContext context,
+      NodePorts ports,
+      Inbox inbox,
+      Snapshots snapshots,
+      ReplicaCheck replicas) {
+    ValueWorker worker = new ValueWorker(context, ports, inbox);
+    this.context = context;
+    this.ports = ports;
+    this.loader = new ApplyLoader(context, ports, worker);
+    this.upkeep = new ValueUpkeep(context, ports, snapshots.own);
+    this.server = new ValueServer(ports.transport(), worker);
+    this.fetcher = new ValueFetcher(context, ports.transport(), worker);
+    this.repair = new ValueRepair(context, ports, snapshots, loader, worker, fetcher);
+    this.scrub = new Scrub(context, ports.machine(), worker, replicas::onOwnStateWrong);
+    ports.values().onDamage(repair::onDamage);
+  }
+
+  public void onRequest(NodeId peer, PeerMessage.ValueRequest request) {
+    server.onRequest(peer, request);
+  }
+
+  public void onResponse(NodeId peer, PeerMessage.ValueResponse response) {
+    fetcher.onResponse(peer, response);
+  }
+
+  /** Called at the end of each turn, after watches have read the turn's values. */
+  public void check() {
+    if (context.loadsState()) {
+      loader.reset();
+      repair.reset();
+      scrub.reset();
+    }
+    upkeep.check();
+    if (!context.isEnded()) {
+      loader.check();
+      repair.check();
+      scrub.check();
+    }
+  }
+
+  public NodeStatus.ValueStatus status() {
+    return new NodeStatus.ValueStatus(
+        ports.values().fileBytes(),
+        repair.damagedCount(),
+        repair.repairedCount(),
+        scrub.verifiedBytes(),
+        scrub.passes());
+  }
+}

@@ -1,0 +1,185 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.node.VirtualTime.MILLI;
+
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.Backup;
+import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.Requests;
+import raftkv.node.contract.SnapshotRequest;
+import raftkv.node.contract.WriteRequest;
+import raftkv.node.turn.NodePorts;
+import raftkv.ports.Outcome;
+import raftkv.ports.SnapshotFile;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueLocation;
+import raftkv.ports.ValueUnavailable;
+import raftkv.ports.Worker;
+import raftkv.ports.Written;
+import raftkv.raft.DurableState;
+import raftkv.raft.NodeId;
+import raftkv.raft.Xoshiro256;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.CommandCodec;
+import raftkv.state.model.KvCommand;
+import raftkv.storage.DataDirectory;
+import raftkv.storage.MemoryDisk;
+import raftkv.storage.PowerCutOutcome;
+import raftkv.storage.snapshot.FileSnapshotStore;
+import raftkv.storage.snapshot.SnapshotRecovery;
+import raftkv.storage.values.FileValueStore;
+import raftkv.storage.values.ValueFiles;
+import raftkv.storage.wal.LogRecovery;
+import raftkv.storage.wal.RecoveredLog;
+import raftkv.storage.wal.SegmentedWal;
+
+/**
+ * A node with the production state machine and storage, on a disk in memory and without a value
+ * cache.
+ */
+final class KvNode {
+  final NodeId id;
+  final MemoryFence fence = new MemoryFence();
+  MemoryDisk disk = new MemoryDisk();
+  KvStateMachine machine = new KvStateMachine();
+  int newestLevel = 3;
+
+  /** The latency of a task on the loader, and on the snapshot worker. */
+  long loadNanos = MILLI;
+
+  long snapshotNanos = MILLI;
+  int loads;
+
+  private final ValueCluster cluster;
+  private ValueFiles files = new ValueFiles(disk);
+  private VirtualTime.Loop loop;
+  private @Nullable Requests requests;
+
+  KvNode(ValueCluster cluster, NodeId id) {
+    this.cluster = cluster;
+    this.id = id;
+    this.loop = cluster.time.new Loop();
+  }
+
+  void start() {
+    VirtualTime.Loop on = cluster.time.new Loop();
+    loop = on;
+    machine = new KvStateMachine(newestLevel, 16 << 20);
+    DataDirectory directory = DataDirectory.open(disk, id, warning -> {});
+    files = directory.values();
+    files.configure(64 << 10, 0);
+    var readers = new FileSnapshotStore.Readers(machine::reader, machine::checker);
+    SnapshotRecovery.Found found = SnapshotRecovery.recover(directory, readers, warning -> {});
+    Optional.ofNullable(found.image()).ifPresent(machine::restore);
+    RecoveredLog recovered = LogRecovery.recover(directory, DiskNode.WAL, warning -> {});
+    SnapshotFile newest = found.newest();
+    DurableState durable = recovered.startingFrom(newest == null ? null : newest.meta());
+    NodeAssembly assembly = new NodeAssembly(cluster.configOf(id), on);
+    Worker io = task -> on.schedule(task, MILLI / 5);
+    Worker saver = task -> on.schedule(task, snapshotNanos);
+    var dependencies = new SegmentedWal.Dependencies(io, io, DiskNode.timer(on), warning -> {});
+    NodePorts ports =
+        new NodePorts(
+            recovered.start(dependencies, assembly.completions()),
+            cluster.network.connect(id, newestLevel),
+            machine,
+            fence,
+            new FileSnapshotStore(files, saver, Runnable::run, readers, found.stored(), line -> {}),
+            new FileValueStore(files, this::load),
+            0,
+            cluster.failures::add);
+    RaftRuntime runtime =
+        assembly.assemble(durable, ports, new Xoshiro256(on.nowNanos() + id.value()));
+    requests = runtime.requests();
+    runtime.start();
+  }
+
+  private void load(Runnable task) {
+    loads++;
+    loop.schedule(task, loadNanos);
+  }
+
+  void kill() {
+    loop.kill();
+    cluster.network.gone(id);
+    disk = disk.crash(PowerCutOutcome.none());
+  }
+
+  void restart() {
+    kill();
+    start();
+  }
+
+  Requests requests() {
+    return Objects.requireNonNull(requests);
+  }
+
+  NodeStatus status() {
+    Answer<NodeStatus> answer = new Answer<>();
+    requests().status(answer);
+    return cluster.await(answer);
+  }
+
+  Answer<Outcome<Written>> submit(KvCommand command) {
+    Answer<Outcome<Written>> answer = new Answer<>();
+    requests()
+        .write(
+            new WriteRequest(
+                CommandCodec.encode(command), false, WriteRequest.Routing.ANY, cluster.deadline()),
+            answer);
+    return answer;
+  }
+
+  void checkpoint() {
+    Answer<Outcome<SnapshotFile>> answer = new Answer<>();
+    requests().snapshot(new SnapshotRequest(cluster.deadline()), answer);
+    assertThat(cluster.await(answer).refusal()).isNull();
+  }
+
+  /** Whether a backup can be read to its end. */
+  boolean backsUp() {
+    Answer<Outcome<Backup>> answer = new Answer<>();
+    requests().backup(new SnapshotRequest(cluster.deadline()), answer);
+    Backup backup = cluster.await(answer).get();
+    Answer<Boolean> whole = new Answer<>();
+    backup.source().read(0, Integer.MAX_VALUE, bytes -> whole.accept(bytes != null));
+    cluster.await(whole);
+    backup.source().close();
+    return whole.get();
+  }
+
+  ValueHandle handle(String key) {
+    return Objects.requireNonNull(
+        Objects.requireNonNull(machine.get(ValueCluster.key(key))).handle());
+  }
+
+  /** Flips a bit in the current value of the key. */
+  ValueHandle corrupt(String key) {
+    ValueHandle handle = handle(key);
+    byte[] contents = disk.contents(fileOf(handle));
+    contents[(int) ValueLocation.offset(handle.location())] ^= 1;
+    disk.damage(fileOf(handle), contents);
+    return handle;
+  }
+
+  String fileOf(ValueHandle handle) {
+    return files.nameOf(ValueLocation.file(handle.location()));
+  }
+
+  /** Reads as a client would, which reports any damage. Returns null if that fails. */
+  byte @Nullable [] read(ValueHandle handle) {
+    try {
+      return files.read(handle);
+    } catch (ValueUnavailable damaged) {
+      return null;
+    }
+  }
+
+  /** Whether the value is intact on disk, and takes no heap. */
+  boolean stores(ValueHandle handle) {
+    return handle.cached() == null && read(handle) != null;
+  }
+}

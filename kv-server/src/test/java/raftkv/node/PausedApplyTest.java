@@ -1,0 +1,86 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.node.VirtualTime.MILLI;
+
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import raftkv.node.contract.LeaseRequest;
+import raftkv.node.contract.TransferRequest;
+import raftkv.ports.Outcome;
+import raftkv.ports.PeerMessage;
+import raftkv.ports.StateHash;
+import raftkv.ports.Written;
+import raftkv.state.model.GrantLease;
+
+class PausedApplyTest extends ValueCluster {
+  @Test
+  void pauseChangesNothingAndKeepsTheLeader() {
+    start("a");
+    StateHash before = leader.machine.hash();
+    long term = leader.status().raft().term();
+    leader.loadNanos = 900 * MILLI;
+
+    Answer<Outcome<Written>> answer = leader.submit(compareAndDelete("a"));
+    pass(800);
+
+    assertThat(second.machine.keyCount()).isZero();
+    assertThat(leader.machine.hash()).isEqualTo(before);
+    assertThat(await(answer).refusal()).isNull();
+    assertThat(leader.machine.hash()).isEqualTo(second.machine.hash());
+    assertThat(leader.status().raft().term()).isEqualTo(term);
+  }
+
+  @Test
+  void oneLoadServesTheFollowingCommands() {
+    start("a", "b", "c");
+    leader.loads = 0;
+
+    Stream.of("a", "b", "c").forEach(key -> leader.submit(compareAndDelete(key)));
+    until(() -> leader.machine.keyCount() == 0);
+
+    assertThat(leader.loads).isEqualTo(1);
+  }
+
+  @Test
+  void leadershipMovesToTheNodeThatCanApply() {
+    start("a");
+    leader.loadNanos = 10_000 * MILLI;
+    second.loadNanos = 10_000 * MILLI;
+
+    leader.submit(compareAndDelete("a"));
+    pass(1_500);
+
+    assertThat(leader.status().raft().leader()).isEqualTo(third.id);
+  }
+
+  @Test
+  void leaseTimeStops() {
+    start("a");
+    write(new GrantLease(null, 7, 2_000));
+    nodes.forEach(node -> node.loadNanos = 900 * MILLI);
+
+    write(compareAndDelete("a"));
+    Answer<Outcome<LeaseRequest.LeaseTime>> left = new Answer<>();
+    leader.requests().lease(new LeaseRequest(7, false, deadline()), left);
+
+    assertThat(await(left).get().leftMillis()).isGreaterThan(1_900);
+    until(() -> leader.machine.leases().get(7) == null);
+  }
+
+  @Test
+  void nodeThatLoadsSnapshotDeclinesLeadership() {
+    start("a");
+    third.corrupt("a");
+    third.snapshotNanos = 500 * MILLI;
+    network.loses = (from, message) -> message instanceof PeerMessage.ValueRequest;
+    write(compareAndDelete("a"));
+    until(() -> third.machine.appliedIndex() == 0);
+
+    leader.requests().transfer(new TransferRequest(third.id, deadline()), outcome -> {});
+    pass(300);
+
+    assertThat(second.status().raft().leader()).isEqualTo(leader.id);
+    awaitAgreement();
+  }
+}
