@@ -50,11 +50,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} holds {{ $value | humanize1024 }}B of data, and will only take deletes soon"
+      - alert: RaftkvDataNearQuota
+        expr: raftkv_live_bytes > 0.8 * (raftkv_quota_bytes > 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses over 80% of its data quota: see kv-cli limits"
+      - alert: RaftkvHistoryShort
+        expr: raftkv_history_age_seconds < 120 and raftkv_history_retention_seconds >= 300
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has under two minutes of history: see kv-cli limits and the free disk space"
       - alert: RaftkvStoreFull
         expr: raftkv_store_full == 1
         labels: {severity: critical}
         annotations:
-          summary: "The store of {{ $labels.instance }} is full: delete keys, or raise KV_HEAP"
+          summary: "The store of {{ $labels.instance }} is full: delete keys, or raise KV_HEAP or the quota"
       - alert: RaftkvValuesDamaged
         expr: raftkv_values_damaged > 0
         for: 5m

@@ -95,7 +95,29 @@ tests:
         alertname: RaftkvStoreFull
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "critical"}
-            exp_annotations: {summary: "The store of kv1:9101 is full: delete keys, or raise KV_HEAP"}
+            exp_annotations: {summary: "The store of kv1:9101 is full: delete keys, or raise KV_HEAP or the quota"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_live_bytes{instance="kv1:9101",job="raftkv"}', values: '90x20'}
+      - {series: 'raftkv_quota_bytes{instance="kv1:9101",job="raftkv"}', values: '0x9 100x10'}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: RaftkvDataNearQuota, exp_alerts: []}
+      - eval_time: 18m
+        alertname: RaftkvDataNearQuota
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "kv1:9101 uses over 80% of its data quota: see kv-cli limits"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_history_age_seconds{instance="kv1:9101",job="raftkv"}', values: '0+60x19 30x20'}
+      - {series: 'raftkv_history_retention_seconds{instance="kv1:9101",job="raftkv"}', values: '600x40'}
+    alert_rule_test:
+      - {eval_time: 18m, alertname: RaftkvHistoryShort, exp_alerts: []}
+      - eval_time: 38m
+        alertname: RaftkvHistoryShort
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "kv1:9101 has under two minutes of history: see kv-cli limits and the free disk space"}
   # The clock of these tests begins at 0.
   - interval: 1h
     input_series:

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.ClientConfig;
+import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
 import raftkv.e2e.cluster.Certificates;
@@ -32,8 +33,8 @@ import raftkv.proto.etcd.PutRequest;
 /** The heap of a node is too small for the data that clients write. */
 @Tag("long")
 class MemoryIT {
-  private static final int WRITES = 60;
-  private static final String VALUE = "0123456789abcdef".repeat(32 << 10);
+  private static final int WRITES = 800;
+  private static final String VALUE = "value";
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -47,7 +48,7 @@ class MemoryIT {
       cluster.awaitLeader();
       try (KvClient client = cluster.connect()) {
         for (int i = 0; i < WRITES; i++) {
-          client.put("key" + i, VALUE);
+          client.put(key(i), VALUE);
         }
       }
       node.terminate();
@@ -60,7 +61,7 @@ class MemoryIT {
       cluster.awaitLeader();
       try (KvClient client = cluster.connect()) {
         for (int i = 0; i < WRITES; i++) {
-          assertThat(client.get("key" + i).found()).as("key %d", i).isTrue();
+          assertThat(client.get(key(i)).found()).as("key %d", i).isTrue();
         }
       }
     }
@@ -84,12 +85,22 @@ class MemoryIT {
         Rights.assertTheyHold(cluster, certificates, refused.reason());
 
         for (int i = 0; i < 10; i++) {
-          client.delete("key" + i);
+          client.deleteRange(KeyRange.prefix(key(i)));
         }
 
-        assertThat(client.put("key0", VALUE).modIndex()).isPositive();
+        assertThat(client.put(key(0), VALUE).modIndex()).isPositive();
       }
       assertThat(node.isRunning()).isTrue();
+
+      node.terminate();
+      assertThat(node.exitCode()).isZero();
+      node.startWithHeap("128m");
+      cluster.awaitLeader();
+      try (KvClient client = cluster.connect()) {
+        assertThat(client.get(key(WRITES)).found())
+            .as("after a restart with a full index")
+            .isTrue();
+      }
     }
   }
 
@@ -110,7 +121,7 @@ class MemoryIT {
         assertThat(
                 kv.deleteRange(
                         DeleteRangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("key0"))
+                            .setKey(ByteString.copyFromUtf8(key(0)))
                             .build())
                     .getDeleted())
             .isOne();
@@ -134,13 +145,18 @@ class MemoryIT {
   private static void putUntilRefused(KVGrpc.KVBlockingStub kv) {
     PutRequest.Builder put = PutRequest.newBuilder().setValue(ByteString.copyFromUtf8(VALUE));
     for (int i = 0; i < 2 * WRITES; i++) {
-      kv.put(put.setKey(ByteString.copyFromUtf8("key" + i)).build());
+      kv.put(put.setKey(ByteString.copyFromUtf8(key(i))).build());
     }
   }
 
   private static void putUntilRefused(KvClient client) {
     for (int i = 0; i < 2 * WRITES; i++) {
-      client.put("key" + i, VALUE);
+      client.put(key(i), VALUE);
     }
+  }
+
+  /** Keys stay on the heap, unlike large values. */
+  private static String key(int number) {
+    return number + "k".repeat(60_000);
   }
 }

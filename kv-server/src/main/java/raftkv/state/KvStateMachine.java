@@ -242,9 +242,9 @@ public final class KvStateMachine implements StateMachine {
     return operations.storedValueBytes();
   }
 
-  /** The size of the present keys, values, leases and sessions, in memory and on disk. */
+  /** The size of the present keys, values and leases, in memory and on disk. */
   public long liveBytes() {
-    return dataBytes() + (level() >= 3 ? operations.store.storedBytes() : 0);
+    return operations.dataBytes() + (level() >= 3 ? operations.store.storedBytes() : 0);
   }
 
   /** The size of the history, in memory and on disk. */

@@ -84,7 +84,7 @@ final class Transaction implements TxnEntries {
 
   @Override
   public RangeResult range(RangeQuery query, long atIndex) throws Rejection {
-    EntrySource source = atIndex == 0 ? now : entriesAt(atIndex);
+    EntrySource source = atIndex == 0 ? now : entriesAt(atIndex, query.range());
 
     touch(query.visitedKeys(source.count(query.range())));
     if (entries.level() < 3 && query.limit() == Long.MAX_VALUE && query.order().by() == By.KEY) {
@@ -111,7 +111,7 @@ final class Transaction implements TxnEntries {
   }
 
   /** The changes since then count as touched keys, because they are undone for this read. */
-  private EntrySource entriesAt(long index) throws Rejection {
+  private EntrySource entriesAt(long index, KeyRange range) throws Rejection {
     History.View history = Check.present(entries.history(), "there is a history").current();
     if (index < history.oldest) {
       throw new Rejection(Rejection.Reason.COMPACTED, history.oldest);
@@ -120,7 +120,7 @@ final class Transaction implements TxnEntries {
       throw new Rejection(Rejection.Reason.FUTURE_INDEX, history.newest());
     }
     touch(history.end - history.numberOf(index + 1));
-    return before.rolledBack(history, index);
+    return before.rolledBack(history, index, range);
   }
 
   @Override

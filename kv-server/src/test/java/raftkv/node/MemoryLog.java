@@ -41,6 +41,8 @@ public final class MemoryLog {
   /** The size of the disk, which limits the number of files. */
   long diskBytes = Long.MAX_VALUE;
 
+  long freeDiskBytes = Long.MAX_VALUE;
+
   /** The capacity that is reported while the disk is not full. */
   public LogCapacity room = LogCapacity.FREE;
 
@@ -204,6 +206,11 @@ public final class MemoryLog {
     @Override
     public LogFiles files() {
       return new LogFiles(fileBytes, begins());
+    }
+
+    @Override
+    public long freeDiskBytes() {
+      return freeDiskBytes;
     }
 
     @Override

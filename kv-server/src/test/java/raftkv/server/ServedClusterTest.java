@@ -220,7 +220,7 @@ class ServedClusterTest {
 
     assertThat(details).contains("fieldViolations", "at most 1572864 are allowed");
     call(1, KV + "Put", "{'key':'big','value':'" + "x".repeat(3 << 19) + "'}");
-    assertThat(text(call(2, KV + "Get", "{'key':'big'}"), "value")).hasSize(1 << 20);
+    assertThat(text(call(2, KV + "Get", "{'key':'big'}"), "value")).hasSize(3 << 19);
   }
 
   @Test
@@ -236,7 +236,7 @@ class ServedClusterTest {
     assertThat(text(status, "incarnation")).hasSize(32);
     assertThat(flag(status, "counts")).isTrue();
     Struct limits = status.getFieldsOrThrow("limits").getStructValue();
-    assertThat(number(limits, "maxKeyBytes")).isEqualTo(1_024);
+    assertThat(number(limits, "maxKeyBytes")).isEqualTo(65_536);
     assertThat(flag(members, "fromLeader")).isTrue();
     List<Value> all = members.getFieldsOrThrow("members").getListValue().getValuesList();
     assertThat(all).hasSize(3);

@@ -54,9 +54,12 @@ final class HistoryTest {
       int index = (int) Math.max(2, log.machine.appliedIndex() - random.nextInt(300));
       RangeQuery query = ranges.query();
       if (index >= log.machine.history().oldest) {
-        assertThat(read(index).range(query))
+        assertThat(log.machine.view(Long.MAX_VALUE).range(query, index))
             .as("index %d, %s", index, query)
             .isEqualTo(Reference.range(states.get(index), query));
+        if (step % 4 == 0) {
+          assertThat(read(index).range(query)).isEqualTo(Reference.range(states.get(index), query));
+        }
         compared++;
       } else {
         assertThatThrownBy(() -> read(index)).isInstanceOf(Rejection.class);

@@ -3,6 +3,7 @@ package raftkv.simulation;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -24,9 +25,13 @@ import raftkv.simulation.trace.TraceEvent;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
+import raftkv.state.model.Limit;
 import raftkv.state.model.ModelLimits;
+import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RequestIdentity;
+import raftkv.state.model.SetLimits;
+import raftkv.state.model.TrimHistory;
 
 /**
  * What a seed of level 2 has in addition: the level is raised, clients hold locks and watch ranges.
@@ -113,6 +118,26 @@ final class LevelTwo {
     contenders.forEach(LockContender::start);
     watchers.forEach(Watcher::start);
     world.timeline().after(draw(5, 20) * Timeline.SECOND, this::stopLeader);
+    if (level >= 3) {
+      world.timeline().after(draw(1, 5) * Timeline.SECOND, this::changeLimits);
+    }
+  }
+
+  /** Changes what the history may hold, as operators, members and leaders do (ADR 62, 63). */
+  private void changeLimits() {
+    if (world.hasFaults()) {
+      long historyBytes = draw(0, 1) == 0 ? draw(20_000, 60_000) : 4 << 20;
+      long trimmed = world.checker().committed().lastIndex() - draw(0, 300);
+      Map<Limit, Long> values =
+          Map.of(Limit.HISTORY_BYTES, historyBytes, Limit.LEASE_KEYS, (long) draw(4, 6));
+      Map<Integer, Long> heaps = Map.of(draw(1, world.nodes().size()), (long) draw(64, 512) << 20);
+      probe(
+              draw(0, 1) == 0
+                  ? new TrimHistory(trimmed)
+                  : new SetLimits(new OnlineLimits(values, heaps)))
+          .begin();
+      world.timeline().after(draw(2, 8) * Timeline.SECOND, this::changeLimits);
+    }
   }
 
   /** Lets the leader stand still for longer than some leases last (safety rules 10.2 and 10.3). */

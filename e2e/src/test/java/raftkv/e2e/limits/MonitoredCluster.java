@@ -36,7 +36,7 @@ import raftkv.e2e.cluster.NodeProcess;
  * other by more than the default 150 ms. {@code -Dlimits.strict=true} uses the default.
  */
 final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, AfterAllCallback {
-  /** The keys that are deleted after each test. One delete accepts up to 10,000. */
+  /** The keys that are deleted after each test. One delete accepts up to 131,072. */
   static final KeyRange DATA = KeyRange.prefix("data/");
 
   private static final List<String> OPTIONS =
@@ -54,8 +54,8 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   }
 
   /**
-   * Nodes with 24 MiB of history, an outbound budget of 64 MiB, responses of up to 48 MiB, and
-   * 6,144 streams per connection.
+   * Nodes with 96 MiB of heap for history, an outbound budget of 64 MiB, responses of up to 48 MiB,
+   * and 6,144 streams per connection.
    */
   static MonitoredCluster withCappedMemory() {
     return new MonitoredCluster("384m", "128m");

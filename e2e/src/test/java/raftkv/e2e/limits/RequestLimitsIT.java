@@ -33,10 +33,10 @@ import raftkv.e2e.cluster.NodeProcess;
 @Tag("long")
 @Tag("limits")
 class RequestLimitsIT {
-  private static final int MAX_VALUE_BYTES = 1 << 20;
+  private static final int MAX_VALUE_BYTES = 3 << 19;
   private static final int MAX_MESSAGE_BYTES = 4 << 20;
   private static final int MAX_OPERATIONS = 128;
-  private static final int MAX_KEYS = 10_000;
+  private static final int MAX_KEYS = 1 << 17;
   private static final Duration HOUR = Duration.ofHours(1);
   private static final ByteString SMALL = Bulk.value(16);
 
@@ -62,7 +62,7 @@ class RequestLimitsIT {
     Connection node = CLUSTER.connect(api);
     ByteString largest = Bulk.value(MAX_VALUE_BYTES);
 
-    Bulk.send(40, 40, i -> node.put(DATA.key(0), largest));
+    Bulk.send(26, 26, i -> node.put(DATA.key(0), largest));
     List<Boolean> intact =
         Bulk.send(150, 150, i -> node.get(DATA.key(0)).thenApply(largest::equals));
 
@@ -134,7 +134,7 @@ class RequestLimitsIT {
   @Test
   void rangeOfManyKeysIsListedAndSorted() {
     EtcdConnection node = (EtcdConnection) CLUSTER.connect(Api.ETCD);
-    int keys = 200_000;
+    int keys = 2 * MAX_KEYS;
     Bulk.fill(node, DATA, keys, 16);
     long newest = node.put(DATA.key(keys / 2), SMALL).join();
 
@@ -167,7 +167,7 @@ class RequestLimitsIT {
     Connection node = CLUSTER.connect(api);
     long lease = node.grant(HOUR).join();
     Bulk.fill(node, DATA, nCopies(MAX_KEYS, lease), 16);
-    Watchers watchers = node.watch(nCopies(50, DATA), NOW).awaitCreated();
+    Watchers watchers = node.watch(nCopies(5, DATA), NOW).awaitCreated();
 
     assertRejected(
         Code.RESOURCE_EXHAUSTED,

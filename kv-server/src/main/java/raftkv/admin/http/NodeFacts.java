@@ -9,7 +9,7 @@ import raftkv.state.model.OnlineLimits;
  *
  * @param keys the number of keys
  * @param dataBytes the size of keys, values and sessions in memory
- * @param liveBytes the same with the values on disk
+ * @param liveBytes the size of keys and values, in memory and on disk
  * @param historyBytes the size of the kept changes
  * @param clients the number of connected clients
  * @param certificateEndMillis when its certificate ends; 0 without TLS
@@ -36,7 +36,7 @@ record NodeFacts(
 
   /** The live size at which the store is full, if the sizes of keys and values stay as they are. */
   long projectedQuotaBytes() {
-    double livePerIndexByte = dataBytes == 0 ? 1 : (double) liveBytes / dataBytes;
+    double livePerIndexByte = liveBytes <= dataBytes ? 1 : (double) liveBytes / dataBytes;
     return Math.min(
         limits.bound(Limit.DATA_BYTES), (long) (livePerIndexByte * status.store().maxIndexBytes()));
   }

@@ -85,7 +85,6 @@ public final class Snapshotter {
 
   private long rewriteFrom;
 
-
   /** Whether a peer's snapshot is arriving. No snapshot is written meanwhile. */
   private boolean held;
 

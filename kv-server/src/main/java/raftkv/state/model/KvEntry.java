@@ -15,9 +15,6 @@ import raftkv.raft.Check;
  * the others do not pay for it.
  */
 public class KvEntry {
-  /** 64 for the object, 40 for the headers of two arrays, 8 for its share of a leaf. */
-  private static final long HEAP_BYTES = 112;
-
   /** The lease of an entry that has none. */
   public static final long NO_LEASE = 0;
 
@@ -185,11 +182,6 @@ public class KvEntry {
   /** The size of key and value. */
   public int sizeBytes() {
     return key.length + valueLength();
-  }
-
-  /** The heap that the entry takes, including its slot in a leaf. */
-  public long heapBytes() {
-    return HEAP_BYTES + Bytes.heapBytes(key.length) + Bytes.heapBytes(valueLength());
   }
 
   /** The key's array. Callers must not change it. */

@@ -13,7 +13,6 @@ final class Footprint {
   private static final long ENTRY_BYTES = 112;
 
   private static final long HANDLE_BYTES = 32;
-  
 
   private Footprint() {}
 
@@ -35,5 +34,4 @@ final class Footprint {
   static long residentBytes(KvEntry entry) {
     return ENTRY_BYTES + entry.keyArray().length + Bytes.heapBytes(entry.valueLength());
   }
-
 }

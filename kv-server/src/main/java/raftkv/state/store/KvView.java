@@ -86,13 +86,9 @@ public final class KvView implements EntrySource {
    * Returns the entries after an earlier index, by undoing the changes since. The result shares the
    * untouched nodes with this view, and is valid as long as this view is.
    *
-   * @param history the changes up to this view, which must be one of the live store
+   * @param history the changes up to this view
+   * @param range the keys to roll back. The result must not be read outside it
    */
-  public KvView rolledBack(History.View history, long index) {
-    return rolledBack(history, index, KeyRange.ALL);
-  }
-
-  /** The same for one range. The result must not be read outside it. */
   public KvView rolledBack(History.View history, long index, KeyRange range) {
     KvStore past = new KvStore(root);
     long first = history.numberOf(index + 1);

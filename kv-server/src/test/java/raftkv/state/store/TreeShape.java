@@ -51,6 +51,7 @@ public final class TreeShape {
     for (int i = 0; i < inner.size; i++) {
       byte[] lower = i == 0 ? from : inner.separators[i];
       byte[] upper = i == inner.size - 1 ? end : inner.separators[i + 1];
+      require(i == 0 || Arrays.equals(lower, inner.children[i].firstKey()), "live separators");
       check(inner.children[i], depth + 1, lower, upper);
       count += inner.children[i].count();
     }

@@ -1,0 +1,175 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import raftkv.node.contract.NodeStatus;
+import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.ports.Written;
+import raftkv.raft.NodeId;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.CommandCodec;
+import raftkv.state.model.KvCommand;
+import raftkv.state.model.KvLimits;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Limit;
+import raftkv.state.model.OnlineLimits;
+import raftkv.state.model.Put;
+import raftkv.state.model.RaiseLevel;
+import raftkv.state.model.SetLimits;
+
+/** Capacity and retention in a cluster (ADR 62, 63). */
+class LimitMonitorTest {
+  private static final long MIB = 1 << 20;
+  private static final long AGE_MILLIS = 20_000;
+
+  private final MemoryCluster cluster = new MemoryCluster(3, 11);
+  private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
+
+  /** The heap of the next node to start. */
+  private long heap = 8 * MIB;
+
+  LimitMonitorTest() {
+    cluster.limits = KvLimits.DEFAULTS.encode();
+    cluster.tuning = config -> config.withSnapshots(SnapshotPolicy.DEFAULT.withinHeap(heap));
+    cluster.machines =
+        node ->
+            machines.compute(node.id, (id, old) -> new KvStateMachine(RaiseLevel.NEWEST, 1_000));
+    for (int id = 1; id <= 3; id++) {
+      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+    }
+    cluster.startAll();
+    cluster.awaitLeader();
+    cluster.await("all reports", () -> state().onlineLimits().heaps().size() == 3);
+    set(Limit.HISTORY_MILLIS, AGE_MILLIS);
+  }
+
+  @Test
+  void theCapFollowsTheSmallestMemberEvenIfItIsSilent() {
+    ClusterNode small = cluster.otherThan(cluster.leaderNow());
+    heap = 4 * MIB;
+    restart(small);
+    small.kill();
+    changeLeader();
+    assertThat(store().maxIndexBytes()).isEqualTo(5 * MIB / 2);
+
+    heap = 64 * MIB;
+    small.start();
+    cluster.pass(1_000);
+    assertThat(store().maxIndexBytes()).isEqualTo(5 * MIB);
+    long index = state().appliedIndex();
+    cluster.pass(5_000);
+    assertThat(state().appliedIndex()).as("an idle cluster writes nothing").isEqualTo(index);
+  }
+
+  @Test
+  void historyExpiresOnTimeAcrossLeadersButKeepsItsAllowance() {
+    long first = overwrite(100, 10_000);
+    cluster.pass(AGE_MILLIS / 2);
+    changeLeader();
+    cluster.pass(AGE_MILLIS / 2 - 2_000);
+    assertThat(state().history().oldest).isLessThanOrEqualTo(first);
+    assertThat(store().historyAgeNanos() / VirtualTime.MILLI).isBetween(18_000L, AGE_MILLIS);
+
+    cluster.pass(3_000);
+    assertThat(state().historyBytes()).isBetween(heap / 16 - 11_000, heap / 16);
+  }
+
+  @Test
+  void historyCountsAsNewAfterAllNodesRestart() {
+    long first = overwrite(100, 10_000);
+    cluster.pass(AGE_MILLIS / 2);
+    cluster.running().forEach(ClusterNode::kill);
+    cluster.startAll();
+    cluster.pass(AGE_MILLIS - 1_000);
+    assertThat(state().history().oldest).isLessThanOrEqualTo(first);
+
+    cluster.pass(3_000);
+    assertThat(state().history().oldest).isGreaterThan(first);
+  }
+
+  @Test
+  void historyYieldsMemoryBeforeWritesAreRejected() {
+    String longKey = "k".repeat(60_000);
+    for (int i = 0; i < 30; i++) {
+      put(longKey, 1);
+    }
+    assertThat(state().historyBytes()).isGreaterThan(MIB);
+    for (int i = 0; i < 87; i++) {
+      assertThat(put(i + longKey, 1).isDone()).isTrue();
+      cluster.pass(20);
+    }
+
+    assertThat(state().historyBytes()).isLessThanOrEqualTo(heap / 16);
+    assertThat(put("more", 1).refusal()).isEqualTo(Refusal.storeFull());
+  }
+
+  @Test
+  void historyYieldsToAFollowersDisk() {
+    heap = 1_024 * MIB;
+    cluster.running().forEach(this::restart);
+    overwrite(36, 1_000_000);
+    cluster.pass(500);
+    assertThat(state().historyBytes()).isGreaterThan(32 * MIB);
+
+    cluster.otherThan(cluster.leaderNow()).log.freeDiskBytes = 200 * MIB;
+    cluster.pass(500);
+    assertThat(state().historyBytes()).isBetween(31 * MIB, 32 * MIB);
+  }
+
+  @Test
+  void aFullStoreAcceptsAHigherQuota() {
+    set(Limit.DATA_BYTES, 5_000);
+    put("a", 6_000);
+    assertThat(put("b", 1).refusal()).isEqualTo(Refusal.quotaExceeded());
+    assertThat(cluster.leaderNow().status().isOutOfSpace()).isTrue();
+
+    set(Limit.DATA_BYTES, 0);
+    assertThat(put("b", 1).isDone()).isTrue();
+  }
+
+  /** Returns the first revision. */
+  private long overwrite(int times, int valueBytes) {
+    long first = state().appliedIndex() + 1;
+    for (int i = 0; i < times; i++) {
+      assertThat(put("key", valueBytes).isDone()).isTrue();
+    }
+    return first;
+  }
+
+  private Outcome<Written> put(String key, int valueBytes) {
+    return write(new Put(null, KvValue.text(key).bytes(), KvValue.text("v".repeat(valueBytes))));
+  }
+
+  private void set(Limit limit, long value) {
+    assertThat(write(new SetLimits(OnlineLimits.of(Map.of(limit, value)))).isDone()).isTrue();
+  }
+
+  private Outcome<Written> write(KvCommand command) {
+    return cluster.await(cluster.leaderNow().command(CommandCodec.encode(command)));
+  }
+
+  private void restart(ClusterNode node) {
+    node.kill();
+    node.start();
+    cluster.pass(1_500);
+  }
+
+  private void changeLeader() {
+    ClusterNode old = cluster.leaderNow();
+    cluster.await(old.transfer(cluster.otherThan(old).id));
+    cluster.awaitLeaderOtherThan(old);
+  }
+
+  private KvStateMachine state() {
+    return machines.get(cluster.leaderNow().id);
+  }
+
+  private NodeStatus.StoreStatus store() {
+    return cluster.leaderNow().status().store();
+  }
+}
