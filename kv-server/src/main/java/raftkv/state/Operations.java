@@ -253,7 +253,7 @@ final class Operations implements Entries {
 
   @Override
   public void remove(KvEntry current) {
-    store.remove(current.keyArray());
+    store.removePresent(current);
     hash.subtract(current);
     moveLease(current, null);
     changed(current, null);

@@ -9,6 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.ports.HeapShares;
 import raftkv.state.image.KvCapture;
+import raftkv.state.image.NewBeginning;
 import raftkv.state.model.Compact;
 import raftkv.state.model.Delete;
 import raftkv.state.model.KeyRange;
@@ -83,6 +84,7 @@ final class OnlineLimitsTest {
     long perKey = machine.dataBytes();
     long before = machine.heapBytes();
     log.put(KEY, "b".repeat(4_096));
+    assertThat(before - perKey).as("a creation, with its key").isEqualTo(72 + 50);
     long perChange = machine.heapBytes() - before;
     log.put(KEY, "c".repeat(100));
 
@@ -119,7 +121,9 @@ final class OnlineLimitsTest {
     set(Limit.DATA_BYTES, 77);
     log.apply(new SetLimits(OnlineLimits.ofHeap(3, GIB)));
 
-    machine.beginAnew(100, machine.membership());
+    machine.restore(
+        new NewBeginning((KvCapture) machine.captureState(), entry -> true)
+            .at(100, machine.membership()));
 
     assertThat(machine.onlineLimits().heaps()).isEmpty();
     assertThat(machine.onlineLimits().bound(Limit.DATA_BYTES)).isEqualTo(77);

@@ -21,9 +21,11 @@ import raftkv.bench.pressure.Api;
 import raftkv.bench.pressure.Bulk;
 import raftkv.bench.pressure.Connection;
 import raftkv.bench.pressure.KeyRange;
+import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
+import raftkv.proto.kv.v1.AdjustableLimits;
 
 /**
  * Three nodes, with a {@link SmallClient} for each API on the leader and on a follower. A test
@@ -42,6 +44,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   private static final List<String> OPTIONS =
       Boolean.getBoolean("limits.strict") ? List.of() : Cluster.PATIENT_ELECTIONS;
 
+  private final AdjustableLimits limits;
   private final Map<String, String> environment;
   private final List<Connection> connections = new ArrayList<>();
   private final List<SmallClient> bystanders = new ArrayList<>();
@@ -49,20 +52,21 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   private int leaderId;
   private long term;
 
-  private MonitoredCluster(String heap, String direct) {
+  private MonitoredCluster(String heap, String direct, long historyBytes) {
+    limits = AdjustableLimits.newBuilder().setMaxHistoryBytes(historyBytes).build();
     environment = Map.of("KV_HEAP", heap, "KV_DIRECT", direct);
   }
 
   /**
-   * Nodes with 96 MiB of heap for history, an outbound budget of 64 MiB, responses of up to 48 MiB,
-   * and 6,144 streams per connection.
+   * Nodes with 24 MiB of history, an outbound budget of 64 MiB, responses of up to 48 MiB, and
+   * 6,144 streams per connection.
    */
   static MonitoredCluster withCappedMemory() {
-    return new MonitoredCluster("384m", "128m");
+    return new MonitoredCluster("384m", "128m", 24 << 20);
   }
 
   static MonitoredCluster withDefaultMemory() {
-    return new MonitoredCluster("", "");
+    return new MonitoredCluster("", "", 0);
   }
 
   List<NodeProcess> nodes() {
@@ -115,6 +119,9 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
     await("a state level that supports transactions")
         .ignoreExceptions()
         .until(() -> Bulk.fill(first, KeyRange.prefix("first/"), 1, 1) > 0);
+    try (KvClient operator = cluster.connect()) {
+      operator.cluster().setLimits(limits).join();
+    }
   }
 
   @Override

@@ -70,9 +70,9 @@ public final class History {
       return RECORD_BYTES + (before == null ? 0 : ENTRY_BYTES + before.sizeBytes());
     }
 
-    /** Includes the key: after a snapshot is loaded, each version has its own copy. */
+    /** Includes the key: each change in a snapshot has its own copy. */
     long heapBytes() {
-      return RECORD_HEAP_BYTES + (before == null ? 0 : Footprint.indexBytes(before));
+      return RECORD_HEAP_BYTES + (before == null ? key().length : Footprint.indexBytes(before));
     }
 
     long storedBytes() {

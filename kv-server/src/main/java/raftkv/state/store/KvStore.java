@@ -130,16 +130,20 @@ public final class KvStore {
   @Nullable
   public KvEntry remove(byte[] key) {
     KvEntry found = root.get(key);
-    if (found == null) {
-      return null;
+    if (found != null) {
+      removePresent(found);
     }
+    return found;
+  }
+
+  /** Removes an entry that is in the store. */
+  public void removePresent(KvEntry found) {
     foundIn = null;
     account(found, -1);
-    root = root.remove(key, edit);
+    root = root.remove(found.keyArray(), edit);
     if (root.size == 1 && root instanceof Inner inner) {
       root = inner.children[0];
     }
-    return found;
   }
 
   /** Captures the entries. After this, nodes are copied before they change. */

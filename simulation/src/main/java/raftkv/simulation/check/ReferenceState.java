@@ -613,7 +613,7 @@ final class ReferenceState {
   private static long heapBytes(History.Change change) {
     KvEntry before = change.before();
     if (before == null) {
-      return 72;
+      return 72L + change.key().length;
     }
     int valueBytes = before.value().bytes().length();
     return 72L + 112 + before.key().length() + (valueBytes < 512 ? valueBytes : 32);
