@@ -152,7 +152,8 @@ public final class EntryCodec implements EntryFormat {
     boolean intact =
         body >= 0
             && body <= available
-            && ByteBuffer.wrap(source).getInt(offset + CHECKSUM_OFFSET) == checksum(source, offset, body)
+            && ByteBuffer.wrap(source).getInt(offset + CHECKSUM_OFFSET)
+                == checksum(source, offset, body)
             && indexAt(source, offset) > 0
             && termAt(source, offset) > 0
             && kindAt(source, offset) != null;

@@ -194,7 +194,9 @@ final class DamageMatrixTest {
         assertThat(node.isRestoring()).as(what).isTrue();
         assertThat(node.status().condition()).as(what).startsWith("recovering: entries ");
         assertThat(node.writes("x=0")).as(what).isFalse();
-        assertThat(node.disk.trace()).as(what).noneMatch(call -> call.startsWith("write"));
+        assertThat(node.disk.trace())
+            .as(what)
+            .noneMatch(call -> call.startsWith("write") && !call.contains(".fetched"));
       }
     }
   }

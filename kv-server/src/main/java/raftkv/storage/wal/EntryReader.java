@@ -88,8 +88,7 @@ final class EntryReader implements LogSource {
         EntryCodec.indexAt(source, offset),
         EntryCodec.termAt(source, offset),
         Objects.requireNonNull(EntryCodec.kindAt(source, offset)),
-        Bytes.wrap(
-            Arrays.copyOfRange(source, offset, offset + EntryCodec.sizeAt(source, offset))),
+        Bytes.wrap(Arrays.copyOfRange(source, offset, offset + EntryCodec.sizeAt(source, offset))),
         EntryCodec.HEADER_BYTES);
   }
 

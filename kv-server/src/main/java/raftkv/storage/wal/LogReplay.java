@@ -1,6 +1,5 @@
 package raftkv.storage.wal;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;

@@ -159,8 +159,9 @@ final class SegmentImage {
   }
 
   /** The whole file, not copied. */
-@SuppressWarnings("ByteBufferBackingArray") // allocated by this class
-byte[] bytes() { return bytes.array();
+  @SuppressWarnings("ByteBufferBackingArray") // allocated by this class
+  byte[] bytes() {
+    return bytes.array();
   }
 
   /** A copy of the bytes after a record's header. */

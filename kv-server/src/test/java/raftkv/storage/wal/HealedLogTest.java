@@ -382,12 +382,13 @@ final class HealedLogTest {
       assertThat(damaged.fragments().hardState()).as(what).isEqualTo(truth.hardState());
       found = damaged.replaceBy(filled(damaged.fragments()), warnings::add);
       healed++;
-assertThat(PromisedStates.State.of(found)).as(what).isEqualTo(truth);
+      assertThat(PromisedStates.State.of(found)).as(what).isEqualTo(truth);
       disk.guard(call -> {});
       MemoryDisk after = disk.crash(PowerCutOutcome.none());
       assertThat(PromisedStates.State.of(new WalFixture(after).recovered))
-          .as(what + ", started again") .isEqualTo(truth);
-return;
+          .as(what + ", started again")
+          .isEqualTo(truth);
+      return;
     }
     assertThat(PromisedStates.State.of(found)).as(what).isEqualTo(truth);
   }
