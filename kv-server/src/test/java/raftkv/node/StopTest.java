@@ -55,13 +55,13 @@ class StopTest {
     ClusterNode old = cluster.leaderNow();
     cluster.pass(200);
     long usualNanos = cluster.network.latencyNanos;
-    cluster.network.latencyNanos = 30 * VirtualTime.MILLI;
+    cluster.network.latencyNanos = 10 * VirtualTime.MILLI;
     Answer<Outcome<Written>> write = cluster.otherThan(old).write("x=1");
     cluster.time.pass(1_000);
     cluster.network.latencyNanos = usualNanos;
 
     old.transfer(null);
-    cluster.pass(40);
+    cluster.pass(16);
 
     assertThat(cluster.leaderNow()).isNotSameAs(old);
     assertThat(write.isThere()).isTrue();
