@@ -40,7 +40,6 @@ final class RestoreTarget implements AutoCloseable {
   private final boolean existed;
   private final DataDirectory directory;
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final Thread onSignal = new Thread(this::cancel, "restore-cleanup");
   private volatile boolean cancelled;
   private long copiedBytes;
   private boolean complete;
@@ -53,7 +52,6 @@ final class RestoreTarget implements AutoCloseable {
     path = request.directory();
     existed = Files.exists(path);
     directory = DataDirectory.claim(disks.apply(path), request.self(), cluster);
-    Runtime.getRuntime().addShutdownHook(onSignal);
   }
 
   /** Checks that the directory is absent or empty. */
@@ -144,8 +142,8 @@ final class RestoreTarget implements AutoCloseable {
     }
   }
 
-  /** Delays the exit until the writing thread has cleaned up. */
-  private void cancel() {
+  /** Called from another thread. Waits until the writing thread has cleaned up. */
+  void cancel() {
     cancelled = true;
     QuietCleanup.close(() -> closed.await(CLEANUP_SECONDS, TimeUnit.SECONDS));
   }
@@ -158,7 +156,6 @@ final class RestoreTarget implements AutoCloseable {
       }
     } finally {
       closed.countDown();
-      QuietCleanup.close(() -> Runtime.getRuntime().removeShutdownHook(onSignal));
     }
   }
 

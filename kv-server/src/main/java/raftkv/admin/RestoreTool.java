@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
@@ -26,8 +27,15 @@ final class RestoreTool {
   private final PrintStream err;
   private final Function<Path, Disk> disks;
   private final Progress progress;
+  private final Consumer<Runnable> atExit;
 
-  RestoreTool(PrintStream out, PrintStream err, Function<Path, Disk> disks, Progress progress) {
+  RestoreTool(
+      PrintStream out,
+      PrintStream err,
+      Function<Path, Disk> disks,
+      Progress progress,
+      Consumer<Runnable> atExit) {
+    this.atExit = atExit;
     this.disks = disks;
     this.progress = progress;
     this.out = out;
@@ -75,6 +83,7 @@ final class RestoreTool {
     machine.release();
     machine.restore(beginning.at(source.last().index() + request.indexGap(), members));
     try (RestoreTarget target = new RestoreTarget(request, members.clusterId(), disks)) {
+      atExit.accept(target::cancel);
       target.write(source, selection, progress);
     }
     out.println(

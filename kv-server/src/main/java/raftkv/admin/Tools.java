@@ -6,6 +6,8 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.storage.FileDisk;
@@ -23,15 +25,26 @@ public final class Tools {
     return arguments.length > 0 && NAMES.contains(arguments[0]);
   }
 
+  /** Runs the tool without progress reports or signal handling. */
+  public static ExitCode run(String[] arguments, PrintStream out, PrintStream err) {
+    return run(arguments, out, err, () -> 0, task -> {});
+  }
+
   /**
    * Runs the tool.
    *
    * @param arguments the tool's name and its arguments
    * @param out for the results
    * @param err for errors, warnings and progress
+   * @param atExit registers a task to run when the process is terminated
    * @return the exit code
    */
-  public static ExitCode run(String[] arguments, PrintStream out, PrintStream err) {
+  public static ExitCode run(
+      String[] arguments,
+      PrintStream out,
+      PrintStream err,
+      LongSupplier nanoClock,
+      Consumer<Runnable> atExit) {
     String name = arguments[0];
     List<String> rest = new ArrayList<>(List.of(arguments).subList(1, arguments.length));
     if (rest.contains("--help") || rest.contains("-h")) {
@@ -42,9 +55,9 @@ public final class Tools {
       return ExitCode.CLEAN;
     }
     Progress progress =
-        new Progress(line -> err.println("kv-server " + name + ": " + line), System::nanoTime);
+        new Progress(line -> err.println("kv-server " + name + ": " + line), nanoClock);
     if (name.equals(RESTORE)) {
-      return new RestoreTool(out, err, FileDisk::open, progress).run(rest);
+      return new RestoreTool(out, err, FileDisk::open, progress, atExit).run(rest);
     }
     Printer.Form form = rest.remove("--json") ? Printer.Form.JSON : Printer.Form.TEXT;
     if (rest.size() != 1 || rest.get(0).startsWith("--")) {

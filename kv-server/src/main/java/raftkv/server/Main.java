@@ -40,7 +40,8 @@ public final class Main {
       System.exit(ExitCode.USAGE.code());
     }
     if (Tools.isTool(arguments)) {
-      System.exit(Tools.run(arguments, System.out, System.err).code());
+      System.exit(
+          Tools.run(arguments, System.out, System.err, System::nanoTime, Main::atExit).code());
     }
     if (CertTool.isAsked(arguments)) {
       System.exit(CertTool.run(arguments, System.out, System.err).code());
@@ -156,5 +157,9 @@ public final class Main {
   private static String version() {
     String version = Main.class.getPackage().getImplementationVersion();
     return version == null ? "dev" : version;
+  }
+
+  private static void atExit(Runnable task) {
+    Runtime.getRuntime().addShutdownHook(new Thread(task, "tool-cleanup"));
   }
 }

@@ -294,7 +294,8 @@ final class LargeValueToolsTest {
     List<String> words = new ArrayList<>(List.of(flags));
     words.addAll(List.of(from.toString(), "--uncommitted", "--data-dir=" + target));
     words.addAll(List.of("--id=1", "--members=1,2,3", "--cluster=new"));
-    return printed(expected, new RestoreTool(printer, printer, disks, quiet).run(words));
+    return printed(
+        expected, new RestoreTool(printer, printer, disks, quiet, task -> {}).run(words));
   }
 
   private String verify(ExitCode expected, Path directory) {

@@ -83,7 +83,7 @@ class ReleasedDataTest {
     PrintStream both = new PrintStream(out, true, StandardCharsets.UTF_8);
 
     ExitCode code =
-        new RestoreTool(both, both, FileDisk::open, quiet)
+        new RestoreTool(both, both, FileDisk::open, quiet, task -> {})
             .run(
                 List.of(
                     backup.toString(),

@@ -4,10 +4,11 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Deque;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import raftkv.raft.Bytes;
 import raftkv.state.model.KvEntry;
 import raftkv.state.store.History;
 import raftkv.state.store.KvStore;
@@ -17,7 +18,7 @@ import raftkv.state.store.KvStore;
  * array.
  */
 final class HistoryBuilder {
-  @SuppressWarnings("ArrayRecordComponent") // Keys are compared by identity.
+  @SuppressWarnings("ArrayRecordComponent") // Never compared; a wrapper would cost memory.
   private record Unlinked(
       long index, byte[] key, @Nullable KvEntry before, @Nullable KvEntry current) {}
 
@@ -46,17 +47,17 @@ final class HistoryBuilder {
   void moveTo(History history) {
     deletedKeys.clear();
     long oldest = changes.isEmpty() ? 0 : changes.getFirst().index;
-    IdentityHashMap<byte[], KvEntry> replacedLater = new IdentityHashMap<>();
+    Map<Bytes, KvEntry> replacedLater = new HashMap<>();
     Deque<History.Change> linked = new ArrayDeque<>(changes.size());
     while (!changes.isEmpty()) {
       Unlinked change = changes.removeLast();
       KvEntry after = null;
       if (!deletes.get(changes.size())) {
-        KvEntry replaced = replacedLater.remove(change.key);
+        KvEntry replaced = replacedLater.remove(Bytes.wrap(change.key));
         after = replaced == null ? change.current : replaced;
       }
       if (change.before != null && change.before.modIndex() >= oldest) {
-        replacedLater.put(change.key, change.before);
+        replacedLater.put(Bytes.wrap(change.key), change.before);
       }
       linked.push(new History.Change(change.index, change.before, after));
     }
