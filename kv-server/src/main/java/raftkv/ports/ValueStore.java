@@ -35,6 +35,6 @@ public interface ValueStore {
   /** Keeps the log from taking the disk space for a checkpoint of this size and one value file. */
   void reserve(long checkpointBytes);
 
-  /** Sets who is told, on any thread, of each read that finds a damaged value. */
+  /** Adds a listener that is told, on any thread, of each read that finds a damaged value. */
   void onDamage(Consumer<ValueHandle> listener);
 }

@@ -102,6 +102,7 @@ final class LevelTwo {
         0,
         50,
         0,
+        0,
         0);
   }
 

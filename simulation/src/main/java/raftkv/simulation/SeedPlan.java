@@ -1,6 +1,7 @@
 package raftkv.simulation;
 
 import java.util.random.RandomGenerator;
+import raftkv.ports.ValueHandle;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.client.ClientBehavior;
 import raftkv.simulation.node.NodeTuning;
@@ -83,7 +84,7 @@ record SeedPlan(
    *
    * @param transactionRate how many of 100 requests need level 2 of the state
    */
-  ClientBehavior behavior(RandomGenerator random, int transactionRate) {
+  ClientBehavior behavior(RandomGenerator random, int transactionRate, int largeRate) {
     ClientBehavior.Style[] styles = {
       ClientBehavior.Style.WINDOWED,
       ClientBehavior.Style.WINDOWED,
@@ -101,6 +102,7 @@ record SeedPlan(
         Xoshiro256.between(random, 0, 9) == 0 ? 3_000 : (int) Xoshiro256.between(random, 0, 200),
         50,
         30,
-        transactionRate);
+        transactionRate,
+        tuning.pressure().commandBytes() < 2 * ValueHandle.MIN_BYTES ? 0 : largeRate);
   }
 }

@@ -10,6 +10,7 @@ import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.ports.ExitCode;
+import raftkv.ports.ValueHandle;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.check.ClusterChecker;
@@ -33,6 +34,8 @@ import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.Trace;
 import raftkv.simulation.trace.TraceEvent;
+import raftkv.simulation.values.ValueChecker;
+import raftkv.simulation.values.ValuePlan;
 import raftkv.state.model.RaiseLevel;
 import raftkv.storage.wal.RecoveredLog;
 
@@ -59,6 +62,8 @@ public final class SimWorld {
   private final EventCounts eventCounts = new EventCounts();
   private final Violations violations = new Violations();
   private final SeedPlan plan;
+  private final ValuePlan valuePlan;
+  private final RandomGenerator valueRandom;
   private final ClusterChecker checker;
   private final SimNetwork network;
   private final List<SimNode> nodes = new ArrayList<>();
@@ -105,6 +110,8 @@ public final class SimWorld {
     long nodeSeeds = seeds.nextLong();
     this.endingRandom = new Xoshiro256(seeds.nextLong());
     this.plan = SeedPlan.draw(faultRandom, pressure(seed, level));
+    this.valueRandom = new Xoshiro256(~nodeSeeds);
+    this.valuePlan = ValuePlan.draw(valueRandom, level);
     this.recoveryPlan = RecoveryPlan.draw(endingRandom);
     this.trace = new Trace(timeline, lines);
     this.checker = new ClusterChecker(timeline, trace, eventCounts, violations, plan.nodes());
@@ -115,7 +122,7 @@ public final class SimWorld {
     this.doubtful = new boolean[plan.nodes() + 1];
     // Leases rely on clocks that run about equally fast.
     buildNodes(nodeSeeds, level == 1 ? 51 : 10);
-    nodes.forEach(node -> node.installProgram(level));
+    nodes.forEach(node -> node.installProgram(valuePlan.firstLevel()));
     this.clientNetwork = new ClientNetwork(timeline, networkRandom, nodes);
     this.answers = new AnswerChecker(timeline, violations, checker);
     this.readProbe = new ReadProbe(clientNetwork, timeline, answers);
@@ -144,16 +151,35 @@ public final class SimWorld {
       SimDisk disk = new SimDisk(timeline, diskFaults, diskRandom, "disk-" + id);
       NodeEnvironment environment =
           new NodeEnvironment(
-              id, members, timeline, disk, network, plan.tuning(), checker, warning -> {});
+              id,
+              members,
+              timeline,
+              disk,
+              network,
+              plan.tuning(),
+              checker,
+              valuePlan,
+              checkValues(id, disk),
+              warning -> {});
       int drift = (int) Xoshiro256.between(faultRandom, -maxDrift, maxDrift);
       nodes.add(
           new SimNode(environment, nodeSeeds + id.value() * 1_000_003L, drift, this::onFailure));
     }
   }
 
+  private ValueChecker checkValues(NodeId id, SimDisk disk) {
+    return ValueChecker.watching(
+        id,
+        disk,
+        new ValueChecker.Dependencies(
+            timeline, violations, eventCounts, checker.committed().reference()::level));
+  }
+
   private void buildClients(SimClient.Dependencies shared, int transactionRate) {
     for (int i = 1; i <= plan.clients(); i++) {
-      SimClient client = new SimClient(i, shared, plan.behavior(shared.random(), transactionRate));
+      SimClient client =
+          new SimClient(
+              i, shared, plan.behavior(shared.random(), transactionRate, valuePlan.largeRate()));
       if (i <= limits.clients()) {
         clients.add(client);
       }
@@ -195,9 +221,7 @@ public final class SimWorld {
     new RetryRulesTrial(endingRandom, violations).run(COPIED_WRITES);
     nodes.forEach(this::start);
     clients.forEach(SimClient::start);
-    if (levelTwo != null) {
-      levelTwo.start(level);
-    }
+    LevelThree levelThree = startLevels();
     faults.begin();
     new RareFaults(this, faults, endingRandom).begin();
     while (!isStandard()) {
@@ -210,6 +234,9 @@ public final class SimWorld {
     faults.end();
     BrokenMinority minority = new BrokenMinority(this, recoveryPlan.minority(), endingRandom);
     new RecoveryPhase(this, faultRandom, minority).run();
+    if (levelThree != null) {
+      levelThree.afterRecovery();
+    }
     if (recoveryPlan.sequel() == RecoveryPlan.Sequel.DAMAGED_NODE_IS_NEEDED) {
       new DamagedNode(this, endingRandom).run();
     } else if (recoveryPlan.sequel() == RecoveryPlan.Sequel.STATES_DIFFER) {
@@ -220,6 +247,22 @@ public final class SimWorld {
       levelTwo.finish();
     }
     runFor(5 * Timeline.SECOND);
+    if (levelThree != null) {
+      levelThree.finish();
+    }
+  }
+
+  /** Starts what the levels above 1 add. Returns null below level 3. */
+  private @Nullable LevelThree startLevels() {
+    if (levelTwo != null && valuePlan.firstLevel() > 1) {
+      levelTwo.start(valuePlan.firstLevel());
+    }
+    if (levelTwo == null || level < ValueHandle.FIRST_LEVEL) {
+      return null;
+    }
+    LevelThree levelThree = new LevelThree(this, valuePlan, faults, valueRandom);
+    levelThree.start(level, levelTwo);
+    return levelThree;
   }
 
   private boolean isStandard() {
@@ -317,14 +360,18 @@ public final class SimWorld {
     int number = node.id().value();
     boolean honest = !node.disk().hasWriteFault() && checker.isRight(node.id()) && !node.willFlip();
     if (doubtful[number] && honest && node.isServing() && checker.counts(node.id())) {
-      doubtful[number] = false;
+      doubtful[number] = node.values().hasDamage();
     }
     return doubtful[number];
   }
 
+  void doubt(SimNode node) {
+    doubtful[node.id().value()] = true;
+  }
+
   /** Replaces the volume of a node by an empty one; {@link #remount} can restore it. */
   void loseVolume(SimNode node) {
-    doubtful[node.id().value()] = true;
+    doubt(node);
     if (node.isUp()) {
       end(node, SimNode.End.POWER_CUT);
     }
@@ -334,7 +381,7 @@ public final class SimWorld {
 
   /** Replaces the volume of a node by the one that it lost last. */
   void remount(SimNode node) {
-    doubtful[node.id().value()] = true;
+    doubt(node);
     if (node.isUp()) {
       end(node, SimNode.End.POWER_CUT);
     }
@@ -346,7 +393,7 @@ public final class SimWorld {
   /** Flips a bit of a node's state in memory. */
   void flipMemory(SimNode node) {
     trace.add(TraceEvent.FLIPPED, node.id().value(), 0, 0, 0);
-    doubtful[node.id().value()] = true;
+    doubt(node);
     node.flipMemory();
     writeBurst.begin(node.id(), 4, 100 * Timeline.MILLI);
   }
@@ -371,7 +418,7 @@ public final class SimWorld {
   /** Makes a node's disk lose or misdirect a write that it reports as done. */
   void faultNextWrite(SimNode node, DiskFaults.WriteFault kind) {
     trace.add(TraceEvent.FAULTY_WRITE, node.id().value(), kind.ordinal(), 0, 0);
-    doubtful[node.id().value()] = true;
+    doubt(node);
     checker.damaged(node.id());
     node.disk().faults().faultNextWrite(kind);
   }
@@ -383,7 +430,7 @@ public final class SimWorld {
     }
     int bits = (int) Xoshiro256.between(faultRandom, 1, 4);
     for (BitRot.Place place : new BitRot(node.disk(), faultRandom).flip(bits)) {
-      doubtful[node.id().value()] = true;
+      doubt(node);
       checker.damaged(node.id());
       trace.add(TraceEvent.DISK_DAMAGED, node.id().value(), place.offset(), place.segment(), 0);
     }

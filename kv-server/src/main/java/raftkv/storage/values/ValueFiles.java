@@ -107,7 +107,7 @@ public final class ValueFiles {
   }
 
   void onDamage(Consumer<ValueHandle> listener) {
-    damageListener = listener;
+    damageListener = damageListener.andThen(listener);
   }
 
   /**

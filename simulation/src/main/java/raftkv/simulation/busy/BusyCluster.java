@@ -24,6 +24,8 @@ import raftkv.simulation.node.Pressure;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.Trace;
+import raftkv.simulation.values.ValueChecker;
+import raftkv.simulation.values.ValuePlan;
 import raftkv.state.model.KvLimits;
 
 /**
@@ -66,7 +68,16 @@ public final class BusyCluster {
               timeline, new DiskFaults(timeline, random, FORCE_NANOS), random, "disk-" + id);
       NodeEnvironment environment =
           new NodeEnvironment(
-              id, members, timeline, disk, network, tuning(learns), checker, warning -> {});
+              id,
+              members,
+              timeline,
+              disk,
+              network,
+              tuning(learns),
+              checker,
+              ValuePlan.inMemory(1),
+              checkValues(id, disk),
+              warning -> {});
       SimNode node =
           new SimNode(
               environment,
@@ -78,6 +89,14 @@ public final class BusyCluster {
     }
     runUntil(() -> checker.leader() > 0);
     runFor(WARM_UP_NANOS);
+  }
+
+  private ValueChecker checkValues(NodeId id, SimDisk disk) {
+    return ValueChecker.watching(
+        id,
+        disk,
+        new ValueChecker.Dependencies(
+            timeline, violations, new EventCounts(), checker.committed().reference()::level));
   }
 
   private static NodeTuning tuning(boolean learns) {

@@ -32,6 +32,15 @@ public final class EventCounts {
     LEASE_RENEWED,
     WATCH_RESUMED,
     WATCH_COMPACTED,
+    APPLY_PAUSED,
+    SEGMENT_ADOPTED,
+    VALUE_FILE_WRITTEN,
+    VALUE_RELOCATED,
+    VALUE_FILE_DELETED,
+    DAMAGED_VALUE_READ,
+    VALUE_UNAVAILABLE,
+    UPGRADE_FROM_1,
+    UPGRADE_FROM_2,
     KILL,
     POWER_CUT,
     GRACEFUL_STOP,
@@ -54,6 +63,10 @@ public final class EventCounts {
     BLACKOUT,
     FLIPPED_MEMORY,
     OLD_VOLUME,
+    VALUE_ROT,
+    LOST_VALUE_FILE,
+    CHECKPOINT_ROT,
+    LOST_CHECKPOINT,
     DEAF_OR_MUTE;
 
     /** Whether the simulator injects this event; the others are its consequences. */

@@ -218,4 +218,9 @@ public final class ReferenceModel {
   public int leaseCount() {
     return state.leaseCount();
   }
+
+  /** The level after the newest applied entry. */
+  public int level() {
+    return state.level();
+  }
 }

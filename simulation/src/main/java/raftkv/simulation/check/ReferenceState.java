@@ -273,6 +273,10 @@ final class ReferenceState {
     return leases.values().stream().anyMatch(lease -> lease.grantIndex == grantIndex);
   }
 
+  int level() {
+    return level;
+  }
+
   int leaseCount() {
     return leases.size();
   }

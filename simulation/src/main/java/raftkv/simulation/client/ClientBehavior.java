@@ -13,6 +13,7 @@ package raftkv.simulation.client;
  * @param copiesRate how many of 1,000 writes are sent to several nodes at once
  * @param resendRate how many of 1,000 times an old request is sent again before a new one
  * @param transactionRate how many of 100 requests need level 2 of the state
+ * @param largeRate how many of 100 values are padded so that they are kept on disk
  */
 public record ClientBehavior(
     Style style,
@@ -24,7 +25,8 @@ public record ClientBehavior(
     int valueBytes,
     int copiesRate,
     int resendRate,
-    int transactionRate) {
+    int transactionRate,
+    int largeRate) {
   /** Kinds of sessions. */
   public enum Style {
     /** A session with several concurrent requests, like the client library's. */

@@ -99,7 +99,7 @@ final class ClientTransactions {
   /** Commands of level 1 on keys that may have a lease. */
   private void changeKey(Bytes key, long draw) {
     // Unique, because a write without an identity is found in the log by its value.
-    KvValue value = KvValue.text(client.number() + ":" + client.nextRequest());
+    KvValue value = KvValue.text(client.maybeLarge(client.number() + ":" + client.nextRequest()));
     if (draw <= 79) {
       write(identity -> new Put(identity, key, value));
     } else if (draw <= 81) {

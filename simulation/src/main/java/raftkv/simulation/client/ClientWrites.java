@@ -59,7 +59,7 @@ final class ClientWrites {
       value = PlannedWrite.SHARED.repeat(value.length());
     }
     int missing = client.behavior().valueBytes() - value.length();
-    return missing > 0 ? value + " ".repeat(missing) : value;
+    return client.maybeLarge(missing > 0 ? value + " ".repeat(missing) : value);
   }
 
   /** A write that has not ended. */

@@ -75,7 +75,7 @@ final class RandomTransactions {
           case OWN -> draw(500, 4_000);
         };
     int spaces = draw(1, 12) == 1 ? 2_500 : draw(0, 20);
-    KvValue value = KvValue.text(client.nextRequest() + " ".repeat(spaces));
+    KvValue value = KvValue.text(client.maybeLarge(client.nextRequest() + " ".repeat(spaces)));
     return new TxnStep.Store(key(), value, draw(1, 5) == 1, lease, number, draw(0, 1) == 0);
   }
 

@@ -10,6 +10,7 @@ import raftkv.client.session.Questions;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.RetryPolicy;
 import raftkv.client.session.Sighting;
+import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.check.EventCounts;
@@ -175,6 +176,15 @@ public final class SimClient {
 
   long nextRequest() {
     return ++requests;
+  }
+
+  /** Pads a share of the values, often to exactly the smallest size that is kept on disk. */
+  String maybeLarge(String value) {
+    if (behavior.largeRate() == 0 || draw(1, 100) > behavior.largeRate()) {
+      return value;
+    }
+    int length = ValueHandle.MIN_BYTES + (int) (draw(0, 1) * draw(-1, 200));
+    return value + " ".repeat(Math.max(0, length - value.length()));
   }
 
   String drawKey() {

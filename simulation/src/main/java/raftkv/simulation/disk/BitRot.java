@@ -8,7 +8,7 @@ import raftkv.raft.Xoshiro256;
 import raftkv.storage.DataDirectory;
 
 /**
- * Flips bits of the log on a disk, only in data that a later record proves to have been forced.
+ * Flips bits on a disk; in the log, only in data that a later record proves to have been forced.
  * Damage behind that cannot be told from a torn tail. Of the log's format, this class knows only
  * the field of a record that holds the length of the forced data.
  */
@@ -24,7 +24,6 @@ public final class BitRot {
   /** Where a bit was flipped; segments are numbered from 0, in the order of their names. */
   public record Place(int segment, int offset) {}
 
-  /** Bit rot of a disk that no process uses at the moment. */
   public BitRot(SimDisk disk, RandomGenerator random) {
     this.disk = disk;
     this.random = random;
@@ -49,6 +48,21 @@ public final class BitRot {
       flipped.add(new Place(chosen, offset));
     }
     return flipped;
+  }
+
+  /** Whether a byte is durable, and damage to it cannot be mistaken for a torn tail. */
+  public boolean canFlip(String name, int offset) {
+    SimFile file = disk.durableFile(name);
+    if (file == null || !disk.names().contains(name) || !file.equals(disk.file(name))) {
+      return false;
+    }
+    ByteBuffer bytes = file.durableBytes();
+    return offset < (name.endsWith(SUFFIX) ? forcedBytes(bytes) : bytes.capacity());
+  }
+
+  /** Flips one bit of a byte for which {@link #canFlip} holds. */
+  public void flip(String name, int offset) {
+    disk.file(name).damage(offset, 1 << draw(8));
   }
 
   /** Draws an offset, preferably of a byte other than 0, since most of a log is padding. */

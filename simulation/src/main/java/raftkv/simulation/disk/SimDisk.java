@@ -1,13 +1,16 @@
 // One thing: the effect of each call, and what remains of it after a crash.
 package raftkv.simulation.disk;
 
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
@@ -17,6 +20,7 @@ import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.time.Timeline;
+import raftkv.storage.values.ValueNames;
 
 /** The disk of one node. It survives the node's processes; locks and open files do not. */
 public final class SimDisk implements Disk {
@@ -34,6 +38,7 @@ public final class SimDisk implements Disk {
   private final TreeSet<String> unforcedNames = new TreeSet<>();
 
   private long capacityBytes = 1L << 40;
+  private DiskObserver observer = new DiskObserver() {};
   private boolean locked;
   private @Nullable FaultyWrite faultyWrite;
   private @Nullable DirectoryNotForced notForced;
@@ -60,6 +65,27 @@ public final class SimDisk implements Disk {
     return faults;
   }
 
+  public void observe(DiskObserver calls) {
+    observer = calls;
+  }
+
+  /** The names of the files, in order. Unlike {@link #list}, this takes no time. */
+  public Set<String> names() {
+    return Collections.unmodifiableSet(visibleFiles.keySet());
+  }
+
+  /** The file with one of the {@link #names}. */
+  public SimFile file(String fileName) {
+    return Objects.requireNonNull(visibleFiles.get(fileName), fileName);
+  }
+
+  /** Removes a file, as a file system check might. No process may run. */
+  public void lose(String fileName) {
+    entries.force();
+    entries.durable().remove(fileName);
+    visibleFiles.remove(fileName);
+  }
+
   /** Sets the size of the disk. */
   public void capacity(long bytes) {
     capacityBytes = bytes;
@@ -74,7 +100,7 @@ public final class SimDisk implements Disk {
   public boolean isDirty(String prefix, String suffix) {
     for (Map.Entry<String, SimFile> file : visibleFiles.entrySet()) {
       String fileName = file.getKey();
-      if (fileName.startsWith(prefix) && fileName.endsWith(suffix) && file.getValue().isDirty()) {
+      if (file.getValue().isDirty() && fileName.startsWith(prefix) && fileName.endsWith(suffix)) {
         return true;
       }
     }
@@ -218,15 +244,20 @@ public final class SimDisk implements Disk {
 
   // Calls.
 
+  private void call() {
+    observer.called();
+    faults.call();
+  }
+
   @Override
   public List<String> list() {
-    faults.call();
+    call();
     return List.copyOf(visibleFiles.keySet());
   }
 
   @Override
   public boolean exists(String fileName) {
-    faults.call();
+    call();
     return visibleFiles.containsKey(fileName);
   }
 
@@ -236,6 +267,7 @@ public final class SimDisk implements Disk {
       throw new FileAlreadyExistsException(fileName);
     }
     refuseIfDenied("Too many open files");
+    observer.creating(fileName);
     SimFile file = new SimFile();
     unforcedNames.add(fileName);
     change(map -> map.put(fileName, file));
@@ -244,8 +276,11 @@ public final class SimDisk implements Disk {
 
   @Override
   public DiskFile open(String fileName) throws IOException {
-    faults.call();
+    call();
     refuseIfDenied("Too many open files");
+    if (!visibleFiles.containsKey(fileName)) {
+      observer.missing(fileName);
+    }
     return new OpenFile(fileName, found(fileName));
   }
 
@@ -253,6 +288,12 @@ public final class SimDisk implements Disk {
   public void rename(String from, String to) throws IOException {
     SimFile file = found(from);
     refuseIfDenied("Disk quota exceeded");
+    observer.renaming(from, to);
+    if (file.isDamaged() && ValueNames.idOf(to) > 0) {
+      // An old segment leaves the page cache, which reveals a lost or misdirected write.
+      settleEndedCalls();
+      file.reread();
+    }
     unforcedNames.add(to);
     change(
         map -> {
@@ -265,6 +306,7 @@ public final class SimDisk implements Disk {
   public void delete(String fileName) throws IOException {
     found(fileName);
     refuseIfDenied("No space left on device");
+    observer.deleting(fileName);
     change(map -> map.remove(fileName));
   }
 
@@ -277,6 +319,7 @@ public final class SimDisk implements Disk {
   @Override
   public void forceDirectory() throws DirectoryNotForced {
     long begin = timeline.nowNanos();
+    observer.called();
     DirectoryNotForced before = notForced;
     if (before != null) {
       throw before;
@@ -307,7 +350,7 @@ public final class SimDisk implements Disk {
 
   @Override
   public long freeSpaceBytes() {
-    faults.call();
+    call();
     return Math.max(0, capacityBytes - usedBytes());
   }
 
@@ -326,15 +369,15 @@ public final class SimDisk implements Disk {
 
   private void change(DirectoryEntries.Change change) {
     long begin = timeline.nowNanos();
-    faults.call();
+    call();
     change.applyTo(visibleFiles);
     record(begin, DiskCall.Effect.atBegin(() -> entries.change(change)));
   }
 
-  private SimFile found(String fileName) throws FileNotFoundException {
+  private SimFile found(String fileName) throws NoSuchFileException {
     SimFile file = visibleFiles.get(fileName);
     if (file == null) {
-      throw new FileNotFoundException(fileName);
+      throw new NoSuchFileException(fileName);
     }
     return file;
   }
@@ -382,6 +425,7 @@ public final class SimDisk implements Disk {
       if (fault == null) {
         return offset;
       }
+      file.markDamaged();
       faultyWrite = new FaultyWrite(fileName, offset);
       long sector = Xoshiro256.between(random, 0, offset / SimFile.SECTOR - 1);
       return fault == DiskFaults.WriteFault.LOSE ? -1 : sector * SimFile.SECTOR;
@@ -396,7 +440,7 @@ public final class SimDisk implements Disk {
     @Override
     public int read(ByteBuffer target, long offset) throws IOException {
       checkOpen();
-      faults.call();
+      call();
       return file.read(target, offset);
     }
 
@@ -427,6 +471,7 @@ public final class SimDisk implements Disk {
     }
 
     private void checkOpen() throws IOException {
+      observer.called();
       if (closed || openedIn != epoch) {
         throw new IOException("file " + fileName + " is closed");
       }

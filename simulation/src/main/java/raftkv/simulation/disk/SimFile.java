@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /** The contents of one file: as a reader sees them, and as they are durable. */
-final class SimFile {
+public final class SimFile {
   static final int SECTOR = 512;
 
   /** A completed write that was not forced. */
@@ -39,6 +39,33 @@ final class SimFile {
   /** A force has failed in this process, so data may be missing on disk even after later forces. */
   private boolean hasFailedForce;
 
+  /** The range that contains all writes since the last successful force. */
+  private long dirtyFrom = Long.MAX_VALUE;
+
+  private long dirtyTo;
+  private boolean damaged;
+
+  SimFile() {}
+
+  /** The contents as a process sees them, to be read only. */
+  public ByteBuffer contents() {
+    return ByteBuffer.wrap(seen, 0, seenSize);
+  }
+
+  /** Whether a range was forced after its last write. */
+  public boolean isSynced(long offset, int length) {
+    return !isDirty() || offset + length <= dirtyFrom || offset >= dirtyTo;
+  }
+
+  /** Whether the simulator has flipped a bit of this file, or lost or misdirected a write. */
+  public boolean isDamaged() {
+    return damaged;
+  }
+
+  void markDamaged() {
+    damaged = true;
+  }
+
   // As the process sees the file.
 
   int sizeBytes() {
@@ -58,6 +85,8 @@ final class SimFile {
     seen = grown(seen, end);
     System.arraycopy(bytes, 0, seen, (int) offset, bytes.length);
     seenSize = Math.max(seenSize, end);
+    dirtyFrom = isDirty() ? Math.min(dirtyFrom, offset) : offset;
+    dirtyTo = isDirty() ? Math.max(dirtyTo, end) : end;
     dirty++;
   }
 
@@ -143,6 +172,7 @@ final class SimFile {
 
   /** Flips bits of a durable byte, and of its cached copy. */
   void damage(int offset, int mask) {
+    damaged = true;
     durable[offset] ^= (byte) mask;
     seen[offset] ^= (byte) mask;
   }

@@ -6,6 +6,8 @@ import raftkv.raft.NodeId;
 import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.time.Timeline;
+import raftkv.simulation.values.ValueChecker;
+import raftkv.simulation.values.ValuePlan;
 
 /**
  * The simulated environment of a node's processes.
@@ -20,6 +22,8 @@ public record NodeEnvironment(
     SimNetwork network,
     NodeTuning tuning,
     PortObserver observer,
+    ValuePlan valuePlan,
+    ValueChecker values,
     Consumer<String> warnings) {
   /** Reports that the node relies on a file from now on, and whether that file was forced. */
   void reportDurable(String file) {

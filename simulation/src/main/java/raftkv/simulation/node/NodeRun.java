@@ -74,13 +74,12 @@ final class NodeRun {
     this.snapshotThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
     this.loadThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
     this.values = new FileValueStore(storage.directory.values(), new SimWorker(loadThread));
+    environment.values().started(storage.machine, values);
     Worker fileWorker = new SimWorker(fileThread);
     NodeAssembly assembly =
         new NodeAssembly(environment.tuning().node(environment.id(), environment.members()), loop);
     this.wal = startLog(environment, assembly, fileWorker);
-    this.machine =
-        new ObservedStateMachine(
-            storage.machine, storage.newestLevel, environment.id(), environment.observer());
+    this.machine = new ObservedStateMachine(storage.machine, storage.newestLevel, environment);
     this.runtime =
         assembly.assemble(storage.durable, ports(environment, fileWorker), new Xoshiro256(seed));
     reportStart(environment, found);
@@ -122,7 +121,7 @@ final class NodeRun {
             storage.directory.values(),
             storage.snapshots),
         values,
-        0,
+        environment.valuePlan().cacheBytes(),
         failures);
   }
 

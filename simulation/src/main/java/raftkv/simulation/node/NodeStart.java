@@ -19,6 +19,7 @@ import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.SimThread;
 import raftkv.simulation.time.Timeline;
+import raftkv.simulation.values.ValuePlan;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.snapshot.FileSnapshotStore;
@@ -78,6 +79,8 @@ final class NodeStart {
           DataDirectory directory =
               DataDirectory.open(environment.disk(), environment.id(), environment.warnings());
           environment.reportDurable(DataDirectory.IDENTITY);
+          ValuePlan values = environment.valuePlan();
+          directory.values().configure(values.fileBytes(), values.openFiles());
           DirectoryRecovery found = new DirectoryRecovery(directory);
           found.restore();
         });

@@ -131,6 +131,7 @@ final class ObservedSnapshotStore implements SnapshotStore {
   @Override
   public void load(
       SnapshotFile file, Consumer<StateImage> loaded, Consumer<StorageFailure> failed) {
+    environment.values().loading();
     store.load(
         file,
         image -> report(() -> loaded.accept(image)),

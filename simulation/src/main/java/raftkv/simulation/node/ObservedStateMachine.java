@@ -14,10 +14,12 @@ import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.ValueCache;
 import raftkv.ports.ValueHandle;
+import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.NodeId;
+import raftkv.simulation.values.ValueChecker;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvValue;
@@ -32,6 +34,7 @@ final class ObservedStateMachine implements StateMachine {
   private final int newestLevel;
   private final NodeId node;
   private final PortObserver observer;
+  private final ValueChecker values;
   private boolean flipPending;
 
   /**
@@ -39,12 +42,12 @@ final class ObservedStateMachine implements StateMachine {
    *
    * @param newestLevel the newest level that the node's program knows
    */
-  ObservedStateMachine(
-      KvStateMachine machine, int newestLevel, NodeId node, PortObserver observer) {
+  ObservedStateMachine(KvStateMachine machine, int newestLevel, NodeEnvironment environment) {
     this.machine = machine;
     this.newestLevel = newestLevel;
-    this.node = node;
-    this.observer = observer;
+    this.node = environment.id();
+    this.observer = environment.observer();
+    this.values = environment.values();
   }
 
   /**
@@ -72,15 +75,28 @@ final class ObservedStateMachine implements StateMachine {
     if (isNewer) {
       throw new StorageFailure(ExitCode.NEWER_FORMAT, "entry " + entry + " is of a newer version");
     }
-    Bytes answer = machine.apply(flipPending ? flipped(entry) : entry);
+    Bytes answer;
+    try {
+      answer = machine.apply(flipPending ? flipped(entry) : entry);
+    } catch (ValuesNotLoaded paused) {
+      values.applyPaused(CommandCodec.decode(entry.body()));
+      throw paused;
+    }
     observer.applied(node, entry, answer, machine.hash());
     return answer;
+  }
+
+  /** A flipped bit in such a value would look like damage to the log's copy. */
+  private boolean isKeptInLog(Put put) {
+    return level() >= ValueHandle.FIRST_LEVEL
+        && put.value().bytes().length() >= ValueHandle.MIN_BYTES;
   }
 
   private LogEntry flipped(LogEntry entry) {
     if (entry.kind() != EntryKind.COMMAND
         || !(CommandCodec.decode(entry.body()) instanceof Put put)
-        || put.identity() != null) {
+        || put.identity() != null
+        || isKeptInLog(put)) {
       return entry;
     }
     flipPending = false;

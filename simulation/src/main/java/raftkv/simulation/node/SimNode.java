@@ -15,6 +15,7 @@ import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.SimThread;
 import raftkv.simulation.time.SimWorker;
 import raftkv.simulation.time.Timeline;
+import raftkv.simulation.values.ValueChecker;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.values.FileValueStore;
 import raftkv.storage.values.ValueFiles;
@@ -70,6 +71,11 @@ public final class SimNode {
   /** The machine's disk. */
   public SimDisk disk() {
     return environment.disk();
+  }
+
+  /** The checker of the large values on this machine. */
+  public ValueChecker values() {
+    return environment.values();
   }
 
   /** Whether a process runs or is starting. */
@@ -188,6 +194,7 @@ public final class SimNode {
     } else {
       disk().losePower();
     }
+    environment.values().ended();
     environment.observer().ended(id());
   }
 

@@ -6,7 +6,7 @@
  * <p>{@link raftkv.simulation.node.SimNode} is a machine whose disk survives restarts; {@link
  * raftkv.simulation.node.NodeRun} is one run of the server on it. {@link
  * raftkv.simulation.node.PortObserver} receives all calls to the node's ports. The checkers use
- * these calls and the network's messages, and nothing else.
+ * these calls and the network's messages; only those of large values also look at the disk.
  */
 @NullMarked
 package raftkv.simulation.node;

@@ -38,13 +38,16 @@ public final class SimEventLoop implements EventLoop {
 
   @Override
   public void execute(Runnable task) {
-    thread.execute(task);
+    thread.execute(
+        () -> {
+          timeline.enterEventLoop();
+          task.run();
+        });
   }
 
   @Override
   public Timer schedule(Runnable task, long delayNanos) {
-    Timeline.Event event =
-        timeline.after(realNanos(Math.max(0, delayNanos)), () -> thread.execute(task));
+    Timeline.Event event = timeline.after(realNanos(Math.max(0, delayNanos)), () -> execute(task));
     return event::cancel;
   }
 

@@ -29,6 +29,7 @@ public final class Timeline {
   private long baseNanos;
   private long nowNanos;
   private long sequences;
+  private boolean onEventLoop;
 
   /** A scheduled task that can be cancelled. */
   public static final class Event {
@@ -89,6 +90,16 @@ public final class Timeline {
     return size == 0 ? Long.MAX_VALUE : eventAt(0).atNanos;
   }
 
+  /** Whether the running task belongs to a node's event loop. */
+  public boolean isOnEventLoop() {
+    return onEventLoop;
+  }
+
+  /** Marks the running task as one of an event loop. */
+  void enterEventLoop() {
+    onEventLoop = true;
+  }
+
   /** Runs the next event. */
   public void runNext() {
     Event event = removeFirst();
@@ -98,6 +109,7 @@ public final class Timeline {
     if (task != null) {
       event.task = null;
       task.run();
+      onEventLoop = false;
     }
   }
 

@@ -91,7 +91,9 @@ public enum TraceEvent {
   /** A client ended a request without a result. */
   GAVE_UP("client {n} ends request {1} without a result: outcome {2}"),
   /** The faults end for a majority. */
-  FAULTS_END("the faults end; bit mask of the healed nodes: {1}");
+  FAULTS_END("the faults end; bit mask of the healed nodes: {1}"),
+  VALUES_DAMAGED("node {n}: file {1} with values is damaged or lost"),
+  CHECKPOINT_DAMAGED("node {n}: the newest checkpoint is damaged or lost");
 
   private final String template;
 

@@ -1,0 +1,115 @@
+package raftkv.simulation;
+
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import raftkv.raft.Xoshiro256;
+import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.node.SimNode;
+import raftkv.simulation.time.Timeline;
+import raftkv.simulation.values.ValuePlan;
+
+/**
+ * What a seed of level 3 adds: faults in stored values, and sometimes a rolling upgrade with large
+ * values in the state. At the end every value is intact, and both memory and disk are bounded.
+ */
+final class LevelThree {
+  private static final long LIMIT_SECONDS = 60;
+  private static final long SLACK_FILES = 16;
+
+  private final SimWorld world;
+  private final ValuePlan plan;
+  private final ValueFaults faults;
+  private final RandomGenerator random;
+
+  LevelThree(SimWorld world, ValuePlan plan, FaultSchedule schedule, RandomGenerator random) {
+    this.world = world;
+    this.plan = plan;
+    this.faults = new ValueFaults(world, schedule, random);
+    this.random = random;
+  }
+
+  /** Starts the faults and the upgrade, after which a cluster of level 1 gets the other clients. */
+  void start(int level, LevelTwo clients) {
+    faults.begin();
+    if (plan.firstLevel() == level) {
+      return;
+    }
+    world
+        .eventCounts()
+        .count(
+            plan.firstLevel() == 1
+                ? EventCounts.Kind.UPGRADE_FROM_1
+                : EventCounts.Kind.UPGRADE_FROM_2);
+    long nanos = Xoshiro256.between(random, 5, 30) * Timeline.SECOND;
+    for (SimNode node : world.nodes()) {
+      nanos += Xoshiro256.between(random, 500, 3_000) * Timeline.MILLI;
+      world.timeline().after(nanos, () -> upgrade(node, level));
+    }
+    if (plan.firstLevel() == 1) {
+      world.timeline().after(nanos, () -> clients.start(level));
+    }
+  }
+
+  private void upgrade(SimNode node, int level) {
+    node.installProgram(level);
+    if (node.isUp()) {
+      world.end(node, SimNode.End.KILLED);
+      world.startLater(node, 100 * Timeline.MILLI);
+    }
+  }
+
+  /**
+   * Checks that the damage of the fault phase is repaired, and then damage on all nodes at once.
+   */
+  void afterRecovery() {
+    awaitRepair();
+    if (Xoshiro256.between(random, 0, 3) == 0) {
+      faults.damageEveryNode();
+      awaitRepair();
+    }
+  }
+
+  /** Checks the idle cluster. */
+  void finish() {
+    awaitRepair();
+    await(
+        "keeps too much garbage",
+        node -> node.values().isGarbageWithin(SLACK_FILES * plan.fileBytes()));
+    await(
+        "keeps more values in memory than its cache holds",
+        node -> node.values().cachedBytes() <= plan.cacheBytes());
+  }
+
+  private void awaitRepair() {
+    await("does not repair a damaged value", this::scanIfDamaged);
+  }
+
+  /** Reads all values instead of waiting for the scrub. Returns whether the node is intact. */
+  private boolean scanIfDamaged(SimNode node) {
+    boolean damaged = node.values().hasDamage();
+    if (damaged) {
+      // A cached value hides its damaged copy, and nothing reads a checkpoint before a restart.
+      if (Xoshiro256.between(random, 0, 3) == 0) {
+        world.end(node, SimNode.End.KILLED);
+        world.startLater(node, 10 * Timeline.MILLI);
+      } else {
+        node.values().beginScan().run();
+        world.askForSnapshot(node);
+      }
+    }
+    return !damaged;
+  }
+
+  private void await(String otherwise, Predicate<SimNode> condition) {
+    for (SimNode node : world.nodes()) {
+      for (int seconds = 0;
+          !node.isServing() || !world.checker().counts(node.id()) || !condition.test(node);
+          seconds++) {
+        if (seconds == LIMIT_SECONDS) {
+          throw LivenessFailure.violated(world, "node " + node.id() + " " + otherwise);
+        }
+        world.runFor(Timeline.SECOND);
+      }
+    }
+  }
+}
