@@ -42,6 +42,9 @@ public interface SnapshotStore {
   /** Lets the save under way continue without pauses, because writes wait for it. */
   void hurry();
 
+  /** Deletes the older snapshot, and the value files that nothing refers to any more. */
+  default void trim() {}
+
   /**
    * Opens a snapshot for sending. The file is kept until the source is closed, unless a peer's
    * snapshot replaces it; then the source may end early.

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,9 +20,11 @@ import raftkv.ports.ValueLocation;
 import raftkv.ports.ValueStore;
 import raftkv.ports.ValueUnavailable;
 import raftkv.ports.ValuesNotLoaded;
+import raftkv.raft.Bytes;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.storage.snapshot.SnapshotDump;
+import raftkv.storage.values.FileReferences;
 
 /** Where large values are stored, how they travel, and when their space comes back. */
 final class ValueStorageTest {
@@ -119,6 +122,64 @@ final class ValueStorageTest {
     assertThatThrownBy(() -> node.files.read(first))
         .isInstanceOfSatisfying(
             ValueUnavailable.class, gone -> assertThat(gone.isDamaged()).isFalse());
+  }
+
+  @Test
+  void aReaderKeepsTheOnlyLargeValueThatEverExisted() {
+    node.values.reserve(0);
+    node.put(0, VALUE_BYTES);
+    ValueHandle only = node.machine.get(ValueNode.key(0)).handle();
+    node.values.pin();
+    for (int i = 0; i < 60; i++) {
+      node.put(0, 500);
+    }
+    node.dropHistory();
+    node.checkpoint();
+    assertThat(KvValue.bytes(node.files.read(only))).isEqualTo(ValueNode.value(3, VALUE_BYTES));
+  }
+
+  @Test
+  void aReaderKeepsASegmentThatAnEarlierReaderHasReleased() throws IOException {
+    fill(node, 20);
+    FileReferences references = node.files.references();
+    references.replaceLive(Set.of(ValueLocation.fileOfSegment(1)));
+    ValueStore.Pin earlier = node.values.pin();
+    references.replaceLive(Set.of());
+    node.values.pin();
+    references.replaceLive(Set.of());
+    earlier.release();
+    assertThat(node.files.adopt(1)).isTrue();
+  }
+
+  @Test
+  void aReaderKeepsItsSegmentsWhileASnapshotIsLoaded() throws IOException {
+    ValueNode leader = ValueNode.formed(new MemoryDisk(), 3);
+    leader.put(1, 900);
+    leader.checkpoint();
+    fill(node, 20);
+    node.values.pin();
+    SnapshotFile offered = leader.node.snapshots.newest();
+    SnapshotStore.Incoming incoming = node.node.snapshots.receive(offered, null);
+    incoming.take(Bytes.wrap(leader.stream()), () -> {});
+    incoming.finish(received -> {});
+    node.node.run();
+    node.node.snapshots.load(offered, image -> {}, node.node::failed);
+    assertThat(node.files.adopt(1)).as("the log is dropped before the load ends").isTrue();
+  }
+
+  @Test
+  void aDamagedCheckpointThatCannotBeRenamedAtOnceReleasesItsFilesLater() throws IOException {
+    fill(node, 60);
+    node.checkpoint();
+    String file =
+        node.files.nameOf(
+            ValueLocation.file(node.machine.get(ValueNode.key(0)).handle().location()));
+    disk.damage(SnapshotDump.names(disk).get(0), new byte[100]);
+    disk.guard(MemoryDisk.Guard.fail("rename snapshot-", "No space left on device"));
+    node.stream();
+    disk.guard(any -> {});
+    overwriteAndReclaim(60);
+    assertThat(disk.list()).doesNotContain(file);
   }
 
   @Test

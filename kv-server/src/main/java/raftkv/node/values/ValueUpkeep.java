@@ -64,9 +64,15 @@ final class ValueUpkeep {
       attemptsLeft = ATTEMPTS;
     }
     boolean recovered = ports.machine().appliedIndex() >= context.replayTarget();
-    if (recovered && attemptsLeft > 0 && ports.values().hasExcess(live, context.isDiskFull())) {
+    if (!recovered || !ports.values().hasExcess(live, context.isDiskFull())) {
+      return;
+    }
+    if (attemptsLeft > 0) {
       attemptsLeft--;
       snapshotter.wantRewrite();
+    } else {
+      // A reader or a transfer may have outlasted the attempts.
+      ports.snapshots().trim();
     }
   }
 }

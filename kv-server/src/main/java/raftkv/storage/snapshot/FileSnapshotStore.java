@@ -112,6 +112,11 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public void trim() {
+    worker.execute(() -> prune(1));
+  }
+
+  @Override
   public SnapshotSource open(SnapshotFile file) {
     stored.hold(file.meta().lastIncluded());
     return new SnapshotSender(
@@ -145,19 +150,18 @@ public final class FileSnapshotStore implements SnapshotStore {
   @Override
   public void load(
       SnapshotFile file, Consumer<StateImage> loaded, Consumer<StorageFailure> failed) {
+    LogPosition position = file.meta().lastIncluded();
+    StoredSnapshot next = Check.present(stored.at(position), "a snapshot that is loaded is stored");
+    // Not on the worker: the log is dropped meanwhile, and readers of the old state need it.
+    values.references().replaceLive(next.valueFiles());
     worker.execute(
         () -> {
-          LogPosition position = file.meta().lastIncluded();
           String name = SnapshotNames.of(position);
           try (SnapshotFileReader reading =
               new SnapshotFileReader(
                   disk.open(name), new SnapshotParser(readers.building().get()))) {
             StateImage image = reading.verify().image();
-            values
-                .references()
-                .replaceLive(
-                    Check.present(stored.at(position), "a snapshot that is loaded is stored")
-                        .valueFiles());
+
             loaded.accept(image);
             prune(KEPT);
           } catch (IOException | DamagedSnapshot e) {
@@ -284,11 +288,13 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   /** Renames a damaged snapshot, so that no restart uses it. */
   private void quarantine(SnapshotFile file, String what) {
+    // Even if the rename fails: a damaged checkpoint is never loaded.
+    values.references().release(file.meta().lastIncluded());
     stored.remove(file.meta().lastIncluded());
     try {
       Quarantine quarantine = new Quarantine(disk, warnings);
       quarantine.put(SnapshotNames.of(file.meta().lastIncluded()), what);
-      values.references().release(file.meta().lastIncluded());
+
       SnapshotFile newest = newest();
       if (newest != null) {
         quarantine.deleteOlder(newest.meta().lastIncluded().index());

@@ -62,6 +62,7 @@ final class SnapshotFileReader implements AutoCloseable {
 
   /** Reads the next piece; returns the verified contents at the end of the file, else null. */
   SnapshotParser.@Nullable Verified step() throws IOException, DamagedSnapshot {
+    end = offset == 0 ? sizeBytes() : end;
     Manifest manifest = offset == 0 ? Manifest.read(file, sizeBytes()) : null;
     if (manifest != null) {
       end = sizeBytes() - manifest.sizeBytes();

@@ -24,7 +24,7 @@ public final class FileReferences {
   private long highest;
 
   /** Stays false below level 3, where the directory must not get value files. */
-  private boolean everUsed;
+  private volatile boolean everUsed;
 
   FileReferences() {}
 
@@ -52,6 +52,11 @@ public final class FileReferences {
     lastUsed.put(file, generation);
   }
 
+  /** From now on readers may hold values in the log, even if no checkpoint has any. */
+  void enable() {
+    everUsed = true;
+  }
+
   synchronized ValueStore.Pin pin() {
     long pinned = generation;
     readers.merge(pinned, 1, Integer::sum);
@@ -74,7 +79,7 @@ public final class FileReferences {
   /** A reader of an earlier generation may hold values that no checkpoint has ever seen. */
   synchronized boolean claimSegment(long file) {
     if (everUsed && oldestGeneration() < generation) {
-      lastUsed.putIfAbsent(file, generation - 1);
+      lastUsed.merge(file, generation - 1, Math::max);
     }
     return isNeeded(file);
   }

@@ -98,6 +98,7 @@ public final class ValueFiles {
   }
 
   void reserve(long bytes) {
+    references.enable();
     checkpointBytes = bytes;
   }
 
