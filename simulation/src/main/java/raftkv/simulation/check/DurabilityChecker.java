@@ -263,7 +263,10 @@ final class DurabilityChecker {
     for (LogEntry entry : found.entries()) {
       boolean held = log.durable.termAt(entry.index()) == entry.term();
       boolean sameText = logs.isWritten(entry);
-      if (!sameText || (!held && !isPending(log, entry))) {
+      // A node that has lost its snapshot may fetch the entries that it covered.
+      boolean refetched =
+          mayBeginAnew[node.value()] && entry.index() <= log.durable.snapshot().index();
+      if (!sameText || (!held && !refetched && !isPending(log, entry))) {
         throw violations.violated(RESTART, "node " + node + " found " + entry + ", never written");
       }
     }

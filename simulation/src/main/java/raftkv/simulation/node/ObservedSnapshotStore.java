@@ -108,6 +108,11 @@ final class ObservedSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public void trim() {
+    store.trim();
+  }
+
+  @Override
   public void hurry() {
     store.hurry();
   }

@@ -269,7 +269,9 @@ public final class ValueChecker implements DiskObserver {
   private void checkUnreferenced(long id, String action) {
     if (id > 0) {
       for (String checkpoint : files.checkpoints()) {
-        checkNoneIn(id, files.handlesIn(checkpoint), action, checkpoint);
+        if (!disk.file(checkpoint).isDamaged()) {
+          checkNoneIn(id, files.handlesIn(checkpoint), action, checkpoint);
+        }
       }
       checkNoneIn(id, live(), action, "its state");
       readers.forEach(handles -> checkNoneIn(id, handles, action, "a reader"));

@@ -27,7 +27,7 @@ public record ValuePlan(
         : new ValuePlan(
             oneOf(random, 10, 25, 50),
             oneOf(random, 0, 0, 2 << 10, 16 << 10, 1 << 20),
-            oneOf(random, 1 << 10, 4 << 10, 16 << 10),
+            oneOf(random, 4 << 10, 16 << 10, 64 << 10),
             oneOf(random, 0, 2, 64),
             oneOf(random, 1, 2, level, level, level, level, level, level));
   }
