@@ -102,7 +102,7 @@ final class FaultSchedule {
     switch ((int) draw(0, 7)) {
       case 0, 1 -> end(node, SimNode.End.KILLED, EventCounts.Kind.KILL);
       case 2 -> end(node, SimNode.End.POWER_CUT, EventCounts.Kind.POWER_CUT);
-      case 6, 7 -> strike(node);
+      case 6, 7 -> strike(node, 20);
       case 3 -> pause(node);
       case 4 -> pauseInTurn(node);
       default -> stop(node);
@@ -118,12 +118,12 @@ final class FaultSchedule {
   }
 
   /** Cuts the power in the middle of a force. */
-  private void strike(SimNode node) {
+  void strike(SimNode node, int maxForcesBefore) {
     int run = node.starts();
     node.disk()
         .faults()
         .duringForce(
-            (int) draw(0, 20),
+            (int) draw(0, maxForcesBefore),
             () -> {
               if (node.isUp() && node.starts() == run) {
                 end(node, SimNode.End.POWER_CUT, EventCounts.Kind.POWER_CUT);

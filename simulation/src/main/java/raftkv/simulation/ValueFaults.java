@@ -31,7 +31,8 @@ final class ValueFaults {
   }
 
   void begin() {
-    repeat(this::scan, 4_000);
+    repeat(this::scan, 6_000);
+repeat(node -> node.values().onNextFile(() -> interruptWrite(node)), 15_000);
     // Only one of three nodes may be in doubt, so the other seeds leave that to faults of the log.
     if (draw(0, 1) == 0) {
       repeat(this::damage, 10_000);
@@ -60,7 +61,17 @@ final class ValueFaults {
         .after(Timeline.MILLI * draw(0, 1) * draw(0, 15_000), node.values().beginScan());
   }
 
-  private void damage(SimNode node) {
+  /** Random faults would rarely hit the short time in which a value file is written. */
+private void interruptWrite(SimNode node) {
+ if (schedule.isOver() || !schedule.happens(EventCounts.Kind.VALUE_WRITE_FAULT)) { return; }
+ switch (draw(0, 3)) {
+  case 0 -> schedule.strike(node, 5);
+  case 1 -> node.disk().faults().denyResources(draw(1, 500) * Timeline.MILLI);
+  default -> node.disk().faults().failAfter(draw(0, 4));
+ }
+}
+
+private void damage(SimNode node) {
     if (!world.mayDoubt(node)) {
       return;
     }

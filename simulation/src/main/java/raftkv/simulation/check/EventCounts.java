@@ -63,7 +63,7 @@ public final class EventCounts {
     BLACKOUT,
     FLIPPED_MEMORY,
     OLD_VOLUME,
-    VALUE_ROT,
+    VALUE_WRITE_FAULT, VALUE_ROT,
     LOST_VALUE_FILE,
     CHECKPOINT_ROT,
     LOST_CHECKPOINT,

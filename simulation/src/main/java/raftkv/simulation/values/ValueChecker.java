@@ -30,7 +30,7 @@ import raftkv.storage.values.ValueNames;
  * Checks one node's use of its disk:
  *
  * <ul>
- *   <li>The event loop makes no disk call.
+ *   <li>The event loop makes no disk call once the node has started. Log repair, before that, does.
  *   <li>A published checkpoint refers only to fsynced bytes in files with durable names.
  *   <li>No file is removed while a checkpoint, the state or a reader refers to it.
  *   <li>A new file gets no number that the process has seen or that a checkpoint refers to.
@@ -53,6 +53,7 @@ public final class ValueChecker implements DiskObserver {
   private final List<List<ValueHandle>> readers = new ArrayList<>();
   private @Nullable KvStateMachine machine;
   private @Nullable ValueStore store;
+private Runnable onNextFile = () -> {};
 
   /**
    * What the checkers of all nodes share.
@@ -96,11 +97,15 @@ public final class ValueChecker implements DiskObserver {
   public void ended() {
     machine = null;
     store = null;
-    readers.clear();
+    onNextFile = () -> {};
+readers.clear();
     usedNumbers.clear();
   }
 
-  /** The simulator has removed a value file. */
+  /** Runs a task once, when the node creates its next value file. */
+public void onNextFile(Runnable task) { onNextFile = task; }
+
+/** The simulator has removed a value file. */
   public void lost(long file) {
     lostFiles.add(file);
   }
@@ -187,7 +192,7 @@ public final class ValueChecker implements DiskObserver {
 
   @Override
   public void called() {
-    if (shared.timeline.isOnEventLoop()) {
+    if (machine != null && shared.timeline.isOnEventLoop()) {
       throw violated("calls the disk on its event loop");
     }
   }
@@ -198,6 +203,8 @@ public final class ValueChecker implements DiskObserver {
     if (ValueNames.idOf(name) > 0) {
       checkLevel(name);
       shared.counts.count(Kind.VALUE_FILE_WRITTEN);
+onNextFile.run();
+onNextFile = () -> {};
       if (!usedNumbers.add(id)) {
         throw violated("reuses the number of " + name);
       }
