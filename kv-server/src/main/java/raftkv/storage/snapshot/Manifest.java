@@ -2,7 +2,7 @@ package raftkv.storage.snapshot;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +30,7 @@ record Manifest(Set<Long> files, long streamBytes) {
 
   /** Collects the manifest from the handles of a checkpoint. */
   static final class Builder {
-    final Set<Long> files = new HashSet<>();
+    final Set<Long> files = new LinkedHashSet<>();
     private long growth;
 
     void add(ValueHandle handle) {
@@ -73,7 +73,7 @@ record Manifest(Set<Long> files, long streamBytes) {
     ByteBuffer in = ByteBuffer.allocate(sizeBytes(count));
     file.read(in, fileBytes - in.capacity());
     in.clear();
-    Set<Long> files = new HashSet<>();
+    Set<Long> files = new LinkedHashSet<>();
     for (int i = 0; i < count; i++) {
       files.add(in.getLong());
     }

@@ -1,8 +1,8 @@
 package raftkv.storage.snapshot;
 
 import java.io.IOException;
-import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -130,7 +130,7 @@ final class SnapshotSaver {
     StoredSnapshot stored =
         Check.present(output, "the file is written").publish(meta, capture.hash(), manifest);
     result = stored;
-    Set<Long> live = new HashSet<>(reclamation.filesInUse());
+    Set<Long> live = new LinkedHashSet<>(reclamation.filesInUse());
     live.addAll(stored.valueFiles());
     files.references().replaceLive(live);
     reclamation.close();

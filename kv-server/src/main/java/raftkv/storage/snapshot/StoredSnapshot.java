@@ -1,5 +1,6 @@
 package raftkv.storage.snapshot;
 
+import java.util.Collections;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.SnapshotFile;
@@ -17,7 +18,8 @@ public record StoredSnapshot(SnapshotFile file, long storedBytes, Set<Long> valu
   static StoredSnapshot of(
       SnapshotMeta meta, StateHash hash, long storedBytes, @Nullable Manifest manifest) {
     return manifest == null
-        ? new StoredSnapshot(new SnapshotFile(meta, hash, storedBytes), storedBytes, Set.of())
+        ? new StoredSnapshot(
+            new SnapshotFile(meta, hash, storedBytes), storedBytes, Collections.emptySet())
         : new StoredSnapshot(
             new SnapshotFile(meta, hash, manifest.streamBytes()), storedBytes, manifest.files());
   }

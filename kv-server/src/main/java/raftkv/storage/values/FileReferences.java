@@ -1,6 +1,7 @@
 package raftkv.storage.values;
 
-import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -12,10 +13,10 @@ import raftkv.ports.ValueStore;
  * segments that the log still needs. Thread-safe, and never blocks.
  */
 public final class FileReferences {
-  private final Map<Object, Set<Long>> byOwner = new HashMap<>();
+  private final Map<Object, Set<Long>> byOwner = new LinkedHashMap<>();
 
   /** For each file, the last generation in which the live state may have referred to it. */
-  private final Map<Long, Long> lastUsed = new HashMap<>();
+  private final Map<Long, Long> lastUsed = new LinkedHashMap<>();
 
   /** The number of readers by the generation in which they began. */
   private final TreeMap<Long, Integer> readers = new TreeMap<>();
@@ -30,7 +31,7 @@ public final class FileReferences {
 
   /** Sets the files that a checkpoint, a transfer or a writer needs. */
   public synchronized void retain(Object owner, Set<Long> files) {
-    byOwner.put(owner, Set.copyOf(files));
+    byOwner.put(owner, new LinkedHashSet<>(files));
     files.forEach(this::taken);
   }
 

@@ -1,7 +1,7 @@
 package raftkv.storage.values;
 
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -49,7 +49,7 @@ final class ReclaimPolicy {
 
     // Half of the free space is left to the WAL, which keeps growing meanwhile.
     long budget = Math.max(freeBytes / 2, Math.min(freeBytes, files.fileBytes()));
-    Set<Long> victims = new HashSet<>();
+    Set<Long> victims = new LinkedHashSet<>();
     for (Usage usage : candidates) {
       if (size > target && usage.live <= budget && usage.size > TIGHT_SPACE_FACTOR * usage.live) {
         victims.add(usage.file);

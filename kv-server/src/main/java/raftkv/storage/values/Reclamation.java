@@ -3,9 +3,9 @@ package raftkv.storage.values;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -34,8 +34,8 @@ public final class Reclamation implements AutoCloseable {
   private final StateCapture capture;
   private final long reservedBytes;
   private final ValueWriter writer;
-  private final Map<Long, long[]> liveBytes = new HashMap<>();
-  private final Set<Long> inUse = new HashSet<>();
+  private final Map<Long, long[]> liveBytes = new LinkedHashMap<>();
+  private final Set<Long> inUse = new LinkedHashSet<>();
   private final Queue<ValueHandle> toCopy = new ArrayDeque<>();
   private Iterator<List<ValueHandle>> batches;
 

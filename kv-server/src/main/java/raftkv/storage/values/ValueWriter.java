@@ -2,7 +2,7 @@ package raftkv.storage.values;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.DiskFile;
@@ -21,7 +21,7 @@ public final class ValueWriter implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final ValueFiles files;
-  private final Set<Long> created = new HashSet<>();
+  private final Set<Long> created = new LinkedHashSet<>();
   private ByteBuffer buffer = ByteBuffer.allocate(0);
   private @Nullable DiskFile file;
   private long id;
