@@ -32,10 +32,10 @@ final class ValueFaults {
 
   void begin() {
     repeat(this::scan, 6_000);
-repeat(node -> node.values().onNextFile(() -> interruptWrite(node)), 15_000);
+    repeat(node -> node.values().onNextFile(() -> interruptWrite(node)), 15_000);
     // Only one of three nodes may be in doubt, so the other seeds leave that to faults of the log.
     if (draw(0, 1) == 0) {
-      repeat(this::damage, 10_000);
+      repeat(this::damage, 6_000);
     }
   }
 
@@ -62,21 +62,28 @@ repeat(node -> node.values().onNextFile(() -> interruptWrite(node)), 15_000);
   }
 
   /** Random faults would rarely hit the short time in which a value file is written. */
-private void interruptWrite(SimNode node) {
- if (schedule.isOver() || !schedule.happens(EventCounts.Kind.VALUE_WRITE_FAULT)) { return; }
- switch (draw(0, 3)) {
-  case 0 -> schedule.strike(node, 5);
-  case 1 -> node.disk().faults().denyResources(draw(1, 500) * Timeline.MILLI);
-  default -> node.disk().faults().failAfter(draw(0, 4));
- }
-}
+  private void interruptWrite(SimNode node) {
+    if (schedule.isOver() || !schedule.happens(EventCounts.Kind.VALUE_WRITE_FAULT)) {
+      return;
+    }
+    switch (draw(0, 3)) {
+      case 0 -> schedule.strike(node, 5);
+      case 1 -> node.disk().faults().denyResources(draw(1, 500) * Timeline.MILLI);
+      default -> node.disk().faults().failAfter(draw(0, 4));
+    }
+  }
 
-private void damage(SimNode node) {
+  private void damage(SimNode node) {
     if (!world.mayDoubt(node)) {
       return;
     }
     List<String> checkpoints = node.values().files().checkpoints();
     List<ValueHandle> live = node.values().live();
+    if (draw(0, 2) > 0) {
+      // Most values are still in the log.
+      live.removeIf(
+          value -> !node.disk().names().contains(ValueNames.of(DiskValues.fileOf(value))));
+    }
     if (draw(0, 3) == 0 && !checkpoints.isEmpty()) {
       damageCheckpoint(node, checkpoints.get(checkpoints.size() - 1));
     } else if (!live.isEmpty()) {
@@ -94,7 +101,7 @@ private void damage(SimNode node) {
       return;
     }
     boolean inLog = ValueNames.idOf(name) == 0;
-    if (!inLog && draw(0, 3) == 0) {
+    if (!inLog && draw(0, 2) == 0) {
       if (happens(node, EventCounts.Kind.LOST_VALUE_FILE, id)) {
         restart(node);
         node.values().lost(id);

@@ -2,11 +2,11 @@ package raftkv.simulation.values;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.WeakHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +30,7 @@ public final class DiskValues {
   private final SimDisk disk;
 
   /** Parsed when a checkpoint is published, so later damage does not hide what it refers to. */
-  private final Map<SimFile, List<ValueHandle>> parsed = new WeakHashMap<>();
+  private final Map<SimFile, List<ValueHandle>> parsed = new LinkedHashMap<>();
 
   DiskValues(SimDisk disk) {
     this.disk = disk;

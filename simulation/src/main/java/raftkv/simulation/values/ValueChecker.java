@@ -53,7 +53,7 @@ public final class ValueChecker implements DiskObserver {
   private final List<List<ValueHandle>> readers = new ArrayList<>();
   private @Nullable KvStateMachine machine;
   private @Nullable ValueStore store;
-private Runnable onNextFile = () -> {};
+  private Runnable onNextFile = () -> {};
 
   /**
    * What the checkers of all nodes share.
@@ -98,14 +98,16 @@ private Runnable onNextFile = () -> {};
     machine = null;
     store = null;
     onNextFile = () -> {};
-readers.clear();
+    readers.clear();
     usedNumbers.clear();
   }
 
   /** Runs a task once, when the node creates its next value file. */
-public void onNextFile(Runnable task) { onNextFile = task; }
+  public void onNextFile(Runnable task) {
+    onNextFile = task;
+  }
 
-/** The simulator has removed a value file. */
+  /** The simulator has removed a value file. */
   public void lost(long file) {
     lostFiles.add(file);
   }
@@ -203,8 +205,8 @@ public void onNextFile(Runnable task) { onNextFile = task; }
     if (ValueNames.idOf(name) > 0) {
       checkLevel(name);
       shared.counts.count(Kind.VALUE_FILE_WRITTEN);
-onNextFile.run();
-onNextFile = () -> {};
+      onNextFile.run();
+      onNextFile = () -> {};
       if (!usedNumbers.add(id)) {
         throw violated("reuses the number of " + name);
       }
