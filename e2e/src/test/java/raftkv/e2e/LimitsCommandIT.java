@@ -37,7 +37,7 @@ class LimitsCommandIT {
         assertThat(set.out())
             .containsPattern("data +1.6 MiB +1.0 MiB")
             .contains("1h30m", "heap of node 1");
-        assertThat(invalid.exitCode()).isEqualTo(2);
+        assertThat(invalid.exitCode()).isEqualTo(5);
         assertThat(invalid.err()).contains("max_value_bytes must be between 1 and 1835008");
         assertThatThrownBy(() -> client.put("k".repeat(1_025), "")).hasMessageContaining("1024");
         assertThatThrownBy(() -> client.put("k", "")).hasMessageContaining("--data-quota");

@@ -26,7 +26,7 @@ import raftkv.units.ByteSizes;
       "Changes apply to all nodes, without a restart. Lowering a limit keeps all stored keys."
           + " The limit on the index follows the smallest KV_HEAP.",
       "",
-      "Exit codes: 0 done; 2 a value is out of range; 3 the cluster is unavailable.",
+      "Exit codes: 0 done; 3 the cluster is unavailable; 5 a value is out of range.",
     })
 final class LimitsCommand implements Callable<Integer> {
 
