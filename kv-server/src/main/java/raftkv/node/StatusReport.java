@@ -83,7 +83,7 @@ final class StatusReport {
         context.clusterId(),
         context.self(),
         context.raft.term(),
-        ports.machine().appliedIndex(),
+        context.loadsState() ? context.raft.view().appliedIndex() : ports.machine().appliedIndex(),
         context.raft.leader());
   }
 

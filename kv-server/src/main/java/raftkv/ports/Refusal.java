@@ -106,7 +106,7 @@ public record Refusal(
     SNAPSHOT,
     /** This replica's state differs from the majority's, so its answers are not used. */
     FENCED,
-    /** The result was dropped, because clients have left too many responses unread. */
+    /** The result was dropped: too many responses are unread, or this node cannot load it. */
     RESPONSE_DROPPED,
     /** The process ends. */
     STOPPING
@@ -296,6 +296,12 @@ public record Refusal(
   /** The same refusal with the invalid field of the request. */
   public Refusal withField(String faultyField) {
     return new Refusal(reason, fate, sentence, faultyField, details);
+  }
+
+  /** The same refusal for a write that took effect, but whose result cannot be returned. */
+  public Refusal afterApply() {
+    return new Refusal(
+        reason, Fate.APPLIED, "the write was applied, but " + sentence, field, details);
   }
 
   /** The same refusal with another fate. */

@@ -13,7 +13,7 @@ final class Exchange<A> {
   }
 
   final Responder<A> responder;
-  private final OutboundBudget.Limits limits;
+  final OutboundBudget.Limits limits;
 
   /** Most responses are tiny and never need an allowance. */
   private boolean usesAllowance;

@@ -10,6 +10,7 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Refusal;
+import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.state.KvStateMachine;
@@ -18,6 +19,8 @@ import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.Rejection;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
 
 /** Serves writes, reads and lease requests for one caller at a time. Called on the loop. */
 public final class KvService {
@@ -61,6 +64,7 @@ public final class KvService {
   private final KvStateMachine machine;
   private final OutboundBudget budget;
   private final ReadScheduler scheduler;
+  private long lastTicket;
 
   /** Creates the service of a node. */
   public KvService(
@@ -103,15 +107,59 @@ public final class KvService {
       Function<KvAnswer, A> response) {
     Exchange<A> exchange = exchange(responder);
     exchange.run(
-        () -> {
-          WriteRequest request =
-              new WriteRequest(
-                  CommandCodec.encode(command), command.identity() != null, routing, deadlineNanos);
-          new PendingWrite<>(requests, machine, request, acknowledge, exchange, response)
-              .start(
-                  Math.min(
-                      machine.expectedResultBytes(command), budget.limits().maxResponseBytes()));
-        });
+        () ->
+            start(
+                command,
+                routing,
+                acknowledge,
+                deadlineNanos,
+                exchange,
+                result -> Draft.of(response.apply(result))));
+  }
+
+  /**
+   * Replicates a transaction without identity, and acknowledges it once it is applied here. From
+   * level 3 on, only the outbound budget limits its result, and only this node loads its values.
+   */
+  public <A> void transact(
+      TxnBranches branches,
+      long deadlineNanos,
+      Responder<A> responder,
+      Function<Txn.Done, Draft<A>> response) {
+    Exchange<A> exchange = exchange(responder);
+    exchange.run(
+        () ->
+            start(
+                new Txn(null, branches, ticketFor(branches)),
+                WriteRequest.Routing.ANY,
+                Acknowledge.APPLIED_HERE,
+                deadlineNanos,
+                exchange,
+                result -> response.apply((Txn.Done) result)));
+  }
+
+  /** The node's id sets a ticket apart from those of its peers, and the clock from earlier runs. */
+  private long ticketFor(TxnBranches branches) {
+    if (machine.level() < ValueHandle.FIRST_LEVEL || !branches.readsValues()) {
+      return Txn.NO_TICKET;
+    }
+    lastTicket = Math.max(lastTicket + 1, requests.nowNanos());
+    return lastTicket << Byte.SIZE | requests.header().node().value();
+  }
+
+  private <A> void start(
+      KvCommand command,
+      WriteRequest.Routing routing,
+      Acknowledge acknowledge,
+      long deadlineNanos,
+      Exchange<A> exchange,
+      Function<KvAnswer, Draft<A>> response) {
+    WriteRequest request =
+        new WriteRequest(
+            CommandCodec.encode(command), command.identity() != null, routing, deadlineNanos);
+    long ticket = command instanceof Txn txn ? txn.ticket() : Txn.NO_TICKET;
+    new PendingWrite<>(scheduler, machine, request, acknowledge, ticket, exchange, response)
+        .start(Math.min(machine.expectedResultBytes(command), budget.limits().maxResponseBytes()));
   }
 
   /** Looks something up once the state has the requested consistency and at least this level. */

@@ -19,7 +19,7 @@ import raftkv.state.model.KvEntry;
 public final class LoadedValues {
   private static final int MAX_FAILURES = 1_024;
 
-  private final Map<ValueHandle, byte[]> values = new LinkedHashMap<>(16, 0.75f, true);
+  private final LinkedHashMap<ValueHandle, byte[]> values = new LinkedHashMap<>(16, 0.75f, true);
   private final Map<ValueHandle, ValueUnavailable> failures = new HashMap<>();
   private final long maxBytes;
   private long bytes;

@@ -62,11 +62,13 @@ public final class KvStateMachine implements StateMachine {
   private Sessions sessions = new Sessions(hash);
   private PastReads past = new PastReads();
   private final ValueCache valueCache = new ValueCache();
+  private final LocalResults localResults = new LocalResults();
   private final LeaseCommands leaseBook = new LeaseCommands(operations.leases, this::level);
 
   private KvLimits limits = KvLimits.DEFAULTS;
   private @Nullable Membership membership;
   private long appliedIndex;
+  private long releasedRevision = 1;
   private final int newestLevel;
   private final long historyBytes;
 
@@ -194,6 +196,8 @@ public final class KvStateMachine implements StateMachine {
 
   @Override
   public void release() {
+    releasedRevision = revision();
+    localResults.forget();
     hash = new HashSum();
     sessions = new Sessions(hash);
     operations = operations.emptied(hash);
@@ -347,6 +351,16 @@ public final class KvStateMachine implements StateMachine {
         : 0;
   }
 
+  public LocalResults localResults() {
+    return localResults;
+  }
+
+  /** The index of the newest change, or 1 at level 1. A {@link #release} does not lower it. */
+  public long revision() {
+    History history = operations.history();
+    return history == null || appliedIndex == 0 ? releasedRevision : history.newest();
+  }
+
   /** The leases. */
   public LeaseTable leases() {
     return operations.leases;
@@ -461,7 +475,7 @@ public final class KvStateMachine implements StateMachine {
   private Bytes applyOperation(KvCommand.Operation operation, long index) {
     RequestIdentity request = operation.identity();
     return request == null
-        ? AnswerCodec.encode(operations.apply(operation, index))
+        ? AnswerCodec.encode(localResults.report(operation, operations.apply(operation, index)))
         : sessions.answer(
             request, operation.fingerprint(), index, () -> operations.apply(operation, index));
   }

@@ -6,17 +6,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
 import raftkv.proto.etcd.Compare;
 import raftkv.proto.etcd.DeleteRangeRequest;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.KeyValue;
+import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.RangeStreamResponse;
 import raftkv.proto.etcd.RequestOp;
@@ -204,6 +209,63 @@ class DiskValuesTest {
     assertThat(disk.await(ElectionGrpc.newFutureStub(node.channel).leader(name)).getKv().getValue())
         .isEqualTo(third);
     assertThat(seen).map(leader -> leader.getKv().getValue()).containsExactly(first, second, third);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 600", "3, 900000", "6, 900000"})
+  void previousValuesLoadAfterApply(int count, int size) throws Exception {
+    List<ByteString> stored = disk.putAll(count, size);
+    var delete = etcd.deleteRange(DELETE.toBuilder().setPrevKv(true).build());
+    assertThat(node.machine.keyCount()).isZero();
+    assertThat(values(disk.await(delete).getPrevKvsList())).isEqualTo(stored);
+    assertThat(node.budget.usedBytes()).isZero();
+  }
+
+  @Test
+  void aDamagedPreviousValueDoesNotStopTheWrite() throws Exception {
+    disk.put("k", 600);
+    disk.damage("k");
+    var put = etcd.put(PutRequest.newBuilder().setKey(FROM).setValue(TO).setPrevKv(true).build());
+    disk.exhaustRetries();
+    assertThatThrownBy(() -> disk.await(put)).hasMessageContainingAll("DATA_LOSS", "was applied");
+    assertThat(values(disk.await(etcd.range(ALL)).getKvsList())).containsExactly(TO);
+  }
+
+  @Test
+  void aResultAboveTheBudgetIsRefusedWithoutLoadingIt() throws Exception {
+    disk.put("k", 900_000);
+    var txn =
+        etcd.txn(
+            TxnRequest.newBuilder()
+                .addAllSuccess(
+                    Collections.nCopies(40, RequestOp.newBuilder().setRequestRange(ALL).build()))
+                .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(DELETE))
+                .build());
+    assertThatThrownBy(() -> txn.get(0, TimeUnit.SECONDS))
+        .hasMessageContainingAll("RESOURCE_EXHAUSTED", "was applied");
+  }
+
+  @Test
+  void aReplicaThatMayNotBeReadDoesNotReturnItsOwnResult() throws Exception {
+    disk.put("k", 600);
+    node.requests.held = new ArrayDeque<>();
+    var delete = etcd.deleteRange(DELETE.toBuilder().setPrevKv(true).build());
+    node.requests.held.remove().run();
+    node.requests.log = null;
+    node.requests.readAnswer = Outcome.refused(Refusal.notReady("comparing its state"));
+    node.requests.held.remove().run();
+    assertThatThrownBy(() -> disk.await(delete)).hasMessageContaining("request timed out");
+  }
+
+  @Test
+  void headersKeepTheRevisionOfAReleasedState() throws Exception {
+    disk.put("k", 600);
+    long revision = node.machine.appliedIndex();
+    EtcdWatchClient client = watcher().create(watch().setStartRevision(revision));
+    node.machine.release();
+    disk.step(disk.loader);
+    assertThat(client.revisions()).containsExactly(revision);
+    assertThat(client.last().getHeader().getRevision()).isEqualTo(revision);
   }
 
   private EtcdWatchClient watcher() {

@@ -78,7 +78,6 @@ class EtcdWatchTest {
     }
   }
 
-  /** The in-process transport passes messages by reference. */
   @Test
   void watchersGetEqualEvents() {
     EtcdWatchClient one = reading(ALL).create(key("a"));

@@ -83,6 +83,7 @@ final class CodecTest {
           new Cancel(windowed("c", 5, 4).withSessionStart(3)),
           new Txn(simple("c", 6), new RandomTransactions(new Random(3)).branches(4)),
           new Txn(null, new RandomTransactions(new Random(5)).branches(4)),
+          new Txn(null, new RandomTransactions(new Random(5)).branches(4), -7),
           new GrantLease(simple("c", 7), 8, 9),
           new RevokeLease(null, -8),
           new EndLeases(List.of(new EndLeases.Ended(8, 9), new EndLeases.Ended(10, 11))),

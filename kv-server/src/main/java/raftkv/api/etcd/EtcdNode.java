@@ -22,7 +22,6 @@ import raftkv.service.Responder;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
-import raftkv.state.store.History;
 
 /** Calls the {@link KvService} with the headers and errors of etcd's API. Owned by the loop. */
 final class EtcdNode {
@@ -114,8 +113,7 @@ final class EtcdNode {
 
   /** The newest revision of the state. Called on the loop. */
   long revision() {
-    History.View history = machine.history();
-    return history == null ? 1 : history.newest();
+    return machine.revision();
   }
 
   /** Half of our id is enough; a cluster's id is random. */

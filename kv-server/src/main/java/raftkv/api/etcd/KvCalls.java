@@ -18,10 +18,8 @@ import raftkv.api.ServiceMethods;
 import raftkv.proto.etcd.CompactionRequest;
 import raftkv.proto.etcd.CompactionResponse;
 import raftkv.proto.etcd.DeleteRangeRequest;
-import raftkv.proto.etcd.DeleteRangeResponse;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.PutRequest;
-import raftkv.proto.etcd.PutResponse;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.TxnRequest;
@@ -29,7 +27,6 @@ import raftkv.state.model.Compact;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RangeResult;
-import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnResult;
 import raftkv.state.model.TxnRules;
@@ -48,14 +45,17 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
     Map<MethodDescriptor<?, ?>, ServerMethodDefinition<?, ?>> large =
         Map.of(
             KVGrpc.getRangeMethod(),
-                WireMessage.method(KVGrpc.getRangeMethod(), ServerCalls.asyncUnaryCall(this::read)),
+            WireMessage.method(KVGrpc.getRangeMethod(), ServerCalls.asyncUnaryCall(this::read)),
             KVGrpc.getRangeStreamMethod(),
-                WireMessage.method(
-                    KVGrpc.getRangeStreamMethod(),
-                    ServerCalls.asyncServerStreamingCall(this::stream)),
+            WireMessage.method(
+                KVGrpc.getRangeStreamMethod(), ServerCalls.asyncServerStreamingCall(this::stream)),
+            KVGrpc.getPutMethod(),
+            WireMessage.method(KVGrpc.getPutMethod(), ServerCalls.asyncUnaryCall(this::store)),
+            KVGrpc.getDeleteRangeMethod(),
+            WireMessage.method(
+                KVGrpc.getDeleteRangeMethod(), ServerCalls.asyncUnaryCall(this::remove)),
             KVGrpc.getTxnMethod(),
-                WireMessage.method(
-                    KVGrpc.getTxnMethod(), ServerCalls.asyncUnaryCall(this::transact)));
+            WireMessage.method(KVGrpc.getTxnMethod(), ServerCalls.asyncUnaryCall(this::transact)));
     return ServiceMethods.changed(
         KVGrpc.bindService(this),
         method -> large.getOrDefault(method.getMethodDescriptor(), method));
@@ -86,28 +86,25 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
     refusing(stream, stream::start);
   }
 
-  @Override
-  public void put(PutRequest request, StreamObserver<PutResponse> observer) {
+  private void store(PutRequest request, StreamObserver<WireMessage> observer) {
     single(
-        Call.of(request, observer),
+        new Call<>(request, observer, WireMessage::size),
         () -> KvMessages.put(request),
-        (result, header) -> KvMessages.response((TxnResult.Stored) result, header));
+        (result, header) -> RangeResponses.put((TxnResult.Stored) result, header));
   }
 
-  @Override
-  public void deleteRange(
-      DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> observer) {
+  private void remove(DeleteRangeRequest request, StreamObserver<WireMessage> observer) {
     single(
-        Call.of(request, observer),
+        new Call<>(request, observer, WireMessage::size),
         () -> KvMessages.remove(request),
-        (result, header) -> KvMessages.response((TxnResult.Removed) result, header));
+        (result, header) -> RangeResponses.delete((TxnResult.Removed) result, header));
   }
 
   /** Runs a transaction of one operation. */
-  private <A> void single(
-      Caller<A> caller,
+  private void single(
+      Caller<WireMessage> caller,
       Supplier<TxnStep> operation,
-      BiFunction<TxnResult, ResponseHeader, A> response) {
+      BiFunction<TxnResult, ResponseHeader, WireMessage> response) {
 
     refusing(
         caller,
@@ -151,19 +148,19 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
             .allMatch(operation -> operation.getRequestRange().getSerializable());
   }
 
-  private <A> void write(
+  private void write(
       TxnBranches branches,
-      Caller<A> caller,
-      BiFunction<TxnResult.Branch, ResponseHeader, A> response) {
+      Caller<WireMessage> caller,
+      BiFunction<TxnResult.Branch, ResponseHeader, WireMessage> response) {
     check(branches);
-    node.write(
-        new Txn(null, branches),
+    node.service.transact(
+        branches,
         Call.answerBy(node.requests.nowNanos()),
-        caller,
-        result -> {
-          Txn.Done done = (Txn.Done) result;
-          return response.apply(done.result(), node.header(done.revision()));
-        });
+        node.responder(caller),
+        done ->
+            response
+                .apply(done.result(), node.header(done.revision()))
+                .reading(done.result().entries()));
   }
 
   private void check(TxnBranches branches) {

@@ -7,15 +7,12 @@ import java.util.List;
 import raftkv.proto.etcd.Compare;
 import raftkv.proto.etcd.Compare.TargetUnionCase;
 import raftkv.proto.etcd.DeleteRangeRequest;
-import raftkv.proto.etcd.DeleteRangeResponse;
 import raftkv.proto.etcd.KeyValue;
 import raftkv.proto.etcd.PutRequest;
-import raftkv.proto.etcd.PutResponse;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.RangeRequest.SortOrder;
 import raftkv.proto.etcd.RangeRequest.SortTarget;
 import raftkv.proto.etcd.RequestOp;
-import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.TxnRequest;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Compare.Property;
@@ -29,7 +26,6 @@ import raftkv.state.model.RangeQuery.Content;
 import raftkv.state.model.RangeQuery.Filter;
 import raftkv.state.model.RangeQuery.Order;
 import raftkv.state.model.TxnBranches;
-import raftkv.state.model.TxnResult;
 import raftkv.state.model.TxnStep;
 import raftkv.state.model.TxnStep.LeaseChange;
 
@@ -205,18 +201,5 @@ final class KvMessages {
   private static raftkv.state.model.Compare number(
       KeyRange keys, Property property, Relation relation, long number) {
     return raftkv.state.model.Compare.number(keys, property, relation, number);
-  }
-
-  static PutResponse response(TxnResult.Stored stored, ResponseHeader header) {
-    PutResponse.Builder response = PutResponse.newBuilder().setHeader(header);
-    KvEntry previous = stored.previous();
-    return (previous == null ? response : response.setPrevKv(entry(previous))).build();
-  }
-
-  static DeleteRangeResponse response(TxnResult.Removed removed, ResponseHeader header) {
-    DeleteRangeResponse.Builder response =
-        DeleteRangeResponse.newBuilder().setHeader(header).setDeleted(removed.count());
-    removed.previous().forEach(entry -> response.addPrevKvs(entry(entry)));
-    return response.build();
   }
 }

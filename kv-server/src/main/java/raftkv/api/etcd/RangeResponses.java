@@ -4,7 +4,9 @@ import com.google.protobuf.CodedOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import raftkv.proto.etcd.DeleteRangeResponse;
 import raftkv.proto.etcd.KeyValue;
+import raftkv.proto.etcd.PutResponse;
 import raftkv.proto.etcd.RangeResponse;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.ResponseOp;
@@ -13,7 +15,7 @@ import raftkv.state.model.KvEntry;
 import raftkv.state.model.RangeResult;
 import raftkv.state.model.TxnResult;
 
-/** Encodes the responses that can contain any number of keys: ranges and transactions. */
+/** Encodes the responses that can contain any number of keys and values. */
 final class RangeResponses {
   private RangeResponses() {}
 
@@ -84,6 +86,26 @@ final class RangeResponses {
     return !keysOnly && entry.valueLength() > 0;
   }
 
+  /** A {@code PutResponse}. */
+  static WireMessage put(TxnResult.Stored stored, ResponseHeader header) {
+    WireMessage summary = WireMessage.of(PutResponse.newBuilder().setHeader(header).build());
+    KvEntry previous = stored.previous();
+    return previous == null
+        ? summary
+        : WireMessage.concat(
+            List.of(summary, entries(PutResponse.PREV_KV_FIELD_NUMBER, List.of(previous), false)));
+  }
+
+  /** A {@code DeleteRangeResponse}. */
+  static WireMessage delete(TxnResult.Removed removed, ResponseHeader header) {
+    DeleteRangeResponse summary =
+        DeleteRangeResponse.newBuilder().setHeader(header).setDeleted(removed.count()).build();
+    return WireMessage.concat(
+        List.of(
+            WireMessage.of(summary),
+            entries(DeleteRangeResponse.PREV_KVS_FIELD_NUMBER, removed.previous(), false)));
+  }
+
   /** A {@code TxnResponse}. As in etcd, the headers of its operations name only the revision. */
   static WireMessage transaction(TxnResult.Branch branch, ResponseHeader header) {
     return branch(
@@ -104,12 +126,10 @@ final class RangeResponses {
 
   private static WireMessage operation(TxnResult result, ResponseHeader header) {
     if (result instanceof TxnResult.Stored stored) {
-      return WireMessage.of(KvMessages.response(stored, header))
-          .asField(ResponseOp.RESPONSE_PUT_FIELD_NUMBER);
+      return put(stored, header).asField(ResponseOp.RESPONSE_PUT_FIELD_NUMBER);
     }
     if (result instanceof TxnResult.Removed removed) {
-      return WireMessage.of(KvMessages.response(removed, header))
-          .asField(ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER);
+      return delete(removed, header).asField(ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER);
     }
     if (result instanceof TxnResult.Found found) {
       // A read of keys only has dropped the values already.

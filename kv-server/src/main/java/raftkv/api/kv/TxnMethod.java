@@ -55,7 +55,7 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
       throw new Rejection(Rejection.Reason.TOO_MANY_KEYS, MAX_RETURNED_ENTRIES);
     }
     long bytes = TxnResults.sum(result, KvEntry::sizeBytes);
-    if (bytes > Txn.MAX_ANSWER_BYTES) {
+    if (bytes > Txn.MAX_ANSWER_BYTES && result.entries().size() > 1) {
       throw new Rejection(Rejection.Reason.ANSWER_TOO_LARGE, bytes);
     }
     return result;

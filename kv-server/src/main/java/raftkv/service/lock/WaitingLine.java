@@ -164,6 +164,9 @@ final class WaitingLine implements Task, ChangeFeed.Listener {
     NavigableSet<Place> found = loaded.places();
     if (found == null) {
       refuse(Lines.tooManyKeys());
+    } else if (lines.machine.appliedIndex() < loaded.index()) {
+      // The state was released while the worker read it.
+      reload();
     } else if (ending == null) {
       int before = size();
       places = found;

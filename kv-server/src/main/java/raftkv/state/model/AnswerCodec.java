@@ -12,7 +12,7 @@ import raftkv.raft.Check;
  *   size  field
  *      1  format, 1
  *      1  kind: that of the command ({@link CommandKind}), or the code of a refusal
- *      1  flags: 1 deduplicated, 2 succeeded, 4 entry, 8 entry with a lease
+ *      1  flags: 1 deduplicated, 2 succeeded, 4 entry, 8 entry with a lease, 16 withheld
  *  the result of a command:
  *     ..  see the command's class
  *  wrong session kind:  1 kind
@@ -28,6 +28,7 @@ public final class AnswerCodec {
   static final int SUCCEEDED = 2;
   static final int HAS_ENTRY = 4;
   static final int HAS_LEASE = 8;
+  static final int WITHHELD = 16;
 
   static final int SEQ_NUM_REUSED = 16;
   static final int SEQ_NUM_TOO_OLD = 17;
@@ -76,10 +77,15 @@ public final class AnswerCodec {
     return Bytes.wrap(copy);
   }
 
+  /** Whether the answer is a {@link Txn.Withheld}. */
+  public static boolean isWithheld(Bytes answer) {
+    return answer.length() > HEAD_BYTES && (answer.at(FLAGS_OFFSET) & WITHHELD) != 0;
+  }
+
   /** Whether the bytes are an answer that a session may store. */
   public static boolean isResult(byte[] stored) {
     return stored.length > HEAD_BYTES
-        && (stored[FLAGS_OFFSET] & DEDUPLICATED) == 0
+        && (stored[FLAGS_OFFSET] & (DEDUPLICATED | WITHHELD)) == 0
         && decode(Bytes.wrap(stored)) instanceof KvAnswer.Result;
   }
 

@@ -21,6 +21,10 @@ final class AnswerReader {
     return (flags & AnswerCodec.SUCCEEDED) != 0;
   }
 
+  boolean isWithheld() {
+    return (flags & AnswerCodec.WITHHELD) != 0;
+  }
+
   int oneByte() {
     return reader.oneByte();
   }

@@ -9,15 +9,41 @@ import raftkv.raft.Bytes;
 /**
  * A transaction: conditions, and the operations to perform if they hold or do not. It takes effect
  * as a whole or not at all.
+ *
+ * @param ticket names the request that waits on the responding node, which takes a large result
+ *     from its own apply: see {@link Withheld}. Needs level 3, and no identity, because sessions
+ *     store whole results
  */
-public record Txn(@Nullable RequestIdentity identity, TxnBranches branches)
+public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long ticket)
     implements KvCommand.Operation {
 
-  /** The maximum size of the answer to a transaction that can write. */
+  /** The maximum size of the answer to a transaction that can write and has no ticket. */
   public static final int MAX_ANSWER_BYTES = 1 << 20;
 
+  public static final long NO_TICKET = 0;
+
+  /** The ticket precedes the branches. */
+  private static final int HAS_TICKET = 4;
+
+  /** Checks the ticket. */
+  public Txn {
+    MalformedInput.unless(
+        ticket == NO_TICKET || identity == null, "a transaction has both an identity and a ticket");
+  }
+
+  /** A transaction without a ticket. */
+  public Txn(@Nullable RequestIdentity identity, TxnBranches branches) {
+    this(identity, branches, NO_TICKET);
+  }
+
   static Txn read(@Nullable RequestIdentity identity, int flags, ByteReader reader) {
-    return new Txn(identity, TxnBranches.read(reader));
+    long ticket = (flags & HAS_TICKET) == 0 ? NO_TICKET : reader.eightBytes();
+    return new Txn(identity, TxnBranches.read(reader), ticket);
+  }
+
+  @Override
+  public int flags() {
+    return ticket == NO_TICKET ? 0 : HAS_TICKET;
   }
 
   @Override
@@ -27,11 +53,14 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches)
 
   @Override
   public int bodyBytes() {
-    return Math.toIntExact(ByteWriter.sizeOf(branches::writeTo));
+    return Math.toIntExact(ByteWriter.sizeOf(this::writeTo));
   }
 
   @Override
   public void writeTo(ByteWriter writer) {
+    if (ticket != NO_TICKET) {
+      writer.eightBytes(ticket);
+    }
     branches.writeTo(writer);
   }
 
@@ -93,10 +122,14 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches)
     List<KvEntry> returned = result.entries();
     long answerBytes = ByteWriter.sizeOf(result::writeFields);
     boolean singleEntry = level >= 3 && returned.size() == 1;
-    if (answerBytes > MAX_ANSWER_BYTES && !singleEntry) {
+    // No gRPC message can exceed 2 GiB.
+    long maxBytes = ticket == NO_TICKET ? MAX_ANSWER_BYTES : Integer.MAX_VALUE;
+    if (answerBytes > maxBytes && !singleEntry) {
       throw new Rejection(Rejection.Reason.ANSWER_TOO_LARGE, reportedSize(answerBytes, level));
     }
-    changes.requireValues(returned);
+    if (ticket == NO_TICKET) {
+      changes.requireValues(returned);
+    }
     return result;
   }
 
@@ -109,6 +142,33 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches)
     return level == 2 && truncated > MAX_ANSWER_BYTES ? truncated : answerBytes;
   }
 
+  /** Whether apply reports this result as {@link Withheld}. It does not depend on the cache. */
+  public boolean withholds(Done done) {
+    if (ticket == NO_TICKET) {
+      return false;
+    }
+    return done.result.entries().stream().anyMatch(entry -> entry.handle() != null)
+        || ByteWriter.sizeOf(done.result::writeFields) > MAX_ANSWER_BYTES;
+  }
+
+  /**
+   * Stands for a result that is large or has large values, so that no replica loads or encodes them
+   * at apply.
+   */
+  public record Withheld(long index) implements KvAnswer.Result {
+    @Override
+    public boolean deduplicated() {
+      return false;
+    }
+
+    @Override
+    public Bytes encode() {
+      return AnswerCodec.begin(CommandKind.TRANSACTION.code(), AnswerCodec.WITHHELD, Long.BYTES)
+          .eightBytes(index)
+          .bytes();
+    }
+  }
+
   /**
    * The result.
    *
@@ -117,7 +177,10 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches)
    */
   public record Done(long index, long revision, TxnResult.Branch result, boolean deduplicated)
       implements KvAnswer.Result {
-    static Done read(AnswerReader reader) {
+    static KvAnswer.Result read(AnswerReader reader) {
+      if (reader.isWithheld()) {
+        return new Withheld(reader.number());
+      }
       return new Done(reader.number(), reader.number(), reader.branch(), reader.isDeduplicated());
     }
 

@@ -139,7 +139,8 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
     }
   }
 
-  boolean readsValues() {
+  /** Whether a condition or a result may need a stored value. */
+  public boolean readsValues() {
     List<KeyRange> ranges = new ArrayList<>();
     rangesRead(ranges::add);
     return !ranges.isEmpty();

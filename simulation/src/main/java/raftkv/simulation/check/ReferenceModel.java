@@ -1,9 +1,12 @@
 package raftkv.simulation.check;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
@@ -15,6 +18,7 @@ import raftkv.state.model.KvEntry;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RangeResult;
 import raftkv.state.model.Rejection;
+import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnResult;
 import raftkv.state.store.History;
@@ -37,6 +41,9 @@ public final class ReferenceModel {
 
   private final LongList leases = new LongList();
 
+  /** By log index: the results that only the responding node builds. */
+  private final Map<Long, Bytes> withheld = new HashMap<>();
+
   ReferenceModel(Violations violations, LeaseChecker leaseChecker) {
     this.violations = violations;
     this.leaseChecker = leaseChecker;
@@ -49,6 +56,10 @@ public final class ReferenceModel {
       if (command instanceof KvCommand.Operation) {
         KvAnswer expected = state.apply(command, entry.index(), answer);
         leaseChecker.applied(command, state);
+        if (expected instanceof Txn.Done done && isWithheld((Txn) command, done)) {
+          withheld.put(entry.index(), done.encode());
+          expected = new Txn.Withheld(entry.index());
+        }
         if (!expected.equals(answer)) {
           throw violations.violated(
               CHECKER, entry + " " + command + " told " + answer + ", has to be " + expected);
@@ -57,6 +68,17 @@ public final class ReferenceModel {
     }
     oldest.add(state.oldest());
     leases.add(state.leaseCount());
+  }
+
+  private static boolean isWithheld(Txn txn, Txn.Done done) {
+    return txn.ticket() != Txn.NO_TICKET
+        && done.result().entries().stream()
+            .anyMatch(entry -> entry.valueLength() >= ValueHandle.MIN_BYTES);
+  }
+
+  /** The result that the client of an applied entry has to receive. */
+  public Bytes resultOf(CommittedLog.Item item) {
+    return withheld.getOrDefault(item.entry().index(), item.answer());
   }
 
   /** Whether the model has to give the same answer. It has no limits on keys and answers. */

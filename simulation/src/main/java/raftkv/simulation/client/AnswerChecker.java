@@ -142,7 +142,9 @@ public final class AnswerChecker {
       throw violations.violated(REAL_TIME, asked + " took effect at " + index);
     }
     CommittedLog.Item item = checker.committed().at(index);
-    boolean known = item != null && isSame(item.answer(), AnswerCodec.encode(result));
+    boolean known =
+        item != null
+            && isSame(checker.committed().reference().resultOf(item), AnswerCodec.encode(result));
     if (!known || (name != null && checker.effectOf(name.clientId, name.seqNum) != index)) {
       throw violations.violated(ANSWERS, asked + " was answered by " + result);
     }

@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.CopyFailure;
 import raftkv.node.contract.LeaseRequest;
@@ -30,6 +31,9 @@ import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
 
 /**
  * The network between clients and nodes: delivers calls and answers, or loses them. Requests enter
@@ -88,6 +92,16 @@ public final class ClientNetwork {
     KvCommand command = CommandCodec.decode(encoded);
     Call call = new Call(nodes.get(endpoint), to, timeoutNanos);
     boolean likeEtcd = command.identity() == null && call.node.level() >= 3;
+    if (likeEtcd && command instanceof Txn txn && !setsTtl(txn.branches())) {
+      call.deliver(
+          served ->
+              served.service.transact(
+                  txn.branches(),
+                  served.answerBy(),
+                  served,
+                  done -> Serialized.draft(done).map(served::answered)));
+      return;
+    }
     call.deliver(
         served ->
             served.service.write(
@@ -97,6 +111,17 @@ public final class ClientNetwork {
                 served.answerBy(),
                 served,
                 served::answered));
+  }
+
+  /** etcd's API has no such put, and the model needs the lease id from the result in the log. */
+  private static boolean setsTtl(TxnBranches branches) {
+    return Stream.concat(branches.then().stream(), branches.otherwise().stream())
+        .anyMatch(
+            step ->
+                step instanceof TxnStep.Nested nested
+                    ? setsTtl(nested.branches())
+                    : step instanceof TxnStep.Store store
+                        && store.lease() == TxnStep.LeaseChange.OWN);
   }
 
   /** Sends a point read. */

@@ -42,4 +42,10 @@ final class Serialized {
   static Draft<RangeResult> draft(RangeResult range) {
     return new Draft<>(range.entries(), Reply.sizeOf(range.entries()), () -> copy(range));
   }
+
+  static Draft<Txn.Done> draft(Txn.Done done) {
+    return Draft.of(
+        done.result().entries(),
+        () -> new Txn.Done(done.index(), done.revision(), copy(done.result()), false));
+  }
 }

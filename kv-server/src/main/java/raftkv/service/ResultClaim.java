@@ -1,0 +1,117 @@
+package raftkv.service;
+
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.ReadRequest;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.ports.ValueStore;
+import raftkv.ports.ValueUnavailable;
+import raftkv.ports.Written;
+import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.Txn;
+
+/**
+ * Takes a withheld result from this node's apply, loads its values and responds. It pins the value
+ * files from the proposal on, because the write may delete the values that it returns. The write's
+ * deadline and the loader's retries bound that time.
+ */
+final class ResultClaim<A> {
+  private final PendingWrite<A> write;
+  private final Exchange<A> exchange;
+  private final ReadScheduler scheduler;
+  private final ValueStore.Pin pin;
+  private boolean loading;
+  private boolean streamed;
+
+  ResultClaim(PendingWrite<A> write) {
+    this.write = write;
+    this.exchange = write.exchange();
+    this.scheduler = write.scheduler();
+    this.pin = scheduler.loader.pin();
+    write.machine().localResults().open(write.ticket());
+  }
+
+  void onOutcome(Outcome<Written> outcome) {
+    Written written = outcome.result();
+    if (written == null || !AnswerCodec.isWithheld(written.answer())) {
+      close();
+      write.onOutcome(outcome);
+      return;
+    }
+    // The read waits for the local apply, and fails if this replica may have diverged.
+    long index = written.position().index();
+    ReadRequest.Consistency applied =
+        write.machine().appliedIndex() >= index
+            ? new ReadRequest.Stale(index, 0)
+            : new ReadRequest.Linearizable();
+    scheduler.requests.read(
+        new ReadRequest(applied, write.request().deadlineNanos()),
+        readable -> {
+          exchange.run(() -> take(index, readable));
+          if (!loading) {
+            close();
+          }
+        });
+  }
+
+  private void take(long index, Outcome<Long> readable) {
+    Txn.Done result = write.machine().localResults().find(write.ticket(), index);
+    if (result == null || readable.refusal() != null) {
+      write.dropResult();
+      return;
+    }
+    Draft<A> draft = write.response().apply(result);
+    long maxBytes = exchange.limits.maxResponseBytes();
+    if (draft.bytes() > maxBytes) {
+      refuse(Refusal.responseTooLarge(draft.bytes(), maxBytes));
+    } else if (exchange.overdraw(draft.bytes())) {
+      load(draft);
+    } else {
+      write.dropResult();
+    }
+  }
+
+  private void load(Draft<A> draft) {
+    streamed = ValueLoader.isStreamed(draft.bytes(), draft.entries().size());
+    loading = streamed || !ValueLoader.areCached(draft.entries());
+    if (streamed) {
+      scheduler.loader.verify(draft.entries(), values -> onLoaded(draft, values));
+    } else if (loading) {
+      scheduler.loader.load(draft.entries(), values -> onLoaded(draft, values));
+    } else {
+      respond(draft, null);
+    }
+  }
+
+  private void onLoaded(Draft<A> draft, LoadedValues values) {
+    exchange.run(() -> respond(draft, values.failureOf(draft.entries())));
+    if (streamed) {
+      // The worker runs this after it has serialized the response.
+      scheduler.worker.execute(() -> scheduler.loop.execute(this::close));
+    } else {
+      close();
+    }
+  }
+
+  private void respond(Draft<A> draft, @Nullable ValueUnavailable failure) {
+    Allowance allowance = exchange.responder.allowance();
+    if (failure != null && failure.isDamaged()) {
+      refuse(failure.refusal());
+    } else if (failure != null || (allowance != null && allowance.isClosed())) {
+      write.dropResult();
+    } else if (streamed) {
+      exchange.responder.succeedOn(scheduler.worker, draft.response().get(), () -> {});
+    } else {
+      exchange.responder.succeed(draft.response().get());
+    }
+  }
+
+  private void refuse(Refusal refusal) {
+    exchange.responder.refuse(refusal.afterApply());
+  }
+
+  private void close() {
+    write.machine().localResults().close(write.ticket());
+    pin.release();
+  }
+}
