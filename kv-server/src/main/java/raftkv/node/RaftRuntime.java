@@ -28,6 +28,7 @@ import raftkv.ports.EntryCodec;
 import raftkv.ports.EventLoop;
 import raftkv.ports.ExitCode;
 import raftkv.ports.PeerMessage;
+import raftkv.ports.Refusal;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
@@ -99,7 +100,8 @@ public final class RaftRuntime {
     this.ports = ports;
     HashRing ring = new HashRing();
     this.routers =
-        new RequestRouters(context, ports, ring, () -> snapshots().own.isOverdue(), random);
+        new RequestRouters(
+            context, ports, ring, () -> snapshots().own.isOverdue(), this::checkDamage, random);
     this.notices = new NoticeLog(context, ports);
     this.diskWatch = new DiskWatch(context);
     this.capacityWatch = new CapacityWatch(context, ports.log());
@@ -418,6 +420,10 @@ public final class RaftRuntime {
 
   private Snapshots snapshots() {
     return snapshots;
+  }
+
+  private @Nullable Refusal checkDamage(Bytes command) {
+    return values.refusalOf(command);
   }
 
   private void onDiverged() {

@@ -178,7 +178,7 @@ public record Refusal(
             Reason.VALUE_DAMAGED,
             "the value of key '"
                 + key
-                + "' is damaged on this node: try another node, or overwrite or delete the key")
+                + "' is damaged on this node: try another node, or overwrite the key")
         .with("key", key);
   }
 

@@ -1,6 +1,7 @@
 package raftkv.ports;
 
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
@@ -91,6 +92,11 @@ public interface StateMachine {
   /** The uncached values that the entry would probably read if it were applied now. */
   default List<ValueHandle> valuesLikelyRead(LogEntry entry) {
     return List.of();
+  }
+
+  /** Returns the key of a wanted value that a well-formed command may read, or null. */
+  default @Nullable Bytes findValueRead(Bytes command, Predicate<ValueHandle> wanted) {
+    return null;
   }
 
   /**

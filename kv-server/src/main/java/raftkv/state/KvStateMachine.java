@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LeaseBook;
@@ -35,6 +36,7 @@ import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
@@ -218,7 +220,7 @@ public final class KvStateMachine implements StateMachine {
     try {
       if (entry.kind() == EntryKind.COMMAND
           && CommandCodec.decode(entry.body()) instanceof KvCommand.Operation operation) {
-        operation.keysRead(keys::add);
+        operation.rangesRead((range, revision) -> addIfSingle(range, keys));
       }
     } catch (MalformedInput reportedByApply) {
       return List.of();
@@ -229,6 +231,20 @@ public final class KvStateMachine implements StateMachine {
         .map(KvEntry::handle)
         .filter(handle -> handle != null && handle.cached() == null)
         .toList();
+  }
+
+  private static void addIfSingle(KeyRange range, List<Bytes> keys) {
+    if (range.isOneKey()) {
+      keys.add(Bytes.wrap(range.from()));
+    }
+  }
+
+  @Override
+  public @Nullable Bytes findValueRead(Bytes command, Predicate<ValueHandle> wanted) {
+    History.View history = history();
+    return history != null && CommandCodec.decode(command) instanceof KvCommand.Operation operation
+        ? new ValueSearch(now(), history, wanted).keyReadBy(operation)
+        : null;
   }
 
   @Override

@@ -12,6 +12,8 @@ import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
 import raftkv.ports.Written;
 import raftkv.state.model.GrantLease;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Put;
 
 class PausedApplyTest extends ValueCluster {
   @Test
@@ -82,5 +84,19 @@ class PausedApplyTest extends ValueCluster {
 
     assertThat(second.status().raft().leader()).isEqualTo(leader.id);
     awaitAgreement();
+  }
+
+  @Test
+  void writesAreHeldOnceBacklogBuilds() {
+    start("a");
+    leader.loadNanos = 900 * MILLI;
+    leader.submit(compareAndDelete("a"));
+    for (String key : keys(400)) {
+      leader.submit(new Put(null, key(key), KvValue.text("")));
+      pass(1);
+    }
+
+    assertThat(second.machine.keyCount()).isBetween(255L, 270L);
+    until(() -> leader.machine.keyCount() == 400);
   }
 }

@@ -6,16 +6,25 @@ import static raftkv.node.VirtualTime.MILLI;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import raftkv.node.contract.NodeStatus;
 import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
+import raftkv.ports.Refusal;
 import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueLocation;
 import raftkv.ports.Written;
+import raftkv.state.model.Delete;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
+import raftkv.state.model.RangeQuery;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
 
 class ValueRepairTest extends ValueCluster {
   @AfterEach
@@ -212,5 +221,54 @@ class ValueRepairTest extends ValueCluster {
 
     assertThat(second.handle("a").location()).isEqualTo(ValueLocation.NONE);
     until(() -> second.stores(second.handle("a")));
+  }
+
+  @Test
+  void valueWithoutIntactCopyIsTheOnlyLoss() {
+    start("a", "b");
+    long revision = leader.machine.appliedIndex();
+    nodes.forEach(node -> node.read(node.corrupt("a")));
+    assertRefused(compareAndDelete("a"), Refusal.Reason.OVERLOADED);
+    pass(30_000);
+    sent.clear();
+    pass(30_000);
+
+    assertThat(count(PeerMessage.ValueRequest.class))
+        .as("one retry per node and peer")
+        .isEqualTo(6);
+    assertThat(leader.status().condition()).isEqualTo(NodeStatus.VALUES_DAMAGED);
+    assertThat(leader.status().isServing()).isTrue();
+    assertRefused(new Delete(null, key("a"), Delete.ANY), Refusal.Reason.VALUE_DAMAGED);
+    assertRefused(readAll(0), Refusal.Reason.VALUE_DAMAGED);
+    write(compareAndDelete("b"));
+
+    write(put("a"));
+    write(readAll(0));
+    assertRefused(readAll(revision), Refusal.Reason.VALUE_DAMAGED);
+    compact();
+    pass(31_000);
+    assertThat(nodes).allMatch(node -> node.status().condition().isEmpty() && node.backsUp());
+  }
+
+  @Test
+  void scrubReplacesStateWhoseEntryDoesNotMatchItsHash() {
+    start("a");
+    Objects.requireNonNull(third.machine.get(key("a"))).keyArray()[0] = 'b';
+
+    until(() -> third.fence.raised() != null);
+    until(() -> third.fence.raised() == null);
+
+    assertThat(third.read(third.handle("a"))).isEqualTo(valueOf("a"));
+  }
+
+  private static Txn readAll(long revision) {
+    TxnStep read = new TxnStep.Read(RangeQuery.all(KeyRange.ALL), revision);
+    return new Txn(null, new TxnBranches(List.of(), List.of(read), List.of()));
+  }
+
+  private void assertRefused(KvCommand command, Refusal.Reason reason) {
+    assertThat(await(leader.submit(command)).refusal())
+        .extracting(Refusal::reason, Refusal::fate)
+        .containsExactly(reason, Refusal.Fate.NOT_APPLIED);
   }
 }

@@ -1,6 +1,7 @@
 package raftkv.node.requests;
 
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.integrity.HashRing;
@@ -9,6 +10,7 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.Refusal;
 import raftkv.ports.Refusal.Cause;
+import raftkv.raft.Bytes;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 
@@ -29,6 +31,7 @@ public final class RequestRouters {
 
   /**
    * @param snapshotOverdue whether writes have to wait for the next snapshot
+   * @param damageCheck refuses a command that may read a damaged value
    * @param random gives a number that no other process has, when one is needed
    */
   public RequestRouters(
@@ -36,9 +39,10 @@ public final class RequestRouters {
       NodePorts ports,
       HashRing ring,
       BooleanSupplier snapshotOverdue,
+      Function<Bytes, @Nullable Refusal> damageCheck,
       LongSupplier random) {
     this.context = context;
-    this.writes = new WriteRouter(context, ports, snapshotOverdue, random);
+    this.writes = new WriteRouter(context, ports, snapshotOverdue, damageCheck, random);
     this.reads = new ReadRouter(context, ports.machine(), applied);
     this.hashes = new HashQueries(context, ports.machine(), ring, applied);
     this.transfers = new LeadershipTransfers(context);

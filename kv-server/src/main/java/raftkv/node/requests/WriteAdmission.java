@@ -1,6 +1,7 @@
 package raftkv.node.requests;
 
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.limits.StoreCapacity;
 import raftkv.node.turn.NodeContext;
@@ -9,6 +10,7 @@ import raftkv.ports.LogCapacity;
 import raftkv.ports.Refusal;
 import raftkv.ports.Shortage;
 import raftkv.ports.StateMachine;
+import raftkv.raft.Bytes;
 
 /**
  * Decides whether the leader may propose a write. A lasting obstacle is a {@link #refusal}; one
@@ -16,18 +18,27 @@ import raftkv.ports.StateMachine;
  * loop.
  */
 final class WriteAdmission {
+  /** Some entries may queue up while apply is paused, so that one prefetch serves many. */
+  private static final int MAX_PAUSED_ENTRIES = 256;
+
   private final NodeContext context;
   private final NodePorts ports;
   private final BooleanSupplier snapshotOverdue;
+  private final Function<Bytes, @Nullable Refusal> damageCheck;
 
-  WriteAdmission(NodeContext context, NodePorts ports, BooleanSupplier snapshotOverdue) {
+  WriteAdmission(
+      NodeContext context,
+      NodePorts ports,
+      BooleanSupplier snapshotOverdue,
+      Function<Bytes, @Nullable Refusal> damageCheck) {
     this.context = context;
     this.ports = ports;
     this.snapshotOverdue = snapshotOverdue;
+    this.damageCheck = damageCheck;
   }
 
   /** Returns why the command is rejected, or null. */
-  @Nullable Refusal refusal(StateMachine.Examined command, int sizeBytes) {
+  @Nullable Refusal refusal(StateMachine.Examined command, Bytes encoded) {
     if (command.refusal() != null) {
       return command.refusal();
     }
@@ -39,7 +50,7 @@ final class WriteAdmission {
     if (full != null) {
       return full;
     }
-    return hasDiskSpace(command, sizeBytes) ? null : shortage();
+    return hasDiskSpace(command, encoded.length()) ? damageCheck.apply(encoded) : shortage();
   }
 
   /** Returns what this node has to work off before it proposes anything, or null. */
@@ -47,7 +58,7 @@ final class WriteAdmission {
     if (ports.log().unwrittenBytes() > context.config.maxUnwrittenBytes()) {
       return "bytes on their way to the disk";
     }
-    if (context.applyLags()) {
+    if (context.applyLags() || hasPausedBacklog()) {
       return "entries that wait to be applied";
     }
     if (context.isThrottled()) {
@@ -73,5 +84,11 @@ final class WriteAdmission {
     return command.freesSpace()
         ? capacity != LogCapacity.NONE
         : capacity == LogCapacity.FREE || context.isShort();
+  }
+
+  private boolean hasPausedBacklog() {
+    return context.isApplyPaused()
+        && (context.applyStalls()
+            || context.raft.commitIndex() - ports.machine().appliedIndex() >= MAX_PAUSED_ENTRIES);
   }
 }

@@ -4,6 +4,7 @@ package raftkv.node.requests;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.RequestDeadline;
@@ -69,11 +70,15 @@ public final class WriteRouter {
   private final ProposedMarks proposedMarks = new ProposedMarks();
 
   WriteRouter(
-      NodeContext context, NodePorts ports, BooleanSupplier snapshotOverdue, LongSupplier random) {
+      NodeContext context,
+      NodePorts ports,
+      BooleanSupplier snapshotOverdue,
+      Function<Bytes, @Nullable Refusal> damageCheck,
+      LongSupplier random) {
     this.marked = new MarkedWrites(random);
     this.context = context;
     this.ports = ports;
-    this.admission = new WriteAdmission(context, ports, snapshotOverdue);
+    this.admission = new WriteAdmission(context, ports, snapshotOverdue, damageCheck);
     this.held = new HeldWrites(context.config);
     this.answers = Budget.ofBytes(context.config.maxAnswerBytes());
     this.waiting = new WaitingWrites(context.config.maxQueuedBytes());
@@ -177,7 +182,7 @@ public final class WriteRouter {
       await(call);
       return;
     }
-    Refusal refusal = admission.refusal(command, call.command().length());
+    Refusal refusal = admission.refusal(command, call.command());
     if (refusal != null) {
       finish(call, refusal);
       return;

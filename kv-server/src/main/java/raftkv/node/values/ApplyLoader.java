@@ -1,7 +1,7 @@
 package raftkv.node.values;
 
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,7 +34,7 @@ public final class ApplyLoader {
   private final ValueWorker worker;
 
   /** What one command may read, and one prefetch. The cache could evict these too early. */
-  private Map<ValueHandle, byte[]> loaded = new HashMap<>();
+  private Map<ValueHandle, byte[]> loaded = new LinkedHashMap<>();
 
   /** The pause in progress. Results for an earlier one are ignored. */
   private @Nullable Pause pause;
@@ -64,7 +64,7 @@ public final class ApplyLoader {
     } else {
       ValueScope.run(loaded::get, apply);
       if (ports.machine().appliedIndex() >= prefetchedThrough) {
-        loaded = new HashMap<>();
+        loaded = new LinkedHashMap<>();
       }
     }
   }
@@ -76,7 +76,7 @@ public final class ApplyLoader {
       blockedIndex = unapplied.get(0).index();
       handOverNanos = context.now() + HAND_OVER_NANOS;
 
-      loaded = new HashMap<>();
+      loaded = new LinkedHashMap<>();
       prefetch(unapplied, wanted);
     }
     context.awaitsValues(true);
@@ -144,7 +144,9 @@ public final class ApplyLoader {
 
   /** A copy of the values that apply waits for and that the disk has failed to return. */
   Set<ValueHandle> unreadable() {
-    return pause != null && pause.failed ? Set.copyOf(pause.missing) : Set.of();
+    return pause != null && pause.failed
+        ? new LinkedHashSet<>(pause.missing)
+        : Collections.emptySet();
   }
 
   /** Takes a verified value from a peer, if apply waits for it. */
@@ -159,7 +161,7 @@ public final class ApplyLoader {
 
   /** Stops waiting for the values of a state that is being replaced. */
   void reset() {
-    loaded = new HashMap<>();
+    loaded = new LinkedHashMap<>();
     blockedIndex = 0;
     if (pause != null) {
       resume();

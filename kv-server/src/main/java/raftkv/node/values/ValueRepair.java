@@ -1,5 +1,6 @@
 package raftkv.node.values;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -144,7 +145,7 @@ final class ValueRepair {
         index -> pass.step(index, durableIndex, wanted),
         batch -> {
           if (batch.isEmpty()) {
-            onFetched(pass, batch, Map.of());
+            onFetched(pass, batch, Collections.emptyMap());
           } else {
             fetcher.fetch(batch, found -> onFetched(pass, batch, found));
           }

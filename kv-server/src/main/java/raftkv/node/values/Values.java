@@ -1,5 +1,6 @@
 package raftkv.node.values;
 
+import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.snapshots.Snapshots;
@@ -7,6 +8,9 @@ import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.PeerMessage;
+import raftkv.ports.Refusal;
+import raftkv.ports.ValueUnavailable;
+import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 
 /** Loads, evicts, scrubs and repairs a node's large values. Owned by the loop. */
@@ -69,5 +73,19 @@ public final class Values {
         repair.repairedCount(),
         scrub.verifiedBytes(),
         scrub.passes());
+  }
+
+  /**
+   * Returns why the leader must not propose a command, or null. Once it is committed, a command
+   * that needs a value which no member has stops apply on all of them.
+   */
+  public @Nullable Refusal refusalOf(Bytes command) {
+    if (!repair.hasDamage() || ports.machine().findValueRead(command, repair::isDamaged) == null) {
+      return null;
+    }
+    Bytes lostKey = ports.machine().findValueRead(command, repair::isLost);
+    return lostKey == null
+        ? Refusal.overloaded("values that are being repaired")
+        : new ValueUnavailable("no intact copy", true).ofKey(lostKey.toByteArray()).refusal();
   }
 }

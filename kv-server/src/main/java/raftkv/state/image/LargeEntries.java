@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateHash;
 import raftkv.ports.StoredValue;
@@ -82,7 +81,7 @@ final class LargeEntries implements ValueIndex {
     for (ValueVersion version : versions) {
       collect(entries.get(KvEntry.exact(version.key())), missing, found);
     }
-    Set<Long> revisions = missing.stream().map(ValueVersion::revision).collect(Collectors.toSet());
+    Set<Long> revisions = new HashSet<>(versions.stream().map(ValueVersion::revision).toList());
     for (long number = history.end - 1;
         number >= history.firstHeld && !missing.isEmpty();
         number--) {

@@ -1,6 +1,6 @@
 package raftkv.state.model;
 
-import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
@@ -56,9 +56,10 @@ public interface KvCommand {
     default void requireValues(Entries entries) {}
 
     /**
-     * Reports the single keys whose values the command may read, so that they can be prefetched.
+     * Reports the ranges whose values the command may read, each with its revision: 0 for the
+     * present.
      */
-    default void keysRead(Consumer<Bytes> keys) {}
+    default void rangesRead(ObjLongConsumer<KeyRange> ranges) {}
 
     /** Adds everything that the client has asked for to the hash. */
     void addTo(ItemHash fingerprint);
@@ -92,9 +93,9 @@ public interface KvCommand {
     boolean answersWithEntry();
 
     @Override
-    default void keysRead(Consumer<Bytes> keys) {
+    default void rangesRead(ObjLongConsumer<KeyRange> ranges) {
       if (answersWithEntry()) {
-        keys.accept(key());
+        ranges.accept(KeyRange.only(key()), 0);
       }
     }
 

@@ -1,7 +1,7 @@
 package raftkv.state.model;
 
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
@@ -85,13 +85,8 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long
   }
 
   @Override
-  public void keysRead(Consumer<Bytes> keys) {
-    branches.rangesRead(
-        range -> {
-          if (range.isOneKey()) {
-            keys.accept(Bytes.wrap(range.from()));
-          }
-        });
+  public void rangesRead(ObjLongConsumer<KeyRange> ranges) {
+    branches.rangesRead(ranges);
   }
 
   /**

@@ -2,7 +2,7 @@ package raftkv.state.model;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 
@@ -118,22 +118,22 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
   }
 
   /** Reports every range whose stored values a condition or an operation may read. */
-  void rangesRead(Consumer<KeyRange> ranges) {
+  void rangesRead(ObjLongConsumer<KeyRange> ranges) {
     for (Compare condition : conditions) {
       if (condition.property() == Compare.Property.VALUE) {
-        ranges.accept(condition.range());
+        ranges.accept(condition.range(), 0);
       }
     }
     then.forEach(step -> rangesRead(step, ranges));
     otherwise.forEach(step -> rangesRead(step, ranges));
   }
 
-  private static void rangesRead(TxnStep step, Consumer<KeyRange> ranges) {
+  private static void rangesRead(TxnStep step, ObjLongConsumer<KeyRange> ranges) {
     KeyRange returned = rangeReturned(step);
     if (returned != null) {
-      ranges.accept(returned);
+      ranges.accept(returned, step instanceof TxnStep.Read read ? read.atIndex() : 0);
     } else if (step instanceof TxnStep.Store store && store.keepsValue()) {
-      ranges.accept(KeyRange.only(store.key()));
+      ranges.accept(KeyRange.only(store.key()), 0);
     } else if (step instanceof TxnStep.Nested nested) {
       nested.branches().rangesRead(ranges);
     }
@@ -142,7 +142,7 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
   /** Whether a condition or a result may need a stored value. */
   public boolean readsValues() {
     List<KeyRange> ranges = new ArrayList<>();
-    rangesRead(ranges::add);
+    rangesRead((range, revision) -> ranges.add(range));
     return !ranges.isEmpty();
   }
 

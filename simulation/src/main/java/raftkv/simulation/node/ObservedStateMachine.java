@@ -1,6 +1,7 @@
 package raftkv.simulation.node;
 
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.ExitCode;
@@ -211,6 +212,11 @@ final class ObservedStateMachine implements StateMachine {
   @Override
   public ValueCache valueCache() {
     return machine.valueCache();
+  }
+
+  @Override
+  public @Nullable Bytes findValueRead(Bytes command, Predicate<ValueHandle> wanted) {
+    return machine.findValueRead(command, wanted);
   }
 
   @Override
