@@ -13,7 +13,7 @@ import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.NewBeginning;
-import raftkv.storage.IoCause;
+import raftkv.storage.io.IoCause;
 
 /**
  * {@code restore FILE ...}: makes the data directory of one node of a new cluster, from a backup or

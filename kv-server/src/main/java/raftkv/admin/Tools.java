@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.storage.FileDisk;
-import raftkv.storage.IoCause;
+import raftkv.storage.io.IoCause;
 
 /** Runs the tool that the command line names. */
 public final class Tools {

@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import picocli.CommandLine;
-import raftkv.storage.IoCause;
+import raftkv.storage.io.IoCause;
 
 /**
  * The options in a file: {@code name = value} a line, with the names of the command line. A {@code

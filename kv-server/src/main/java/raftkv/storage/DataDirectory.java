@@ -11,6 +11,8 @@ import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.Shortages;
 import raftkv.storage.values.ValueFiles;
 import raftkv.storage.values.ValueNames;
 
@@ -24,7 +26,7 @@ import raftkv.storage.values.ValueNames;
  */
 public final class DataDirectory implements AutoCloseable {
   /** The prefix of the log's file names. */
-  public static final String SEGMENT_PREFIX = "segment-";
+  public static final String SEGMENT_PREFIX = ValueNames.SEGMENT_PREFIX;
 
   /** The prefix of snapshots' file names. */
   public static final String SNAPSHOT_PREFIX = "snapshot-";

@@ -6,6 +6,8 @@ import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.Shortages;
 
 /**
  * Opens files in the data directory, and tells damage from missing access. A file that cannot be

@@ -24,6 +24,7 @@ import raftkv.ports.DiskFile;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Check;
+import raftkv.storage.io.IoCause;
 
 /**
  * A {@link Disk} over a real directory. Keeps the directory open until the process ends, so that

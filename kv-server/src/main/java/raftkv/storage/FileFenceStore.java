@@ -14,6 +14,8 @@ import raftkv.ports.Shortage;
 import raftkv.ports.StateHash;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.Shortages;
 
 /**
  * Keeps the fence in a file of its own. The replica is fenced if the file exists; the contents are

@@ -20,6 +20,7 @@ import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
+import raftkv.storage.io.IoCause;
 
 final class FileDiskTest implements DiskConformance {
   @TempDir Path parent;

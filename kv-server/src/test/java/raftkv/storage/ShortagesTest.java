@@ -9,6 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.DirectoryNotForced;
 import raftkv.ports.Shortage;
+import raftkv.storage.io.Shortages;
 
 final class ShortagesTest {
   @Test

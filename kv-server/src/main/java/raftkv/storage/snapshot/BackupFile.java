@@ -17,7 +17,7 @@ import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
 import raftkv.storage.FileAccess;
-import raftkv.storage.IoCause;
+import raftkv.storage.io.IoCause;
 import raftkv.storage.values.ValueFiles;
 
 /**

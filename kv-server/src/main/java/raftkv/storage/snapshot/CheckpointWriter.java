@@ -10,7 +10,7 @@ import raftkv.ports.ValueLocation;
 import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.raft.SnapshotMeta;
-import raftkv.storage.QuietCleanup;
+import raftkv.storage.io.QuietCleanup;
 import raftkv.storage.values.ValueFiles;
 import raftkv.storage.values.ValueWriter;
 

@@ -18,8 +18,8 @@ import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
 import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
-import raftkv.storage.IoCause;
-import raftkv.storage.Shortages;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.Shortages;
 import raftkv.storage.values.ValueFiles;
 
 /**

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
 import raftkv.raft.LogPosition;
-import raftkv.storage.IoCause;
+import raftkv.storage.io.IoCause;
 
 /**
  * Renames damaged snapshots to {@code damaged-...}: the node ignores them, and people can inspect

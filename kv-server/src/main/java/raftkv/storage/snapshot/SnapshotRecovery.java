@@ -16,7 +16,7 @@ import raftkv.raft.ClusterId;
 import raftkv.raft.LogPosition;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileAccess;
-import raftkv.storage.IoCause;
+import raftkv.storage.io.IoCause;
 import raftkv.storage.values.ValueFiles;
 
 /**

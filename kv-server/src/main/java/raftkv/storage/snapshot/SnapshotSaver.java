@@ -18,9 +18,9 @@ import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
 import raftkv.raft.SnapshotMeta;
-import raftkv.storage.IoCause;
-import raftkv.storage.QuietCleanup;
-import raftkv.storage.Shortages;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.QuietCleanup;
+import raftkv.storage.io.Shortages;
 import raftkv.storage.values.Reclamation;
 import raftkv.storage.values.ValueFiles;
 

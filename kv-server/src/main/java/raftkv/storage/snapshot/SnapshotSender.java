@@ -16,9 +16,9 @@ import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.storage.FileAccess;
-import raftkv.storage.IoCause;
-import raftkv.storage.QuietCleanup;
-import raftkv.storage.Shortages;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.QuietCleanup;
+import raftkv.storage.io.Shortages;
 import raftkv.storage.values.ValueFiles;
 
 /**

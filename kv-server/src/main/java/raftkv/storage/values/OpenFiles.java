@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import raftkv.ports.DiskFile;
-import raftkv.storage.QuietCleanup;
+import raftkv.storage.io.QuietCleanup;
 
 /** Keeps the most recently read files open, and lends each to one thread at a time. */
 final class OpenFiles {

@@ -17,8 +17,8 @@ import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueLocation;
 import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
-import raftkv.storage.IoCause;
-import raftkv.storage.Shortages;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.Shortages;
 
 /** The value files of a data directory: reads, adopts and deletes them. For any worker thread. */
 public final class ValueFiles {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.DiskFile;
 import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
-import raftkv.storage.QuietCleanup;
+import raftkv.storage.io.QuietCleanup;
 
 /**
  * Appends values to new value files. After any failure it must only be closed: a failed fsync is

@@ -20,7 +20,7 @@ import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogSpan;
-import raftkv.storage.IoCause;
+import raftkv.storage.io.IoCause;
 
 /**
  * Reads entries through a sparse index, and verifies the checksum, index and term of each (safety

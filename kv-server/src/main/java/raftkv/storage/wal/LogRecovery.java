@@ -194,9 +194,10 @@ public final class LogRecovery {
       if (!end.closed()) {
         refuseForcedDamage(segment, end.offset(), segment.proofOfForceAfter(end.offset()));
         refuseForcedDamage(segment, end.offset(), segment.damagedMarkerAfter(end.offset()));
+        Tail tail = new Tail(segment.number(), segment.sizeBytes(), end, Unforced.of(segment, end));
         refuseLaterSegments(segment, end.offset(), left);
         replay.checkComplete(segment);
-        return new Tail(segment.number(), segment.sizeBytes(), end, Unforced.of(segment, end));
+        return tail;
       }
       before = Unforced.of(segment, end);
     }
@@ -240,9 +241,10 @@ public final class LogRecovery {
     }
   }
 
+  /** Overwrites the bytes of {@code segment}: a full index leaves no heap for a second image. */
   private void refuseLaterSegments(SegmentImage segment, int offset, List<Long> behind) {
     for (long number : behind) {
-      SegmentImage later = SegmentImage.read(disk, number);
+      SegmentImage later = readSegment(number);
       if (later.wasEntered()) {
         throw Segments.damaged(
             segment.file(), offset, "forced data is damaged, as " + later.file() + " shows");

@@ -8,7 +8,7 @@ import raftkv.ports.DiskFile;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.storage.FileAccess;
-import raftkv.storage.IoCause;
+import raftkv.storage.io.IoCause;
 
 /**
  * A segment file in memory. It decodes headers and records; whether these belong to the log is

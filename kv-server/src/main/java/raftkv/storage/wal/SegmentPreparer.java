@@ -9,8 +9,8 @@ import raftkv.ports.Shortage;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
 import raftkv.storage.DataDirectory;
-import raftkv.storage.IoCause;
-import raftkv.storage.Shortages;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.Shortages;
 import raftkv.storage.values.ValueFiles;
 
 /**

@@ -6,7 +6,7 @@ import raftkv.ports.Disk;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
 import raftkv.storage.DataDirectory;
-import raftkv.storage.Shortages;
+import raftkv.storage.io.Shortages;
 import raftkv.storage.values.ValueFiles;
 
 /**

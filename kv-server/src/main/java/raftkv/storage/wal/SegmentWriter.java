@@ -17,7 +17,7 @@ import raftkv.raft.LogPosition;
 import raftkv.raft.TermRuns;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileAccess;
-import raftkv.storage.Shortages;
+import raftkv.storage.io.Shortages;
 
 /**
  * Appends records to the log's last segment. {@link #beginBatch}, {@link #add} and {@link

@@ -16,7 +16,7 @@ import raftkv.raft.LogPosition;
 import raftkv.raft.LogSpan;
 import raftkv.raft.Write;
 import raftkv.storage.DataDirectory;
-import raftkv.storage.IoCause;
+import raftkv.storage.io.IoCause;
 
 /**
  * Appends to the write-ahead log of a node. {@link LogRecovery#recover} reads the log at start,

@@ -12,8 +12,8 @@ import raftkv.ports.Shortage;
 import raftkv.ports.StorageFailure;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileAccess;
-import raftkv.storage.IoCause;
-import raftkv.storage.Shortages;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.Shortages;
 
 /** The segment files: their names, how they are created, and how their errors are described. */
 final class Segments {

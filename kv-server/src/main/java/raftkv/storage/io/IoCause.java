@@ -1,4 +1,4 @@
-package raftkv.storage;
+package raftkv.storage.io;
 
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
