@@ -69,6 +69,8 @@ final class ValueFaults {
     switch (draw(0, 3)) {
       case 0 -> schedule.strike(node, 5);
       case 1 -> node.disk().faults().denyResources(draw(1, 500) * Timeline.MILLI);
+      // The file's fsync follows that of the directory, and one write.
+      case 2 -> node.disk().faults().failAfter(2);
       default -> node.disk().faults().failAfter(draw(0, 4));
     }
   }

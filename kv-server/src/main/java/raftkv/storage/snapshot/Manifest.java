@@ -82,7 +82,7 @@ record Manifest(Set<Long> files, long streamBytes) {
 
   private static int checksum(ByteBuffer trailer) {
     CRC32C crc = new CRC32C();
-    crc.update(trailer.array(), 0, trailer.capacity() - Integer.BYTES);
+    crc.update(trailer.array(), trailer.arrayOffset(), trailer.capacity() - Integer.BYTES);
     return (int) crc.getValue();
   }
 }

@@ -265,7 +265,9 @@ final class DurabilityChecker {
       boolean sameText = logs.isWritten(entry);
       // A node that has lost its snapshot may fetch the entries that it covered.
       boolean refetched =
-          mayBeginAnew[node.value()] && entry.index() <= log.durable.snapshot().index();
+          mayBeginAnew[node.value()]
+              && entry.index()
+                  <= Math.max(log.durable.snapshot().index(), log.durable.base().index());
       if (!sameText || (!held && !refetched && !isPending(log, entry))) {
         throw violations.violated(RESTART, "node " + node + " found " + entry + ", never written");
       }

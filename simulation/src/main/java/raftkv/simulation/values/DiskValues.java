@@ -28,6 +28,7 @@ public final class DiskValues {
   private static final int HANDLE_ITEM = 7;
 
   private final SimDisk disk;
+  private final Map<String, Long> ids = new LinkedHashMap<>();
 
   /** Parsed when a checkpoint is published, so later damage does not hide what it refers to. */
   private final Map<SimFile, List<ValueHandle>> parsed = new LinkedHashMap<>();
@@ -59,7 +60,7 @@ public final class DiskValues {
   /** The names of the segments and value files, by id. */
   public SortedMap<Long, String> names() {
     SortedMap<Long, String> names = new TreeMap<>();
-    disk.names().forEach(name -> names.put(idOf(name), name));
+    disk.names().forEach(name -> names.put(ids.computeIfAbsent(name, DiskValues::idOf), name));
     names.remove(0L);
     return names;
   }
