@@ -27,7 +27,7 @@ import raftkv.raft.Bytes;
  * Owned by the loop.
  */
 public final class BackupStream<T> {
-  static final int PIECE_BYTES = 256 << 10;
+  static final int PIECE_BYTES = 1 << 20;
   static final long SILENCE_NANOS = 60_000_000_000L;
 
   /** The longest time that taking the snapshot may need. */

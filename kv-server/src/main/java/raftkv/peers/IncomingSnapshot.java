@@ -96,7 +96,7 @@ final class IncomingSnapshot implements StreamObserver<InstallSnapshotRequest> {
             InstallSnapshotResponse.newBuilder()
                 .setAccepted(SnapshotAccepted.getDefaultInstance())
                 .build());
-        responses.request(1);
+        responses.request(2 * OutgoingSnapshot.PIECES_PER_READ);
         return;
       }
     }

@@ -5,6 +5,8 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.function.Consumer;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
@@ -18,9 +20,9 @@ import raftkv.proto.raft.v1.SnapshotPiece;
 import raftkv.raft.Bytes;
 
 /**
- * Sends one snapshot to a peer. The next piece is read when the last one was sent, and not faster
- * than the limit allows, so that heartbeats and writes get their share of network, disk and
- * processor. Owned by the loop.
+ * Sends one snapshot to a peer. It reads a few pieces ahead, and sends no faster than the limit
+ * allows, so that heartbeats and writes get their share of network, disk and processor. Owned by
+ * the loop.
  *
  * <pre>
  *   OFFERED --accepted--> pieces, paced --all sent--> half-closed --outcome--> over
@@ -37,6 +39,12 @@ final class OutgoingSnapshot {
   /** The slowest rate at which a receiver is expected to verify and load a complete snapshot. */
   private static final long INSTALL_BYTES_PER_SECOND = 16 << 20;
 
+  /**
+   * Each trip between loop and worker takes milliseconds on a busy node, so it moves several
+   * pieces.
+   */
+  static final int PIECES_PER_READ = 4;
+
   private final SnapshotCodec.Route route;
   private final SnapshotFile file;
   private final SnapshotSource source;
@@ -44,6 +52,8 @@ final class OutgoingSnapshot {
   private final PeerSettings.Limits limits;
   private final Consumer<Boolean> done;
 
+  private final Queue<Bytes> unsent = new ArrayDeque<>();
+  private long readOffset;
   private long offset;
   private long nextPieceNanos;
   private boolean accepted;
@@ -108,7 +118,7 @@ final class OutgoingSnapshot {
         accepted = true;
         nextPieceNanos = loop.nowNanos();
         await();
-        maybeRead();
+        advance();
       }
       case OUTCOME -> end(frame.getOutcome().getDelivered(), "answered " + frame.getOutcome());
       case FRAME_NOT_SET -> {
@@ -117,33 +127,56 @@ final class OutgoingSnapshot {
     }
   }
 
-  /** Reads the next piece, if the last one was sent and the speed limit allows it. */
-  private void maybeRead() {
+  private void advance() {
     ClientCall<InstallSnapshotRequest, InstallSnapshotResponse> opened = call;
-    boolean idle = accepted && !over && !reading && !wholeSent;
-    if (!idle || opened == null || !opened.isReady()) {
+    if (!accepted || over || wholeSent || opened == null) {
       return;
     }
-    long early = nextPieceNanos - loop.nowNanos();
-    if (early > 0) {
-      cancel(pace);
-      pace = loop.schedule(this::maybeRead, early);
-      return;
+    if (opened.isReady()) {
+      sendDue(opened);
     }
-    reading = true;
-    source.read(
-        offset, limits.snapshotPieceBytes(), piece -> loop.execute(() -> onPiece(opened, piece)));
+    if (offset == file.sizeBytes()) {
+      wholeSent = true;
+      await();
+      opened.halfClose();
+    } else if (!reading && readOffset < file.sizeBytes() && unsent.size() <= PIECES_PER_READ) {
+      reading = true;
+      source.read(
+          readOffset,
+          PIECES_PER_READ * limits.snapshotPieceBytes(),
+          bytes -> loop.execute(() -> onRead(bytes)));
+    }
   }
 
-  private void onPiece(
-      ClientCall<InstallSnapshotRequest, InstallSnapshotResponse> opened, @Nullable Bytes piece) {
+  private void onRead(@Nullable Bytes bytes) {
     reading = false;
-    if (over) {
-      return;
-    }
-    if (piece == null) {
+    if (bytes == null) {
       end(false, "the file is damaged or cannot be read");
-    } else if (piece.length() > 0) {
+    } else if (bytes.length() == 0) {
+      end(false, "the file ends at " + readOffset);
+    } else {
+      readOffset += bytes.length();
+      for (int at = 0; at < bytes.length(); at += limits.snapshotPieceBytes()) {
+        unsent.add(
+            Bytes.wrap(
+                bytes.array(),
+                bytes.offset() + at,
+                Math.min(limits.snapshotPieceBytes(), bytes.length() - at)));
+      }
+      advance();
+    }
+  }
+
+  /** Sends the pieces that the rate limit allows. */
+  private void sendDue(ClientCall<InstallSnapshotRequest, InstallSnapshotResponse> opened) {
+    while (!unsent.isEmpty()) {
+      long early = nextPieceNanos - loop.nowNanos();
+      if (early > 0) {
+        cancel(pace);
+        pace = loop.schedule(this::advance, early);
+        return;
+      }
+      Bytes piece = unsent.remove();
       await();
       opened.sendMessage(
           InstallSnapshotRequest.newBuilder()
@@ -154,13 +187,6 @@ final class OutgoingSnapshot {
       nextPieceNanos =
           Math.max(loop.nowNanos() - BURST_NANOS, nextPieceNanos)
               + piece.length() * SECOND / limits.snapshotBytesPerSecond();
-      maybeRead();
-    } else if (offset == file.sizeBytes()) {
-      wholeSent = true;
-      await();
-      opened.halfClose();
-    } else {
-      end(false, "the file ends at " + offset);
     }
   }
 
@@ -183,7 +209,7 @@ final class OutgoingSnapshot {
   private final class Listener extends ClientCall.Listener<InstallSnapshotResponse> {
     @Override
     public void onReady() {
-      loop.execute(OutgoingSnapshot.this::maybeRead);
+      loop.execute(OutgoingSnapshot.this::advance);
     }
 
     @Override

@@ -6,7 +6,8 @@ import raftkv.raft.Bytes;
 /** Receives a peer's snapshot from the transport, in pieces. Can be called from any thread. */
 public interface SnapshotSink {
   /**
-   * Takes the next piece. {@code next} runs on any thread when the sink is ready for another one.
+   * Takes the next piece; a few may be in flight. {@code next} runs on any thread when it is
+   * stored.
    */
   void take(Bytes piece, Runnable next);
 

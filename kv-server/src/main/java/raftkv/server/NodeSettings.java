@@ -127,6 +127,6 @@ final class NodeSettings {
 
   /** A larger cache would cost more in garbage collection than it saves in reads. */
   static long valueCacheBytes() {
-    return Math.min(16L << 20, Runtime.getRuntime().maxMemory() / 16);
+    return Math.min(8L << 20, Runtime.getRuntime().maxMemory() / 16);
   }
 }
