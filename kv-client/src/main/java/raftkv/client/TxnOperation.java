@@ -30,7 +30,7 @@ public sealed interface TxnOperation {
     return list(KeyRange.key(key));
   }
 
-  /** Reads keys. The results of a transaction have 1 MiB at most. */
+  /** Reads keys. The results of a transaction have at most 1 MiB, or a single entry. */
   static Read list(KeyRange keys) {
     return new Read(keys, 0, PageRequest.Order.ASCENDING, Content.ENTRIES, 0);
   }

@@ -84,7 +84,7 @@ class MonitoringTest {
           .hasSizeGreaterThan(15)
           .allMatch(name -> metrics.contains("\n" + name + " ") || metrics.contains(name + "{"));
       assertThat(matches("(?<=alert: )\\w+", alerts))
-          .hasSize(15)
+          .hasSize(17)
           .allMatch(alert -> manual.contains("| " + alert + " |"));
     }
   }

@@ -8,7 +8,7 @@ import raftkv.ports.EventLoop;
  */
 @FunctionalInterface
 public interface WriteThrottle {
-  /** The limit, for writing and for reading back; snapshots are sent to peers at the same speed. */
+  /** The limit, for writing and for reading back. */
   long BYTES_PER_SECOND = 64L << 20;
 
   /** Runs the next step when its time has come, on any thread. Can be called from any thread. */
