@@ -31,8 +31,7 @@ import raftkv.proto.kv.v1.StatusResponse;
     description = "Collect status, options, metrics, threads and logs of all nodes in a zip file.",
     footer = {
       "",
-      "It contains no values or secrets, and no keys except those of damaged values. It names the"
-          + " nodes that do not answer.",
+      "No key, value or secret is in it. Nodes that do not answer are named in it.",
       "Exit codes: 0 all nodes answered; 3 some did not. Default of --timeout: 10s.",
     })
 final class DiagnoseCommand implements Callable<Integer> {

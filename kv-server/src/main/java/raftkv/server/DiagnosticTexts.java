@@ -16,7 +16,7 @@ import raftkv.api.Diagnostics;
 import raftkv.server.runtime.RequestThreads;
 import raftkv.server.runtime.ThreadStacks;
 
-/** What {@code kv-cli diagnose} gets from a node. It contains no values or secrets. */
+/** What {@code kv-cli diagnose} gets from a node. No key, value or secret is in it. */
 final class DiagnosticTexts implements Diagnostics {
   private static final int LOG_BYTES = 1 << 20;
 
