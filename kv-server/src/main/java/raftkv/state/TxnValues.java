@@ -1,8 +1,7 @@
 package raftkv.state;
 
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.IdentityHashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import raftkv.ports.ValueHandle;
@@ -17,7 +16,7 @@ import raftkv.state.model.Rejection;
 final class TxnValues {
   static final long MAX_BYTES = 32L << 20;
 
-  private final Set<KvEntry> counted = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final Set<KvEntry> counted = new HashSet<>();
   private long bytes;
 
   /** Throws {@link ValuesNotLoaded} for all missing values at once. */

@@ -3,7 +3,7 @@ package raftkv.simulation;
 import java.util.random.RandomGenerator;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 

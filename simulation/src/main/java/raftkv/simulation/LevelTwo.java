@@ -2,8 +2,10 @@ package raftkv.simulation;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -129,9 +131,11 @@ final class LevelTwo {
     if (world.hasFaults()) {
       long historyBytes = draw(0, 1) == 0 ? draw(20_000, 60_000) : 4 << 20;
       long trimmed = world.checker().committed().lastIndex() - draw(0, 300);
-      Map<Limit, Long> values =
-          Map.of(Limit.HISTORY_BYTES, historyBytes, Limit.LEASE_KEYS, (long) draw(4, 6));
-      Map<Integer, Long> heaps = Map.of(draw(1, world.nodes().size()), (long) draw(64, 512) << 20);
+      Map<Limit, Long> values = new TreeMap<>();
+      values.put(Limit.HISTORY_BYTES, historyBytes);
+      values.put(Limit.LEASE_KEYS, (long) draw(4, 6));
+      Map<Integer, Long> heaps =
+          Collections.singletonMap(draw(1, world.nodes().size()), (long) draw(64, 512) << 20);
       probe(
               draw(0, 1) == 0
                   ? new TrimHistory(trimmed)

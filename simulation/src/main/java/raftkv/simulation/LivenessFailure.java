@@ -6,7 +6,7 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.Requests;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
-import raftkv.simulation.check.Violation;
+import raftkv.simulation.findings.Violation;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 

@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
 import org.jspecify.annotations.Nullable;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 
 /**
  * Runs seeds: {@code --seed N [--trace]}, or {@code --seeds A..B [--jobs 2]}. Ends with status 1 at

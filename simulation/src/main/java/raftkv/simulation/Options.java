@@ -3,7 +3,7 @@ package raftkv.simulation;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 import raftkv.state.model.RaiseLevel;
 
 /**

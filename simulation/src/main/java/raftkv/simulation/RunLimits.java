@@ -2,7 +2,7 @@ package raftkv.simulation;
 
 import java.util.ArrayList;
 import java.util.List;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 
 /**
  * Limits the faults and clients of a seed, to find a smaller run that still fails.

@@ -2,7 +2,7 @@ package raftkv.simulation;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 
 /**
  * What became of a seed.

@@ -1,7 +1,7 @@
 package raftkv.simulation;
 
 import java.util.function.Consumer;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 
 /**
  * Finds out what a failing seed needs to fail: fewer faults, fewer kinds of them, fewer clients.

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 import raftkv.state.model.RaiseLevel;
 
 /**

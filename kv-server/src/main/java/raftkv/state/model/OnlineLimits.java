@@ -3,8 +3,6 @@ package raftkv.state.model;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The limits that change while a cluster runs (ADR 62), or a change to some of them.
@@ -18,13 +16,10 @@ import java.util.stream.Stream;
  */
 public record OnlineLimits(Map<Limit, Long> values, Map<Integer, Long> heaps) {
   /** Below level 3. */
-  public static final OnlineLimits NONE = of(Map.of());
+  public static final OnlineLimits NONE = of(new TreeMap<>());
 
   /** What a cluster gets with level 3. */
-  public static final OnlineLimits DEFAULTS =
-      of(
-          Stream.of(Limit.values())
-              .collect(Collectors.toMap(limit -> limit, limit -> limit.initial)));
+  public static final OnlineLimits DEFAULTS = defaults();
 
   /** Checks the ranges. */
   public OnlineLimits {
@@ -34,14 +29,22 @@ public record OnlineLimits(Map<Limit, Long> values, Map<Integer, Long> heaps) {
     heaps.values().forEach(heap -> MalformedInput.unless(heap > 0, "a heap is not positive"));
   }
 
+  private static OnlineLimits defaults() {
+    Map<Limit, Long> values = new TreeMap<>();
+    for (Limit limit : Limit.values()) {
+      values.put(limit, limit.initial);
+    }
+    return of(values);
+  }
+
   /** An operator's change. */
   public static OnlineLimits of(Map<Limit, Long> values) {
-    return new OnlineLimits(values, Map.of());
+    return new OnlineLimits(values, new TreeMap<>());
   }
 
   /** A member's report. */
   public static OnlineLimits ofHeap(int node, long heapBytes) {
-    return new OnlineLimits(Map.of(), Map.of(node, heapBytes));
+    return new OnlineLimits(new TreeMap<>(), Collections.singletonMap(node, heapBytes));
   }
 
   static OnlineLimits read(ByteReader reader) {

@@ -5,7 +5,7 @@ import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.raft.Bytes;
-import raftkv.simulation.check.Violation;
+import raftkv.simulation.findings.Violation;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;

@@ -6,6 +6,7 @@ import raftkv.raft.LogEntry;
 import raftkv.raft.NodeId;
 import raftkv.raft.VoterIdentity;
 import raftkv.raft.Write;
+import raftkv.simulation.findings.Violations;
 
 /**
  * Checks admissions (safety rule 5.4): a leader admits an incarnation only once it has caught up,

@@ -16,6 +16,8 @@ import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.Write;
+import raftkv.simulation.findings.EventCounts;
+import raftkv.simulation.findings.Violations;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.PortObserver;
 import raftkv.simulation.time.Timeline;

@@ -3,6 +3,7 @@ package raftkv.simulation.check;
 import raftkv.raft.Envelope;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
+import raftkv.simulation.findings.Violations;
 
 /**
  * Checks the commit index of leaders: a leader advances it only to an entry of its own term that is

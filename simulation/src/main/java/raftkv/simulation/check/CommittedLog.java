@@ -15,6 +15,7 @@ import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 import raftkv.raft.Settings;
 import raftkv.raft.VoterIdentity;
+import raftkv.simulation.findings.Violations;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;

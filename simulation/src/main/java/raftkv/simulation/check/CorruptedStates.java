@@ -7,6 +7,7 @@ import java.util.TreeMap;
 import raftkv.ports.Fence;
 import raftkv.ports.StateHash;
 import raftkv.raft.NodeId;
+import raftkv.simulation.findings.Violations;
 
 /**
  * Tracks replicas whose state is wrong because a bit flipped in memory. Only such a replica may

@@ -13,6 +13,7 @@ import raftkv.raft.RaftMessage;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.VoterIdentity;
 import raftkv.raft.Write;
+import raftkv.simulation.findings.Violations;
 
 /**
  * Checks that the sender of each message has made durable what the message promises (safety rules

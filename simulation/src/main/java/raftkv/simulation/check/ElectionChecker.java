@@ -4,6 +4,7 @@ import raftkv.raft.Envelope;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
 import raftkv.raft.Write;
+import raftkv.simulation.findings.Violations;
 
 /**
  * Checks Election Safety (at most one leader per term), Leader Append-Only (a leader does not

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
+import raftkv.simulation.findings.EventCounts;
+import raftkv.simulation.findings.Violations;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;

@@ -3,6 +3,7 @@ package raftkv.simulation.check;
 import java.util.Arrays;
 import raftkv.raft.Envelope;
 import raftkv.raft.RaftMessage;
+import raftkv.simulation.findings.Violations;
 
 /**
  * Checks that a leader steps down when no majority answers it (thesis §6.2). Election timeouts are

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import raftkv.simulation.findings.Violations;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.EndLeases;
 import raftkv.state.model.KvCommand;

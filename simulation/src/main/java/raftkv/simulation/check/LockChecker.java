@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
+import raftkv.simulation.findings.Violations;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.Txn;

@@ -16,6 +16,7 @@ import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.Write;
+import raftkv.simulation.findings.Violations;
 
 /**
  * The log of each node: what it has written, and what is durable. Checks Log Matching: entries with

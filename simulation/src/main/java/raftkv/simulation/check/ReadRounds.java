@@ -5,6 +5,7 @@ import java.util.Map;
 import raftkv.raft.Envelope;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
+import raftkv.simulation.findings.Violations;
 
 /**
  * Checks the read index that a leader gives to a follower. Before the answer, a majority of nodes

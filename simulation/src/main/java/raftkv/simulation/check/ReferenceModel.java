@@ -10,6 +10,7 @@ import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
+import raftkv.simulation.findings.Violations;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;

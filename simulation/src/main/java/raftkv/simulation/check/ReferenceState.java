@@ -610,7 +610,8 @@ final class ReferenceState {
     OnlineLimits online = agreed.online();
     return historyBytes > online.bound(Limit.HISTORY_BYTES)
         || (online.heaps().isEmpty() && historyBytes > agreed.maxHistoryBytes())
-        || online.heaps().values().stream().anyMatch(heap -> historyHeapBytes > heap / 4);
+        || new TreeMap<>(online.heaps())
+            .values().stream().anyMatch(heap -> historyHeapBytes > heap / 4);
   }
 
   /** The fixed sizes of ADR 62. */

@@ -11,6 +11,7 @@ import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
 import raftkv.raft.Write;
+import raftkv.simulation.findings.Violations;
 
 /**
  * Checks that each leader was elected by a majority of nodes that count, and that each vote went to

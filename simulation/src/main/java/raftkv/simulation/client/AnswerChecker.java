@@ -15,7 +15,7 @@ import raftkv.raft.NodeId;
 import raftkv.simulation.check.ClusterChecker;
 import raftkv.simulation.check.CommittedLog;
 import raftkv.simulation.check.ReferenceModel;
-import raftkv.simulation.check.Violations;
+import raftkv.simulation.findings.Violations;
 import raftkv.simulation.history.Answer;
 import raftkv.simulation.history.Call;
 import raftkv.simulation.history.History;

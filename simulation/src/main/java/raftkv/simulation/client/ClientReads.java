@@ -8,7 +8,7 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.service.KvService;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.history.Call;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.TraceEvent;

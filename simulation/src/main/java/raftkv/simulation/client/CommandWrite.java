@@ -8,7 +8,7 @@ import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Step;
 import raftkv.raft.Bytes;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.history.Call;
 import raftkv.simulation.trace.TraceEvent;
 import raftkv.state.model.CommandCodec;

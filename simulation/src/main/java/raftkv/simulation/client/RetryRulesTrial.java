@@ -11,7 +11,7 @@ import raftkv.client.session.RetryPolicy;
 import raftkv.client.session.Sighting;
 import raftkv.client.session.Step;
 import raftkv.raft.Xoshiro256;
-import raftkv.simulation.check.Violations;
+import raftkv.simulation.findings.Violations;
 import raftkv.simulation.time.Timeline;
 
 /**

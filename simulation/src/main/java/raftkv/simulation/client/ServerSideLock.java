@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.Refusal;
 import raftkv.service.lock.LockService;
 import raftkv.service.lock.Place;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.time.Timeline;
 
 /**

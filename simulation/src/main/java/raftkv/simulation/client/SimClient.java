@@ -13,7 +13,7 @@ import raftkv.client.session.Sighting;
 import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
-import raftkv.simulation.check.EventCounts;
+import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.Trace;
 import raftkv.simulation.trace.TraceEvent;

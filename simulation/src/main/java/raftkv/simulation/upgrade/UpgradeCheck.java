@@ -3,7 +3,7 @@ package raftkv.simulation.upgrade;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import raftkv.simulation.busy.BusyCluster;
-import raftkv.simulation.check.Violation;
+import raftkv.simulation.findings.Violation;
 import raftkv.simulation.time.Timeline;
 
 /**

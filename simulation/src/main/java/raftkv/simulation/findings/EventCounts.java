@@ -1,4 +1,4 @@
-package raftkv.simulation.check;
+package raftkv.simulation.findings;
 
 import java.util.Locale;
 

@@ -1,4 +1,4 @@
-package raftkv.simulation.check;
+package raftkv.simulation.findings;
 
 /** A checker found a broken invariant. */
 public final class Violation extends RuntimeException {

@@ -1,4 +1,5 @@
-package raftkv.simulation.check;
+package raftkv.simulation.findings;
+
 
 import org.jspecify.annotations.Nullable;
 

@@ -1,0 +1,5 @@
+/** What checkers report: violations and event counts. */
+@NullMarked
+package raftkv.simulation.findings;
+
+import org.jspecify.annotations.NullMarked;
