@@ -281,23 +281,24 @@ public final class Snapshotter {
   private void capture() {
     // Otherwise the checkpoint would copy the newest values out of the log.
     ports.machine().valueCache().place(ports.log());
-    Captured captured =
+    unconfirmed =
         new Captured(
             ports.machine().captureState(),
             applied,
             appliedBytes,
             ports.machine().heapBytes(),
             context.now());
-    unconfirmed = captured;
     replacedBytes = 0;
     heapShare =
         newestBytes() == 0 ? 1 : (double) ports.snapshots().newestStoredBytes() / newestBytes();
     replicas.askFor(applied.index());
-    context.deadlines.at(context.now() + policy().confirmNanos(), () -> giveUp(captured));
+    context.deadlines.at(context.now() + policy().confirmNanos(), this::maybeGiveUp);
   }
 
-  private void giveUp(Captured captured) {
-    if (captured.equals(unconfirmed)) {
+  /** The timer must not refer to the capture: it would keep a replaced index on the heap. */
+  private void maybeGiveUp() {
+    if (unconfirmed != null
+        && context.now() - unconfirmed.sinceNanos() >= policy().confirmNanos()) {
       unconfirmed = null;
       notBeforeNanos = context.now() + policy().retryNanos();
       wanted = true;
