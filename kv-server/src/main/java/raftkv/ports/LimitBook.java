@@ -8,6 +8,9 @@ import raftkv.raft.NodeId;
  * the loop, and valid until the next entry is applied.
  */
 public interface LimitBook {
+  /** Dropping less history would not save a disk, and would cancel watches. Part of level 3. */
+  long MIN_BYTES_ON_FULL_DISK = 32L << 20;
+
   /** The heap that a member reported last; 0 if it never did. */
   long heapOf(NodeId member);
 
@@ -25,6 +28,9 @@ public interface LimitBook {
 
   /** The revision of the newest change. */
   long newestRevision();
+
+  /** The size of the newest revision in the history, with the values that it replaced. */
+  long newestBytes();
 
   /** The oldest revision that remains if history is cut to a total size and a size on the heap. */
   long oldestWithin(long totalBytes, long heapBytes);

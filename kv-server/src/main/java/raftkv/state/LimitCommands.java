@@ -48,6 +48,11 @@ record LimitCommands(OnlineLimits limits, History history, long liveBytes) imple
   }
 
   @Override
+  public long newestBytes() {
+    return history.newestBytes();
+  }
+
+  @Override
   public long oldestWithin(long totalBytes, long heapBytes) {
     return history.oldestWithin(totalBytes, heapBytes);
   }

@@ -2,6 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -9,10 +10,12 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
+import raftkv.ports.StateReader;
 import raftkv.ports.Written;
 import raftkv.raft.NodeId;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
@@ -21,6 +24,9 @@ import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.SetLimits;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
 
 /** Capacity and retention in a cluster (ADR 62, 63). */
 class LimitMonitorTest {
@@ -119,6 +125,31 @@ class LimitMonitorTest {
     cluster.otherThan(cluster.leaderNow()).log.freeDiskBytes = 200 * MIB;
     cluster.pass(500);
     assertThat(state().historyBytes()).isBetween(31 * MIB, 32 * MIB);
+  }
+
+  @Test
+  void deletingEverythingAtOnceFreesAFullDisk() {
+    heap = 1_024 * MIB;
+    cluster.running().forEach(this::restart);
+    for (int i = 0; i < 34; i++) {
+      put("key" + i, 1_000_000);
+    }
+    List<TxnStep> deleteAll = List.of(new TxnStep.Remove(KeyRange.ALL, false));
+    write(new Txn(null, new TxnBranches(List.of(), deleteAll, List.of())));
+    long deleted = state().revision();
+    cluster.pass(500);
+    assertThat(state().storedValueBytes()).isEqualTo(34_000_000);
+
+    cluster.leaderNow().log.freeDiskBytes = 0;
+    cluster.pass(500);
+
+    assertThat(state().storedValueBytes()).isZero();
+    state().captureState().valueHandles().forEachRemaining(batch -> assertThat(batch).isEmpty());
+    assertThat(state().appliedIndex()).as("one trim").isEqualTo(deleted + 1);
+    assertThat(state().history().completeFrom).isEqualTo(deleted + 1);
+    StateReader reader = state().reader();
+    state().captureState().pieces().forEachRemaining(reader::take);
+    assertThat(reader.finish().hash()).isEqualTo(state().hash());
   }
 
   @Test

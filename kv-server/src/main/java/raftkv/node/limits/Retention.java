@@ -7,9 +7,6 @@ import raftkv.ports.LimitBook;
 final class Retention {
   private static final long UNLIMITED = Long.MAX_VALUE;
 
-  /** Dropping less would not save a disk, and would cancel watches. */
-  private static final long MIN_BYTES_ON_FULL_DISK = 32L << 20;
-
   /**
    * Dropped values leave the disk two checkpoints later. Until then the node writes about five
    * times a checkpoint's size, which is three times the state's heap, and a small state more.
@@ -36,6 +33,10 @@ final class Retention {
   static long byDisk(LimitBook book, long freeBytes, long stateHeapBytes) {
     long spare = freeBytes - MIN_RESERVE_BYTES - RESERVE_PER_HEAP_BYTE * stateHeapBytes;
     long allowed = Math.min(spare, UNLIMITED / HISTORY_PER_FREE_BYTE) * HISTORY_PER_FREE_BYTE;
-    return book.oldestWithin(Math.max(MIN_BYTES_ON_FULL_DISK, allowed), UNLIMITED);
+    allowed = Math.max(LimitBook.MIN_BYTES_ON_FULL_DISK, allowed);
+    // A full disk accepts no put, so no later revision may ever displace one large delete.
+    return book.newestBytes() > allowed
+        ? book.newestRevision() + 1
+        : book.oldestWithin(allowed, UNLIMITED);
   }
 }

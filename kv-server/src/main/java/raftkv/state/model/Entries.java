@@ -45,6 +45,6 @@ public interface Entries {
   /** Changes some limits. Requires level 3. */
   void setLimits(OnlineLimits change);
 
-  /** Drops the changes before the index, except the newest. */
+  /** Drops the changes before the index, except a small newest revision. */
   void trimHistory(long oldest);
 }

@@ -2,6 +2,7 @@ package raftkv.state.store;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.HeapShares;
+import raftkv.ports.LimitBook;
 import raftkv.raft.Check;
 import raftkv.state.model.ItemHash;
 import raftkv.state.model.KvEntry;
@@ -224,12 +225,20 @@ public final class History {
     return kept == first ? oldest() : Math.min(indexOf(kept - 1) + 1, newest());
   }
 
-  /** Drops the changes before an index, except the newest. This is not a client's compaction. */
+  /**
+   * Drops the changes before an index. This is not a client's compaction. The newest revision is
+   * dropped only if it is large; the history then starts anew at the index after it.
+   */
   public void trimBefore(long index) {
     long before = first;
     forgetBefore(Math.min(index, newest()));
     if (first > before) {
       bounds(indexOf(first), compacted);
+    }
+    if (index > newest() && sizeBytes() > LimitBook.MIN_BYTES_ON_FULL_DISK) {
+      long next = newest() + 1;
+      forgetBefore(next);
+      bounds(next, compacted);
     }
   }
 
@@ -297,6 +306,11 @@ public final class History {
   /** The size of the changes, with the keys and values that they replaced. */
   public long sizeBytes() {
     return records.sumFrom(first, Chunk.BYTES);
+  }
+
+  /** The part of {@link #sizeBytes} that the newest revision takes. */
+  public long newestBytes() {
+    return records.sumFrom(current().numberOf(newest()), Chunk.BYTES);
   }
 
   /** The heap that the changes take if large values are on disk. */
