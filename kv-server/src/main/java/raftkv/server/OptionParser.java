@@ -105,7 +105,8 @@ public final class OptionParser {
         level(options.logLevel),
         target(options.logTo),
         times(options),
-        new ServerConfig.Snapshots(options.snapshotLogBytes, options.retainedLogBytes),
+        new ServerConfig.Snapshots(
+            options.snapshotLogBytes, options.retainedLogBytes, options.diskQuotaBytes),
         options.upgradeDelaySeconds,
         new ServerConfig.SessionLimits(
             options.maxSessions, options.sessionWindow, options.maxStoredAnswerBytes),

@@ -176,6 +176,14 @@ final class Options {
   long retainedLogBytes = ServerConfig.Snapshots.DEFAULT_RETAINED_LOG_BYTES;
 
   @Option(
+      names = "--disk-quota",
+      paramLabel = "BYTES",
+      converter = ByteSize.class,
+      description =
+          "Treat the disk as full when the data directory has this size. Default: no quota.")
+  long diskQuotaBytes;
+
+  @Option(
       names = "--http-port",
       paramLabel = "PORT",
       description =

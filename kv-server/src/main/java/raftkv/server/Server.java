@@ -169,7 +169,7 @@ public final class Server {
             config,
             security == null ? null : security.own(),
             dependencies.version(),
-            FileDisk.open(config.dataDirectory()));
+            FileDisk.open(config.dataDirectory(), config.snapshots().diskQuotaBytes()));
     try {
       return start(config, dependencies, whenLocked, monitoring);
     } catch (StorageFailure | StartFailure failure) {

@@ -110,14 +110,19 @@ public record ServerConfig(
    * @param logBytes size of the log that makes a snapshot due; null if it depends on the last
    *     snapshot
    * @param retainedLogBytes size of the log that is kept after a snapshot
+   * @param diskQuotaBytes the space that all files may take; 0 for the whole disk
    */
-  public record Snapshots(@Nullable Long logBytes, long retainedLogBytes) {
+  public record Snapshots(@Nullable Long logBytes, long retainedLogBytes, long diskQuotaBytes) {
+    private static final long MIN_QUOTA_BYTES = 256L << 20;
     static final long DEFAULT_RETAINED_LOG_BYTES = 32L << 20;
 
     /** Checks the ranges. */
     public Snapshots {
       if (logBytes != null && logBytes < 1) {
         throw new UsageError("--snapshot-log-bytes " + logBytes + " must be positive");
+      }
+      if (diskQuotaBytes != 0 && diskQuotaBytes < MIN_QUOTA_BYTES) {
+        throw new UsageError("--disk-quota " + diskQuotaBytes + " is below the minimum of 256MiB");
       }
       if (retainedLogBytes < 0) {
         throw new UsageError("--retained-log-bytes " + retainedLogBytes + " is negative");

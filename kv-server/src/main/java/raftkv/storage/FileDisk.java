@@ -15,6 +15,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,11 +39,13 @@ public final class FileDisk implements Disk {
 
   private final Path directory;
   private final FileChannel names;
+  private final long quotaBytes;
 
   /** Set once the directory could not be forced. All threads that write files use it. */
   private volatile @Nullable DirectoryNotForced notForced;
 
-  private FileDisk(Path directory, FileChannel names) {
+  private FileDisk(Path directory, FileChannel names, long quotaBytes) {
+    this.quotaBytes = quotaBytes;
     this.directory = directory;
     this.names = names;
   }
@@ -53,13 +56,18 @@ public final class FileDisk implements Disk {
    * @throws StorageFailure with {@link ExitCode#UNAVAILABLE} if it cannot be created or used
    */
   public static FileDisk open(Path directory) {
+    return open(directory, 0);
+  }
+
+  /** Opens a directory that reports no free space beyond a quota, unless that is 0. */
+  public static FileDisk open(Path directory, long quotaBytes) {
     Path absolute = directory.toAbsolutePath().normalize();
     try {
       createDurably(absolute);
       if (!Files.isWritable(absolute)) {
         throw new FileSystemException(absolute.toString(), null, "it is not writable");
       }
-      return new FileDisk(absolute, openNames(absolute));
+      return new FileDisk(absolute, openNames(absolute), quotaBytes);
     } catch (IOException e) {
       throw new StorageFailure(
           ExitCode.UNAVAILABLE,
@@ -158,7 +166,15 @@ public final class FileDisk implements Disk {
   public long freeSpaceBytes() {
     File path = directory.toFile();
     long free = path.getUsableSpace();
-    return free == 0 && path.getTotalSpace() == 0 ? Long.MAX_VALUE : free;
+    return Math.min(free == 0 && path.getTotalSpace() == 0 ? Long.MAX_VALUE : free, quotaLeft());
+  }
+
+  /** The quota is not enforced while the directory cannot be listed. */
+  private long quotaLeft() {
+    File[] files = quotaBytes == 0 ? null : directory.toFile().listFiles();
+    return files == null
+        ? Long.MAX_VALUE
+        : Math.max(0, quotaBytes - Arrays.stream(files).mapToLong(File::length).sum());
   }
 
   @Override

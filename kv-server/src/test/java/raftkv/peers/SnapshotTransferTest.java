@@ -249,7 +249,7 @@ class SnapshotTransferTest {
   @Test
   void unreadableFileIsNotSent() throws Exception {
     Source source =
-        new Source(2 * PIECE) {
+        new Source(2 * OutgoingSnapshot.PIECES_PER_READ * PIECE) {
           @Override
           public void read(long offset, int maxBytes, Consumer<@Nullable Bytes> piece) {
             if (offset > 0) {

@@ -86,11 +86,11 @@ class OptionParserTest {
   @Test
   void snapshotsHaveTheirNumbers() {
     assertThat(config("--id 1 --port 9001").snapshots())
-        .isEqualTo(new ServerConfig.Snapshots(null, 32 << 20));
+        .isEqualTo(new ServerConfig.Snapshots(null, 32 << 20, 0));
     assertThat(
             config("--id 1 --port 9001 --snapshot-log-bytes 1000 --retained-log-bytes 0")
                 .snapshots())
-        .isEqualTo(new ServerConfig.Snapshots(1_000L, 0));
+        .isEqualTo(new ServerConfig.Snapshots(1_000L, 0, 0));
     assertThatThrownBy(() -> config("--id 1 --port 9001 --snapshot-log-bytes 0"))
         .hasMessageContaining("--snapshot-log-bytes 0 must be positive");
   }

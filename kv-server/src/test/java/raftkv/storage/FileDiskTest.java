@@ -201,4 +201,14 @@ final class FileDiskTest implements DiskConformance {
     @Override
     public void close() {}
   }
+
+  @Test
+  void aQuotaLimitsTheFreeSpace() throws IOException {
+    Disk limited = FileDisk.open(parent.resolve("limited"), 1_000);
+    Files.write(parent.resolve("limited/a"), new byte[700]);
+    assertThat(limited.freeSpaceBytes()).isEqualTo(300);
+
+    Files.write(parent.resolve("limited/b"), new byte[700]);
+    assertThat(limited.freeSpaceBytes()).isZero();
+  }
 }

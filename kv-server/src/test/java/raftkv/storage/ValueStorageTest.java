@@ -301,4 +301,17 @@ final class ValueStorageTest {
     assertThat(node.node.wal.room(0)).isEqualTo(LogCapacity.RESERVE);
     assertThat(node.checkpoint()).isInstanceOf(SnapshotStore.Saved.Durable.class);
   }
+
+  @Test
+  void filesThatAreBeingSentAreNotCopied() {
+    fragment();
+    SnapshotSource source = node.node.snapshots.open(node.node.snapshots.newest());
+    source.read(0, 1, piece -> {});
+    node.checkpoint();
+    assertThat(disk.trace()).noneMatch(call -> call.startsWith("create values-"));
+
+    source.close();
+    node.checkpoint();
+    assertThat(disk.trace()).anyMatch(call -> call.startsWith("create values-"));
+  }
 }

@@ -163,6 +163,7 @@ final class Nodes implements AutoCloseable {
             .redirectErrorStream(true)
             .redirectInput(new File("/dev/null"))
             .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
+    builder.environment().put("KV_DISK_QUOTA", settings.diskCapGb + "000000000");
     if (Files.exists(heapFile())) {
       builder.environment().put("KV_HEAP", Files.readString(heapFile()));
     }

@@ -118,7 +118,7 @@ final class Settings {
   @Option(
       names = "--disk-cap-gb",
       paramLabel = "N",
-      description = "A phase fails if a node uses more.")
+      description = "Our nodes' --disk-quota. A phase fails if a node uses more.")
   int diskCapGb = 15;
 
   @Option(

@@ -145,7 +145,7 @@ final class SnapshotSender implements SnapshotSource {
       if (manifest != null && manifest.streamBytes() != file.sizeBytes()) {
         throw new StorageFailure(ExitCode.UNAVAILABLE, disk.describe(name) + " was just replaced");
       } else if (manifest != null) {
-        values.references().retain(this, manifest.files());
+        values.references().retainForTransfer(this, manifest.files());
         expanded = new ExpandedCheckpoint(opened, file, checker, values);
       } else if (open.sizeBytes() != file.sizeBytes()) {
         throw new DamagedSnapshot(

@@ -1,5 +1,6 @@
 package raftkv.storage.values;
 
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -21,6 +22,7 @@ public final class FileReferences {
   /** The number of readers by the generation in which they began. */
   private final TreeMap<Long, Integer> readers = new TreeMap<>();
 
+  private final Set<Object> transfers = new LinkedHashSet<>();
   private long generation;
   private long highest;
 
@@ -35,7 +37,23 @@ public final class FileReferences {
     files.forEach(this::taken);
   }
 
+  /** Retains the files of a snapshot that is being sent, which can take minutes. */
+  public synchronized void retainForTransfer(Object owner, Set<Long> files) {
+    retain(owner, files);
+    transfers.add(owner);
+  }
+
+  synchronized boolean hasTransfers() {
+    return !transfers.isEmpty();
+  }
+
+  synchronized boolean isBeingSent(long file) {
+    return transfers.stream()
+        .anyMatch(owner -> byOwner.getOrDefault(owner, Collections.emptySet()).contains(file));
+  }
+
   public synchronized void release(Object owner) {
+    transfers.remove(owner);
     byOwner.remove(owner);
   }
 

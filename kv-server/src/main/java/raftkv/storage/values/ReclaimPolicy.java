@@ -24,11 +24,13 @@ final class ReclaimPolicy {
   static boolean hasExcess(ValueFiles files, long liveBytes, boolean diskFull) {
     return diskFull
         ? files.totalBytes() > TIGHT_SPACE_FACTOR * liveBytes
-        : files.totalBytes() > 2 * liveBytes + EXCESS_FILES * files.fileBytes();
+        : !files.references().hasTransfers()
+            && files.totalBytes() > 2 * liveBytes + EXCESS_FILES * files.fileBytes();
   }
 
   /**
-   * Chooses the files to evacuate, emptiest first.
+   * Chooses the files to evacuate, emptiest first. Files that are being sent cannot be deleted, so
+   * copying from them would only take more space.
    *
    * @param liveBytes the bytes in use, by file
    * @param freeBytes the disk space that the copies may take
@@ -38,14 +40,15 @@ final class ReclaimPolicy {
     List<Usage> candidates =
         liveBytes.entrySet().stream()
             .map(file -> new Usage(file.getKey(), files.sizeOf(file.getKey()), file.getValue()))
-            .filter(usage -> usage.size > 0)
+            .filter(usage -> usage.size > 0 && !files.references().isBeingSent(usage.file))
             .sorted(Comparator.comparingDouble(usage -> (double) usage.live / usage.size))
             .toList();
     long size = candidates.stream().mapToLong(Usage::size).sum();
     long live = candidates.stream().mapToLong(Usage::live).sum();
-    boolean tight = freeBytes < live / 4 + EXCESS_FILES * files.fileBytes();
+    long missingBytes = live / 3 + EXCESS_FILES * files.fileBytes() - freeBytes;
+    double relaxed = SPACE_FACTOR * live + SPARE_FILES * files.fileBytes();
     double target =
-        tight ? TIGHT_SPACE_FACTOR * live : SPACE_FACTOR * live + SPARE_FILES * files.fileBytes();
+        Math.max(TIGHT_SPACE_FACTOR * live, Math.min(relaxed, (double) size - missingBytes));
 
     // Half of the free space is left to the WAL, which keeps growing meanwhile.
     long budget = Math.max(freeBytes / 2, Math.min(freeBytes, files.fileBytes()));
