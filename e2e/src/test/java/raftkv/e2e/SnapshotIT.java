@@ -24,6 +24,7 @@ import raftkv.client.WriteOptions;
 import raftkv.client.session.RequestId;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
+import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.SnapshotResponse;
 import raftkv.proto.kv.v1.StatusResponse;
 
@@ -83,13 +84,17 @@ class SnapshotIT {
 
   @Test
   void diskUseDependsOnLiveDataOnly() {
+    client
+        .cluster()
+        .setLimits(AdjustableLimits.newBuilder().setMaxHistoryBytes(12 << 20).build())
+        .join();
     int writes = 18_000;
     long index = overwrite(writes);
 
     for (NodeProcess node : cluster.nodes()) {
       cluster.hashAt(node, index);
       assertThat(status(node).getSnapshotIndex()).isGreaterThan(12_000);
-      // Log, and two snapshots with the history of changes, which takes a sixteenth of the heap.
+      // The log, and up to twice the history.
       assertThat(bytesOn(node))
           .as("of " + ((long) writes * VALUE.length()))
           .isLessThan((88 + 2 * 12) << 20);

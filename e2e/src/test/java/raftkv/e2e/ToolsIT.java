@@ -45,7 +45,7 @@ class ToolsIT {
       assertThat(running.exitCode()).as("%s", running).isZero();
       assertThat(dead.exitCode()).as("%s", dead).isZero();
       // The log records a commit with the next write, so the last put may not be counted yet.
-      assertThat(dead.out()).contains(" entries=22 ").containsPattern(" keys=(19|20) ");
+      assertThat(dead.out()).contains(" entries=23 ").containsPattern(" keys=(19|20) ");
       assertThat(dead.out()).endsWith("result faults=0 intact\n");
     }
   }

@@ -99,7 +99,12 @@ public final class KvStateMachine implements StateMachine {
         return new Examined(null, false, sessions.storedBytes(decoded.identity()));
       }
       KvAnswer.Refused refused = operations.refusalOf(operation);
-      int level = operation.kind().level();
+      // A new cluster is about to get the newest level and its larger limits: the write waits for
+      // it.
+      int level =
+          refused instanceof KvAnswer.LimitExceeded
+              ? Math.max(newestLevel, operation.kind().level())
+              : operation.kind().level();
       if (refused != null || level > operations.level()) {
         Refusal refusal = refused == null ? null : refused.refusal();
         return new Examined(refusal, operation.freesSpace(), 0, level);
