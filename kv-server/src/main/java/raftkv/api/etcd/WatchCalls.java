@@ -14,7 +14,7 @@ import raftkv.proto.etcd.WatchRequest;
 final class WatchCalls implements WatchGrpc.AsyncService, BindableService {
   private final EtcdNode node;
   private final ApiServer.Shared shared;
-private final WatchEvents events = new WatchEvents();
+  private final WatchEvents events = new WatchEvents();
 
   WatchCalls(EtcdNode node, ApiServer.Shared shared) {
     this.node = node;

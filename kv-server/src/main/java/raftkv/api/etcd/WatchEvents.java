@@ -1,21 +1,26 @@
 package raftkv.api.etcd;
 
-import raftkv.service.watch.EventCache;
 import com.google.protobuf.UnsafeByteOperations;
 import java.util.List;
 import raftkv.proto.etcd.Event;
 import raftkv.proto.etcd.KeyValue;
 import raftkv.proto.etcd.WatchResponse;
+import raftkv.service.watch.EventCache;
 import raftkv.state.model.KvEntry;
 import raftkv.state.store.History;
 
 /** Encodes changes as the {@code events} of a {@code WatchResponse}. */
 final class WatchEvents {
 
-  private final EventCache<WireMessage> cache = new EventCache<>((change, withPrevious) -> event(change, withPrevious).asField(WatchResponse.EVENTS_FIELD_NUMBER));
+  private final EventCache<WireMessage> cache =
+      new EventCache<>(
+          (change, withPrevious) ->
+              event(change, withPrevious).asField(WatchResponse.EVENTS_FIELD_NUMBER));
 
-/** The events of a message of ordinary size, which all watchers share. */
-List<WireMessage> shared(List<History.Change> changes, boolean withPrevious) { return cache.eventsOf(changes, withPrevious); }
+  /** The events of a message of ordinary size, which all watchers share. */
+  List<WireMessage> shared(List<History.Change> changes, boolean withPrevious) {
+    return cache.eventsOf(changes, withPrevious);
+  }
 
   /** Holds nothing per event, because one revision can have any number of them. */
   static WireMessage streamed(List<History.Change> changes, boolean withPrevious) {

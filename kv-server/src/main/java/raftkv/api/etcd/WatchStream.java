@@ -34,16 +34,21 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   private final OutboundCall<?, ?> outbound = OutboundCall.current();
   private final EtcdNode node;
   private final Errors errors;
-private final WatchEvents events;
+  private final WatchEvents events;
   private final ServerCallStreamObserver<WireMessage> call;
   private final Subscription subscription;
   private final Map<Long, Watcher> watchers = new HashMap<>();
   private long nextId;
 
-  WatchStream(EtcdNode node, ApiServer.Shared shared, WatchEvents events, ServerCallStreamObserver<WireMessage> call) {
+  WatchStream(
+      EtcdNode node,
+      ApiServer.Shared shared,
+      WatchEvents events,
+      ServerCallStreamObserver<WireMessage> call) {
     this.node = node;
     this.errors = shared.errors();
-    this.events = events; this.call = call;
+    this.events = events;
+    this.call = call;
     this.subscription = shared.watches().subscribe(outbound.allowance(), this);
     call.setOnCancelHandler(subscription::close);
     call.setOnCloseHandler(subscription::close);
@@ -196,10 +201,13 @@ private final WatchEvents events;
     @Override
     public void events(Batch batch) {
       WireMessage head = WireMessage.of(response(id).setFragment(batch.more()).build());
-boolean streamed = ValueLoader.isStreamed(batch.bytes(), batch.changes().size());
-WireMessage body = streamed ? WatchEvents.streamed(batch.changes(), withPrevious) : WireMessage.concat(events.shared(batch.changes(), withPrevious));
-WireMessage response = WireMessage.concat(List.of(head, body));
-if (streamed) {
+      boolean streamed = ValueLoader.isStreamed(batch.bytes(), batch.changes().size());
+      WireMessage body =
+          streamed
+              ? WatchEvents.streamed(batch.changes(), withPrevious)
+              : WireMessage.concat(events.shared(batch.changes(), withPrevious));
+      WireMessage response = WireMessage.concat(List.of(head, body));
+      if (streamed) {
         outbound.sendOn(node.service.readWorker(), () -> call.onNext(response), () -> {});
       } else {
         call.onNext(response);

@@ -1,6 +1,5 @@
 package raftkv.simulation.findings;
 
-
 import org.jspecify.annotations.Nullable;
 
 /**
