@@ -29,6 +29,8 @@ import raftkv.proto.kv.v1.GetRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PutRequest;
 import raftkv.proto.kv.v1.SnapshotRequest;
+import raftkv.state.model.OnlineLimits;
+import raftkv.state.model.SetLimits;
 
 /**
  * Random requests of all types of both APIs. Each must get an answer or a documented error, and
@@ -80,7 +82,6 @@ class GeneratedRequestsTest {
     cluster.raise();
     GeneratedCalls calls = calls();
     send(calls, 0, 2_000);
-    calls.awaitEnds();
 
     assertThatAllIsWell(calls);
   }
@@ -119,10 +120,20 @@ class GeneratedRequestsTest {
     return new GeneratedCalls(nodes, Long.getLong("random.seed", 1), SERVICES);
   }
 
-  private static void send(GeneratedCalls calls, int from, int to) throws InterruptedException {
+  private void send(GeneratedCalls calls, int from, int to) throws InterruptedException {
     for (int i = from; i < to; i++) {
       calls.send(i);
+      if (i % 200 == 199) {
+        resetLimits();
+      }
     }
+    calls.awaitEnds();
+    resetLimits();
+  }
+
+  /** Generated requests also lower the limits, after which most writes would be rejected. */
+  private void resetLimits() {
+    cluster.write(new SetLimits(OnlineLimits.DEFAULTS));
   }
 
   private void assertThatAllIsWell(GeneratedCalls calls) {

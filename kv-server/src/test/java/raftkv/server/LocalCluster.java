@@ -19,8 +19,8 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.Outcome;
 import raftkv.ports.Written;
-import raftkv.raft.Bytes;
 import raftkv.state.model.CommandCodec;
+import raftkv.state.model.KvCommand;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.RaiseLevel;
 
@@ -96,15 +96,21 @@ final class LocalCluster implements AutoCloseable {
 
   /** Raises the state to level 2, as a leader does once all members know it. */
   void raise() {
-    Bytes raise =
-        CommandCodec.encode(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 24)));
-    CompletableFuture<Outcome<Written>> raised = new CompletableFuture<>();
+    assertThat(write(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 24))))
+        .matches(Outcome::isDone);
+  }
+
+  Outcome<Written> write(KvCommand command) {
+    CompletableFuture<Outcome<Written>> written = new CompletableFuture<>();
     Requests requests = running.firstEntry().getValue().requests();
     requests.write(
         new WriteRequest(
-            raise, false, WriteRequest.Routing.ANY, requests.nowNanos() + 10_000_000_000L),
-        raised::complete);
-    assertThat(raised.join()).matches(Outcome::isDone);
+            CommandCodec.encode(command),
+            false,
+            WriteRequest.Routing.ANY,
+            requests.nowNanos() + 10_000_000_000L),
+        written::complete);
+    return written.join();
   }
 
   /** Stops one node normally. */
