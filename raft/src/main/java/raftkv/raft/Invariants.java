@@ -39,8 +39,9 @@ final class Invariants {
         log.isCached(Math.max(durableIndex, log.base().index()) + 1),
         "only durable entries are evicted");
     for (long index = log.lastIndex(); index >= log.firstIndex() && log.isCached(index); index--) {
-      LogPosition position = new LogPosition(index, log.termAt(index));
-      Check.that(log.entry(index).position().equals(position), "entries are at their position");
+      LogEntry entry = log.entry(index);
+      boolean inPlace = entry.index() == index && entry.term() == log.termAt(index);
+      Check.that(inPlace, "entries are at their position");
     }
   }
 
