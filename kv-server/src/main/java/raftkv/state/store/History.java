@@ -227,7 +227,7 @@ public final class History {
 
   /**
    * Drops the changes before an index. This is not a client's compaction. The newest revision is
-   * dropped only if it is large; the history then starts anew at the index after it.
+   * dropped only if it is large; the history then restarts at the index after it.
    */
   public void trimBefore(long index) {
     long before = first;
