@@ -38,6 +38,9 @@ class SnapshotTransferTest {
   private static final ClusterId RED = new ClusterId(1, 1);
   private static final int PIECE = PeerSettings.Limits.DEFAULT.snapshotPieceBytes();
 
+  /** More than a receiver requests ahead, so a sink that holds keeps the transfer in flight. */
+  private static final int BEYOND_WINDOW = (2 * OutgoingSnapshot.PIECES_PER_READ + 1) * PIECE;
+
   private final int port1 = TestLink.freePort();
   private final int port2 = TestLink.freePort();
   private final List<TestLink> open = new ArrayList<>();
@@ -205,7 +208,7 @@ class SnapshotTransferTest {
   @Test
   void isOneAtATime() throws Exception {
     sink.holds = true;
-    CompletableFuture<Boolean> first = send(new Source(4 * PIECE), 7);
+    CompletableFuture<Boolean> first = send(new Source(BEYOND_WINDOW), 7);
     assertThat(sink.next()).isEqualTo("piece " + PIECE);
 
     assertThat(send(new Source(10), 7).get(20, TimeUnit.SECONDS)).isFalse();
@@ -215,7 +218,7 @@ class SnapshotTransferTest {
   @Test
   void endsOnBothSidesWhenItIsAbandoned() throws Exception {
     sink.holds = true;
-    CompletableFuture<Boolean> done = send(new Source(4 * PIECE), 7);
+    CompletableFuture<Boolean> done = send(new Source(BEYOND_WINDOW), 7);
     assertThat(sink.next()).isEqualTo("piece " + PIECE);
 
     one.loop.execute(() -> one.transport.abandonSnapshot(new NodeId(2)));
@@ -227,7 +230,7 @@ class SnapshotTransferTest {
   @Test
   void endsWithTheLinkWhenTheReceiverDies() throws Exception {
     sink.holds = true;
-    CompletableFuture<Boolean> done = send(new Source(4 * PIECE), 7);
+    CompletableFuture<Boolean> done = send(new Source(BEYOND_WINDOW), 7);
     assertThat(sink.next()).isEqualTo("piece " + PIECE);
 
     two.close();
@@ -238,7 +241,7 @@ class SnapshotTransferTest {
   @Test
   void isAbandonedWhenTheSenderDies() throws Exception {
     sink.holds = true;
-    var unused = send(new Source(4 * PIECE), 7);
+    var unused = send(new Source(BEYOND_WINDOW), 7);
     assertThat(sink.next()).isEqualTo("piece " + PIECE);
 
     one.close();
