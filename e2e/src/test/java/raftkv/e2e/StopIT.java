@@ -13,10 +13,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.bench.pressure.Api;
+import raftkv.bench.pressure.Bulk;
+import raftkv.bench.pressure.Connection;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
 import raftkv.e2e.cluster.Cluster;
@@ -110,6 +114,44 @@ class StopIT {
       assertThat(writers.failures).isEmpty();
       assertThat(writers.written.get()).isGreaterThan(300);
     }
+  }
+
+  /** Clients of etcd cannot retry a write, and these always have some in flight. */
+  @Tag("long")
+  @Test
+  void busyEtcdClientsLearnTheOutcomeOfEveryWrite() {
+    try (Cluster cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS)) {
+      NodeProcess leader = cluster.awaitLeader();
+      try (Connection client = Api.ETCD.connect(leader.endpoint())) {
+        AtomicInteger written = new AtomicInteger();
+        List<CompletableFuture<String>> errors =
+            Stream.generate(CompletableFuture<String>::new).limit(32).toList();
+        errors.forEach(error -> putUntilError(client, written, error));
+        cluster.awaitValue("1,000 writes", () -> written.get() >= 1_000 ? Boolean.TRUE : null);
+
+        terminate(leader);
+
+        assertThat(errors)
+            .map(CompletableFuture::join)
+            .noneMatch(error -> error.contains("timed out"));
+      }
+    }
+  }
+
+  private static void putUntilError(
+      Connection client, AtomicInteger written, CompletableFuture<String> error) {
+    var unused =
+        client
+            .put("key", Bulk.value(16))
+            .whenComplete(
+                (revision, failure) -> {
+                  if (failure == null) {
+                    written.incrementAndGet();
+                    putUntilError(client, written, error);
+                  } else {
+                    error.complete(failure.toString());
+                  }
+                });
   }
 
   private static List<NodeProcess> leaderFirst(Cluster cluster) {

@@ -133,12 +133,13 @@ public final class ApiServer {
   }
 
   /**
-   * Reports NOT_SERVING from now on. Pipelines read no more requests, and watches end; unary calls
-   * are still answered.
+   * Reports NOT_SERVING and sends GOAWAY, so that clients take new calls to other nodes while those
+   * in flight complete. Pipelines read no more requests, and watches end. Peer links stay open.
    */
   public void announceStop() {
     loop.execute(health::stop);
     endStreams();
+    server.shutdown();
   }
 
   private void endStreams() {
