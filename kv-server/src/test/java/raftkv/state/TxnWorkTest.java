@@ -70,6 +70,25 @@ final class TxnWorkTest {
   }
 
   @Test
+  void theStoredValuesThatEveryReplicaLoadsAreBounded() {
+    List<TxnStep> steps = new ArrayList<>();
+    for (int key = 0; key < 33; key++) {
+      steps.add(
+          new TxnStep.Store(
+              TestLog.bytes(Integer.toString(key)),
+              KvValue.text(""),
+              true,
+              TxnStep.LeaseChange.NONE,
+              0,
+              false));
+    }
+    TestLog log = filled(3, 33, MEBIBYTE);
+
+    assertThat(apply(log, steps.subList(0, 32))).isInstanceOf(Txn.Done.class);
+    assertTooMuch(apply(log, steps));
+  }
+
+  @Test
   void keptValuesCount() {
     List<TxnStep> steps = new ArrayList<>(Collections.nCopies(8, SORT));
     steps.add(

@@ -1,7 +1,6 @@
 package raftkv.e2e.differential;
 
 import com.google.protobuf.ByteString;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -39,13 +38,5 @@ final class LargeValues {
     return expand(placeholder).equals(value)
         ? placeholder
         : ByteString.copyFromUtf8("corrupt ").concat(placeholder);
-  }
-
-  /** The total size of the large values in lines of a transcript. */
-  static long bytesIn(List<String> lines) {
-    return lines.stream()
-        .flatMap(line -> PLACEHOLDER.matcher(line).results())
-        .mapToLong(found -> Long.parseLong(found.group(1)))
-        .sum();
   }
 }

@@ -18,7 +18,6 @@ final class NamedDifferences {
 
   private static final String TOO_LARGE = "INVALID_ARGUMENT: etcdserver: request is too large";
 
-  private static final long MAX_RESULT_BYTES = 1 << 20;
   private static final Comparator<ByteString> BYTES =
       ByteString.unsignedLexicographicalComparator();
 
@@ -55,7 +54,7 @@ final class NamedDifferences {
 
   /**
    * Etcd does not notice each transaction that stores a key and also deletes it, and does not limit
-   * how much a transaction with a change may read of the past, or the size of its result.
+   * how much a transaction with a change may read of the past.
    */
   private static boolean isStricter(Step step, List<String> expected, List<String> actual) {
     if (!(step.request() instanceof TxnRequest txn)) {
@@ -63,16 +62,7 @@ final class NamedDifferences {
     }
     boolean stopsTwoChanges = actual.contains(DUPLICATE) && !expected.contains(DUPLICATE);
     boolean stopsReading = actual.contains(TOO_LARGE) && !expected.contains(TOO_LARGE);
-    return (stopsTwoChanges && changesTwice(txn))
-        || (stopsReading && (readsThePast(txn) || hasLargeResult(txn, expected)));
-  }
-
-  private static boolean hasLargeResult(TxnRequest txn, List<String> result) {
-    List<ByteString> stored = new ArrayList<>();
-    List<DeleteRangeRequest> deleted = new ArrayList<>();
-    collect(txn, stored, deleted);
-    boolean writes = !stored.isEmpty() || !deleted.isEmpty();
-    return writes && LargeValues.bytesIn(result) > MAX_RESULT_BYTES;
+    return (stopsTwoChanges && changesTwice(txn)) || (stopsReading && readsThePast(txn));
   }
 
   private static boolean readsThePast(TxnRequest txn) {

@@ -33,6 +33,7 @@ import raftkv.e2e.cluster.NodeProcess;
 @Tag("long")
 @Tag("limits")
 class RequestLimitsIT {
+  private static final int MAX_KEY_BYTES = 64 << 10;
   private static final int MAX_VALUE_BYTES = 3 << 19;
   private static final int MAX_MESSAGE_BYTES = 4 << 20;
   private static final int MAX_OPERATIONS = 128;
@@ -54,6 +55,18 @@ class RequestLimitsIT {
     assertRejected(
         Code.RESOURCE_EXHAUSTED, node.put(DATA.key(0), Bulk.value(2 * MAX_MESSAGE_BYTES)));
     assertThat(node.get(DATA.key(0)).join()).isEqualTo(largest);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void keySizeAtAndBeyondTheLimit(Api api) {
+    Connection node = CLUSTER.connect(api, CLUSTER.follower());
+    String longest = DATA.key(0) + "k".repeat(MAX_KEY_BYTES - DATA.key(0).length());
+
+    node.put(longest, SMALL).join();
+
+    assertRejected(Code.INVALID_ARGUMENT, node.put(longest + "k", SMALL));
+    assertThat(node.get(longest).join()).isEqualTo(SMALL);
   }
 
   @ParameterizedTest
