@@ -59,7 +59,9 @@ final class ValueUpkeep {
   private void reclaim() {
     long live = ports.machine().storedValueBytes();
     long garbage = ports.values().fileBytes() - live;
-    if (Math.abs(garbage - lastGarbage) > Math.abs(lastGarbage) / 64) {
+    // A full disk has space to copy only one file per checkpoint, so any gain is progress.
+    boolean gained = attemptsLeft == 0 && context.isDiskFull() && garbage < lastGarbage;
+    if (gained || Math.abs(garbage - lastGarbage) > Math.abs(lastGarbage) / 64) {
       lastGarbage = garbage;
       attemptsLeft = ATTEMPTS;
     }

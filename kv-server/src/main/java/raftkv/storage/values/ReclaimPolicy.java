@@ -19,11 +19,20 @@ final class ReclaimPolicy {
   /** Regular checkpoints stay within twice the live data and this many files. */
   private static final long EXCESS_FILES = 16;
 
+  /** However large the store is, this much garbage may be what keeps its disk full. */
+  private static final long MAX_GARBAGE_ON_FULL_DISK = 1 << 20;
+
   private ReclaimPolicy() {}
+
+  /** The total size of the value files below which nothing is reclaimed. */
+  private static double tightSize(long liveBytes, boolean diskFull) {
+    double size = TIGHT_SPACE_FACTOR * liveBytes;
+    return diskFull ? Math.min(size, (double) liveBytes + MAX_GARBAGE_ON_FULL_DISK) : size;
+  }
 
   static boolean hasExcess(ValueFiles files, long liveBytes, boolean diskFull) {
     return diskFull
-        ? files.totalBytes() > TIGHT_SPACE_FACTOR * liveBytes
+        ? files.totalBytes() > tightSize(liveBytes, true)
         : !files.references().hasTransfers()
             && files.totalBytes() > 2 * liveBytes + EXCESS_FILES * files.fileBytes();
   }
@@ -47,8 +56,9 @@ final class ReclaimPolicy {
     long live = candidates.stream().mapToLong(Usage::live).sum();
     long missingBytes = live / 3 + EXCESS_FILES * files.fileBytes() - freeBytes;
     double relaxed = SPACE_FACTOR * live + SPARE_FILES * files.fileBytes();
+    boolean diskFull = files.unreservedBytes() < SPARE_FILES * files.fileBytes();
     double target =
-        Math.max(TIGHT_SPACE_FACTOR * live, Math.min(relaxed, (double) size - missingBytes));
+        Math.max(tightSize(live, diskFull), Math.min(relaxed, (double) size - missingBytes));
 
     // Half of the free space is left to the WAL, which keeps growing meanwhile.
     long budget = Math.max(freeBytes / 2, Math.min(freeBytes, files.fileBytes()));
