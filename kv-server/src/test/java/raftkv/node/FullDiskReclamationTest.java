@@ -74,4 +74,14 @@ final class FullDiskReclamationTest extends ValueCluster {
     delete(i -> i % 3 == 0);
     assertFrees(7);
   }
+
+  @Test
+  void reclamationContinuesWhileTheDiskIsNearlyFull() {
+    third.disk.freeSpace(12 * FILE_BYTES);
+    pass(12_000);
+    assertThat(third.status().isOutOfSpace()).isFalse();
+
+    delete(i -> i % 3 == 0);
+    assertFrees(20);
+  }
 }

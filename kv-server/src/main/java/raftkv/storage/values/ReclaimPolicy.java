@@ -31,10 +31,16 @@ final class ReclaimPolicy {
   }
 
   static boolean hasExcess(ValueFiles files, long liveBytes, boolean diskFull) {
-    return diskFull
-        ? files.totalBytes() > tightSize(liveBytes, true)
-        : !files.references().hasTransfers()
-            && files.totalBytes() > 2 * liveBytes + EXCESS_FILES * files.fileBytes();
+    long size = files.totalBytes();
+    if (diskFull) {
+      return size > tightSize(liveBytes, true);
+    }
+    long margin = EXCESS_FILES * files.fileBytes();
+    // A nearly full disk would reject writes before the next regular checkpoint is due.
+    boolean urgent =
+        files.lastUnreservedBytes() < margin
+            && size > tightSize(liveBytes, false) + MAX_GARBAGE_ON_FULL_DISK;
+    return !files.references().hasTransfers() && (urgent || size > 2 * liveBytes + margin);
   }
 
   /**

@@ -39,6 +39,7 @@ public final class ValueFiles {
   final Queue<ValueHandle> stored = new ConcurrentLinkedQueue<>();
 
   private volatile long checkpointBytes;
+  private volatile long lastUnreservedBytes = Long.MAX_VALUE;
   private volatile int fileBytes = DEFAULT_FILE_BYTES;
   private volatile Consumer<ValueHandle> damageListener = handle -> {};
 
@@ -104,7 +105,16 @@ public final class ValueFiles {
 
   /** The free disk space that the log may use. The rest lets deletes free a full disk. */
   public long unreservedBytes() {
-    return disk.freeSpaceBytes() - checkpointBytes - (sizes.isEmpty() ? 0 : fileBytes);
+    long bytes = disk.freeSpaceBytes() - checkpointBytes - (sizes.isEmpty() ? 0 : fileBytes);
+    lastUnreservedBytes = bytes;
+    return bytes;
+  }
+
+  /**
+   * The latest result of {@link #unreservedBytes}, for the loop, which must not access the disk.
+   */
+  long lastUnreservedBytes() {
+    return lastUnreservedBytes;
   }
 
   void onDamage(Consumer<ValueHandle> listener) {

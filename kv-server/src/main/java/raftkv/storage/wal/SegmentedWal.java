@@ -209,7 +209,11 @@ public final class SegmentedWal implements LogStore {
     }
     long reserve = RESERVED_SEGMENTS * (long) config.segmentSizeBytes();
     long left = preparedBytes - unwrittenBytes() - moreBytes;
-    if (preparer.shortage() == null && preparer.freeBytes() >= reserve - left) {
+    // Free space is measured only for a new segment. An idle log therefore admits the write that
+    // enters the next one, or a single low reading would reject that write forever.
+    boolean idle = unwrittenBytes() == 0 && preparedBytes >= reserve;
+    long free = Math.max(preparer.freeBytes(), idle ? config.segmentSizeBytes() / 4 : 0);
+    if (preparer.shortage() == null && free >= reserve - left) {
       return LogCapacity.FREE;
     }
     return left >= config.segmentSizeBytes() ? LogCapacity.RESERVE : LogCapacity.NONE;

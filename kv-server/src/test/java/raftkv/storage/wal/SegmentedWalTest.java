@@ -359,6 +359,27 @@ final class SegmentedWalTest {
     assertThat(node.wal.room(0)).isEqualTo(LogCapacity.FREE);
   }
 
+  @Test
+  void aBriefLackOfSpaceDoesNotRejectWritesForever() {
+    node.run();
+    disk.guard(
+        call -> {
+          if (call.startsWith("force segment-0000000004")) {
+            disk.freeSpace(0);
+          }
+        });
+    node.appendAndRun(write(1, term(1), entries(1, 21, 1, 3000), 0));
+    assertThat(node.wal.freeDiskBytes()).isZero();
+    disk.guard(call -> {});
+    disk.freeSpace(1 << 30);
+
+    for (int i = 0; i < 8; i++) {
+      assertThat(node.wal.room(12_000)).isEqualTo(LogCapacity.FREE);
+      node.appendAndRun(write(2 + i, term(1), entries(22 + i, 1, 1, 12_000), 0));
+    }
+    assertThat(node.wal.freeDiskBytes()).isEqualTo(1 << 30);
+  }
+
   /** Queued writes count as used space. */
   @Test
   void countsQueuedWritesAsUsedSpace() {
