@@ -88,7 +88,7 @@ public record Metrics(CallMetrics calls, DurationHistogram forces, LongSupplier 
     }
   }
 
-  private static void addData(PrometheusText text, NodeFacts facts) {
+  private void addData(PrometheusText text, NodeFacts facts) {
     text.gauge("raftkv_keys", "Keys.").value(facts.keys());
     text.gauge("raftkv_sessions", "Sessions of clients.").value(facts.sessions());
     text.gauge("raftkv_leases", "Leases.").value(facts.leases());
@@ -103,7 +103,7 @@ public record Metrics(CallMetrics calls, DurationHistogram forces, LongSupplier 
         .value(facts.maxClients());
   }
 
-  private static void addSizes(PrometheusText text, NodeFacts facts) {
+  private void addSizes(PrometheusText text, NodeFacts facts) {
     NodeStatus.StoreStatus store = facts.status().store();
     text.gauge("raftkv_data_bytes", "Size of keys, values and sessions in memory.")
         .value(facts.dataBytes());
@@ -123,8 +123,10 @@ public record Metrics(CallMetrics calls, DurationHistogram forces, LongSupplier 
     text.gauge("etcd_mvcc_db_total_size_in_bytes", "raftkv_live_bytes, as etcd names it.")
         .value(facts.liveBytes());
     text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The same.").value(facts.liveBytes());
-    text.gauge("etcd_server_quota_backend_bytes", "The size at which such data fills the store.")
-        .value(facts.projectedQuotaBytes());
+    text.gauge(
+            "etcd_server_quota_backend_bytes",
+            "The size at which such data fills the store or disk.")
+        .value(facts.projectedQuotaBytes(freeDiskBytes.getAsLong()));
   }
 
   private static void addLog(PrometheusText text, NodeStatus status) {

@@ -34,10 +34,15 @@ record NodeFacts(
     return limits.values().getOrDefault(limit, 0L);
   }
 
-  /** The live size at which the store is full, if the sizes of keys and values stay as they are. */
-  long projectedQuotaBytes() {
+  /**
+   * The live size at which the store or its disk is full, if the sizes of keys and values stay as
+   * they are.
+   */
+  long projectedQuotaBytes(long freeDiskBytes) {
     double livePerIndexByte = liveBytes <= dataBytes ? 1 : (double) liveBytes / dataBytes;
-    return Math.min(
-        limits.bound(Limit.DATA_BYTES), (long) (livePerIndexByte * status.store().maxIndexBytes()));
+    double byHeap = livePerIndexByte * status.store().maxIndexBytes();
+    // Space that history and garbage take in value files is reclaimed as the disk fills.
+    double byDisk = (double) Math.max(liveBytes, status.values().fileBytes()) + freeDiskBytes;
+    return Math.min(limits.bound(Limit.DATA_BYTES), (long) Math.min(byHeap, byDisk));
   }
 }

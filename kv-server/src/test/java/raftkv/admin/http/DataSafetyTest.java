@@ -63,7 +63,7 @@ class DataSafetyTest {
         new NodeId(id), id == 1, Transport.CONNECTED, match, Math.max(0, COMMITTED - match), true);
   }
 
-  private static NodeStatus leader(String condition, MemberStatus... members) {
+  static NodeStatus leader(String condition, MemberStatus... members) {
     return status(new NodeId(1), condition, members);
   }
 
@@ -103,7 +103,7 @@ class DataSafetyTest {
         List.of(members),
         new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
         new NodeStatus.TurnStatus(0, 0, 0, 0),
-        NodeStatus.StoreStatus.UNKNOWN,
+        new NodeStatus.StoreStatus(1_000, false, 0),
         NodeStatus.ValueStatus.UNKNOWN);
   }
 }
