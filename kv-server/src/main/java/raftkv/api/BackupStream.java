@@ -142,14 +142,15 @@ public final class BackupStream<T> {
     Backup opened = backup;
     if (!closed && !reading && opened != null && client.isReady()) {
       reading = true;
-      opened.source().read(offset, PIECE_BYTES, this::onPiece);
+      opened.source().read(offset, PIECE_BYTES, piece -> onPiece(opened, piece));
     }
   }
 
   /** Makes the next message, and sends it on the loop. Runs on any thread. */
-  private void onPiece(@Nullable Bytes piece) {
+  private void onPiece(Backup opened, @Nullable Bytes piece) {
     if (piece == null) {
-      loop.execute(() -> fail(Refusal.notReady("replacing a damaged snapshot")));
+      Refusal failure = opened.source().failure();
+      loop.execute(() -> fail(failure));
     } else if (piece.length() == 0) {
       T last = messages.end();
       loop.execute(() -> finish(last));

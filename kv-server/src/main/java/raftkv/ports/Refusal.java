@@ -174,6 +174,11 @@ public record Refusal(
 
   /** This node's copy of a value is damaged, and no peer has supplied an intact one yet. */
   public static Refusal valueDamaged(String key) {
+    if (key.isEmpty()) {
+      return notApplied(
+          Reason.VALUE_DAMAGED,
+          "a value is damaged on this node: try another node, or find its key with kv-server verify");
+    }
     return notApplied(
             Reason.VALUE_DAMAGED,
             "the value of key '"

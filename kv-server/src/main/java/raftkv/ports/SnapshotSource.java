@@ -14,6 +14,11 @@ public interface SnapshotSource {
    */
   void read(long offset, int maxBytes, Consumer<@Nullable Bytes> piece);
 
+  /** The error for a client. Only for the callback of a read that has yielded null. */
+  default Refusal failure() {
+    return Refusal.notReady("replacing a damaged snapshot");
+  }
+
   /** Closes the file. */
   void close();
 }

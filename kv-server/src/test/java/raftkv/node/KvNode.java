@@ -13,6 +13,7 @@ import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueLocation;
@@ -141,14 +142,25 @@ final class KvNode {
 
   /** Whether a backup can be read to its end. */
   boolean backsUp() {
+    return backupFailure().isEmpty();
+  }
+
+  Optional<Refusal> backupFailure() {
     Answer<Outcome<Backup>> answer = new Answer<>();
     requests().backup(new SnapshotRequest(cluster.deadline()), answer);
     Backup backup = cluster.await(answer).get();
-    Answer<Boolean> whole = new Answer<>();
-    backup.source().read(0, Integer.MAX_VALUE, bytes -> whole.accept(bytes != null));
-    cluster.await(whole);
+    Answer<Optional<Refusal>> failure = new Answer<>();
+    backup
+        .source()
+        .read(
+            0,
+            Integer.MAX_VALUE,
+            bytes ->
+                failure.accept(
+                    bytes == null ? Optional.of(backup.source().failure()) : Optional.empty()));
+    cluster.await(failure);
     backup.source().close();
-    return whole.get();
+    return failure.get();
   }
 
   ValueHandle handle(String key) {

@@ -135,7 +135,7 @@ class ValueRepairTest extends ValueCluster {
     second.checkpoint();
     second.corrupt("a");
 
-    assertThat(second.backsUp()).isFalse();
+    assertThat(second.backupFailure().map(Refusal::reason)).contains(Refusal.Reason.VALUE_DAMAGED);
     pass(500);
 
     assertThat(second.backsUp()).isTrue();

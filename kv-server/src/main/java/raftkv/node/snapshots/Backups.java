@@ -101,6 +101,11 @@ public final class Backups {
     }
 
     @Override
+    public Refusal failure() {
+      return source.failure();
+    }
+
+    @Override
     public void close() {
       if (!closed) {
         closed = true;

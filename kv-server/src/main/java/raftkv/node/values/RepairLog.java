@@ -35,7 +35,7 @@ final class RepairLog {
       warned = true;
       LOG.error(
           "no reachable member has an intact copy of the values of revisions {}; start all members, or"
-              + " overwrite the keys that kv-server verify names, and compact lost={} node={}",
+              + " overwrite the keys that kv-server verify names, write once more, and compact lost={} node={}",
           pass.firstLost.stream().map(ValueVersion::revision).toList(),
           pass.lost.size(),
           context.self());

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.ExitCode;
+import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.StateReader;
@@ -50,6 +51,7 @@ final class SnapshotSender implements SnapshotSource {
   private boolean ended;
 
   private boolean closed;
+  private @Nullable ValueUnavailable unreadable;
 
   SnapshotSender(
       ValueFiles values,
@@ -75,6 +77,11 @@ final class SnapshotSender implements SnapshotSource {
   }
 
   @Override
+  public Refusal failure() {
+    return unreadable == null ? SnapshotSource.super.failure() : unreadable.refusal();
+  }
+
+  @Override
   public void close() {
     worker.execute(
         () -> {
@@ -93,7 +100,10 @@ final class SnapshotSender implements SnapshotSource {
     }
     try {
       return readVerified(offset, maxBytes);
-    } catch (StorageFailure | ValueUnavailable unopened) {
+    } catch (ValueUnavailable value) {
+      unreadable = value;
+      return afterFailure(value.getMessage());
+    } catch (StorageFailure unopened) {
       return afterFailure(unopened.getMessage());
     } catch (DamagedSnapshot found) {
       boolean newer = found.reason() == DamagedSnapshot.Reason.NEWER_FORMAT;
