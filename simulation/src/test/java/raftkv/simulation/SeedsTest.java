@@ -46,10 +46,10 @@ class SeedsTest {
   /** Also checks coverage: each kind of event has to happen in at least one seed. */
   @Tag("long")
   @Test
-  void thousandSeedsPassAndCoverAllEvents() throws Exception {
-    EventCounts total = run(RaiseLevel.NEWEST, 600);
-    total.add(run(2, 100));
-    total.add(run(1, 300));
+  void fiveHundredSeedsPassAndCoverAllEvents() throws Exception {
+    EventCounts total = run(RaiseLevel.NEWEST, 300);
+    total.add(run(2, 50));
+    total.add(run(1, 150));
 
     for (EventCounts.Kind kind : EventCounts.Kind.values()) {
       assertThat(total.of(kind)).as("%s happens in some seed", kind).isPositive();

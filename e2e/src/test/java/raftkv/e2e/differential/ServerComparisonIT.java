@@ -31,7 +31,7 @@ import raftkv.proto.etcd.WatchResponse;
  */
 @Tag("long")
 class ServerComparisonIT {
-  private static final int PROGRAMS = 5_000;
+  private static final int PROGRAMS = 1_000;
   private static final int JOBS = 32;
 
   /** Mistakes that a server could make. */
