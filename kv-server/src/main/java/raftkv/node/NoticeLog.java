@@ -128,7 +128,9 @@ final class NoticeLog {
   }
 
   private void sayWhatIsMissing() {
-    if (context.raft.leader() != null || context.now() < hopelessUntilNanos) {
+    if (context.raft.leader() != null
+        || context.peers().isEmpty()
+        || context.now() < hopelessUntilNanos) {
       return;
     }
     List<NodeId> missing = context.missing();

@@ -315,11 +315,11 @@ public final class LogRestoration {
     return "recovering: entries " + repair.missing() + " are lost: " + String.join(", ", answers);
   }
 
-  private static String words(@Nullable LogPage said) {
+  private String words(@Nullable LogPage said) {
     if (said == null) {
       return "has not answered yet";
-    } else if (said instanceof LogPage.Entries) {
-      return "lacks them too";
+    } else if (said instanceof LogPage.Entries some) {
+      return repair.question(some.nextIndex()) == null ? "lacks them too" : "is sending them";
     } else if (said instanceof LogPage.NoAnchor) {
       return "has another log";
     } else if (said instanceof LogPage.Compacted compacted) {

@@ -36,7 +36,7 @@ final class Quarantine {
             + disk.describe(name)
             + " is damaged "
             + what
-            + "; renamed to "
+            + "; a node sets it aside as "
             + quarantined);
   }
 
