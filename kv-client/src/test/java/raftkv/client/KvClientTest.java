@@ -128,14 +128,19 @@ class KvClientTest {
 
   @Test
   void blockingCallOnTheClientsLoopIsRefused() {
-    CompletableFuture<Object> inCallback =
-        fixture
-            .client()
-            .async()
-            .get("k", ReadMode.LINEARIZABLE)
-            .handle((r, e) -> fixture.client().get("k"));
-
-    assertThatThrownBy(inCallback::join).hasCauseInstanceOf(IllegalStateException.class);
+    // A callback that is attached after the response has arrived runs on this thread instead.
+    assertThatThrownBy(
+            () -> {
+              for (int attempt = 0; attempt < 100; attempt++) {
+                fixture
+                    .client()
+                    .async()
+                    .get("k", ReadMode.LINEARIZABLE)
+                    .handle((r, e) -> fixture.client().get("k"))
+                    .join();
+              }
+            })
+        .hasCauseInstanceOf(IllegalStateException.class);
   }
 
   @Test

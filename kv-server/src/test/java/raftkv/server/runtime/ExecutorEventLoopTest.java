@@ -49,13 +49,14 @@ class ExecutorEventLoopTest {
     Object result =
         onLoop(
             done -> {
-              loop.schedule(() -> order.add("late"), 20_000_000);
-              loop.schedule(() -> order.add("early"), 1_000_000);
+              loop.schedule(() -> order.add("in an hour"), 3_600_000_000_000L);
               loop.schedule(() -> order.add("at once"), 0);
+              loop.schedule(() -> order.add("first"), 1_000_000);
+              loop.schedule(() -> order.add("second"), 1_000_000);
               loop.schedule(() -> done.complete(List.copyOf(order)), 25_000_000);
             });
 
-    assertThat(result).isEqualTo(List.of("at once", "early", "late"));
+    assertThat(result).isEqualTo(List.of("at once", "first", "second"));
   }
 
   @Test
