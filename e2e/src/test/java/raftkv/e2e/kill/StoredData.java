@@ -7,7 +7,6 @@ import java.util.concurrent.CompletionException;
 import raftkv.bench.pressure.Bulk;
 import raftkv.client.GetResult;
 import raftkv.client.KvClient;
-import raftkv.client.KvException;
 import raftkv.client.KvValue;
 import raftkv.client.ReadMode;
 import raftkv.client.WriteOptions;
@@ -34,9 +33,8 @@ record StoredData(int keys) {
             i -> client.async().put(key(first + i), KvValue.of(value(first + i))));
       }
     } catch (CompletionException rejected) {
-      assertThat(rejected.getCause())
-          .isInstanceOfSatisfying(
-              KvException.class, cause -> assertThat(cause.reason()).isEqualTo("STORE_FULL"));
+      // Release 1.0.0 reports a full store as OVERLOADED, so only the message identifies it.
+      assertThat(rejected).cause().hasMessageContaining("only deletes");
     }
     return new StoredData(keys);
   }
