@@ -2,6 +2,10 @@ package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,21 +14,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import raftkv.bench.pressure.Api;
-import raftkv.bench.pressure.Bulk;
-import raftkv.bench.pressure.Connection;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
+import raftkv.proto.etcd.KVGrpc;
+import raftkv.proto.etcd.PutRequest;
+import raftkv.proto.etcd.RangeRequest;
 
 /**
  * After SIGTERM or Ctrl-C, a node hands leadership over without failed requests and ends quickly.
@@ -116,42 +120,39 @@ class StopIT {
     }
   }
 
-  /** Clients of etcd cannot retry a write, and these always have some in flight. */
+  /** Otherwise a busy node never drains, and the outcome of its last writes is unknown. */
   @Tag("long")
   @Test
-  void busyEtcdClientsLearnTheOutcomeOfEveryWrite() {
-    try (Cluster cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS)) {
+  void clientsAreSentAwayWhileWritesAreStillInFlight() {
+    List<String> timeouts =
+        List.of("--election-timeout-min-ms", "3000", "--election-timeout-max-ms", "4000");
+    try (Cluster cluster = Cluster.started(directory, timeouts)) {
       NodeProcess leader = cluster.awaitLeader();
-      try (Connection client = Api.ETCD.connect(leader.endpoint())) {
-        AtomicInteger written = new AtomicInteger();
-        List<CompletableFuture<String>> errors =
-            Stream.generate(CompletableFuture<String>::new).limit(32).toList();
-        errors.forEach(error -> putUntilError(client, written, error));
-        cluster.awaitValue("1,000 writes", () -> written.get() >= 1_000 ? Boolean.TRUE : null);
+      ManagedChannel channel =
+          ManagedChannelBuilder.forTarget(leader.endpoint())
+              .usePlaintext()
+              .directExecutor()
+              .build();
+      try {
+        KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+        PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
+        kv.put(put);
+        cluster.without(leader).forEach(NodeProcess::pause);
+        Future<?> undecided = KVGrpc.newFutureStub(channel).put(put);
+        // The node reads a connection in order, so it has the write once this returns.
+        kv.range(RangeRequest.newBuilder().setKey(put.getKey()).setSerializable(true).build());
+        CompletableFuture<Boolean> doneAtGoAway = new CompletableFuture<>();
+        channel.notifyWhenStateChanged(
+            ConnectivityState.READY, () -> doneAtGoAway.complete(undecided.isDone()));
 
-        terminate(leader);
+        leader.terminate();
 
-        assertThat(errors)
-            .map(CompletableFuture::join)
-            .noneMatch(error -> error.contains("timed out"));
+        assertThat(leader.exitCode()).isZero();
+        assertThat(doneAtGoAway.join()).isFalse();
+      } finally {
+        channel.shutdownNow();
       }
     }
-  }
-
-  private static void putUntilError(
-      Connection client, AtomicInteger written, CompletableFuture<String> error) {
-    var unused =
-        client
-            .put("key", Bulk.value(16))
-            .whenComplete(
-                (revision, failure) -> {
-                  if (failure == null) {
-                    written.incrementAndGet();
-                    putUntilError(client, written, error);
-                  } else {
-                    error.complete(failure.toString());
-                  }
-                });
   }
 
   private static List<NodeProcess> leaderFirst(Cluster cluster) {
