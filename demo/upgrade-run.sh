@@ -9,7 +9,8 @@
 # With --full, the release first fills its store and takes a backup; 5% of the keys are then deleted, so that the
 # clients can write. Every key is checked in the upgraded cluster and in a restore of that backup. The first
 # release has neither a limit nor backups: it gets 100 MB, and a node's directory is copied.
-# KV_HEAP sets the nodes' heap (default 192m).
+# KV_HEAP sets the nodes' heap: by default 192m, or 512m with --full, because release 1.0.0 cannot restart
+# with a full heap of 192m.
 set -eu
 self=$(readlink -f "$0")
 cd "${self%/*}/.."
@@ -22,6 +23,7 @@ if [ "${1:-}" = --tls ]; then
   shift
 elif [ "${1:-}" = --full ]; then
   full=true
+  export KV_HEAP="${KV_HEAP:-512m}"
   shift
 fi
 released=
