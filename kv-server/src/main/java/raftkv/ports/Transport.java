@@ -1,14 +1,24 @@
 package raftkv.ports;
 
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
+import raftkv.raft.Incarnation;
+import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 
 /**
  * The links to the other members. Each node opens one stream to each peer and sends all its
  * messages on it. If either side restarts, messages from before do not arrive any more (safety rule
  * 1.4).
+ *
+ * <p>Links to the members are kept open; until there is a membership, those to the founders. Any
+ * other node can be addressed too, such as a departing member or one that this node has not heard
+ * of yet (safety rule 11.5): the first message to it is dropped and opens a link, which is closed
+ * again when it is idle. Addresses are written as {@code host:port}.
  */
 public interface Transport {
   /** The value of {@link #linkState} for a working link. */
@@ -19,6 +29,9 @@ public interface Transport {
 
   /** The total size of their commands; one write is always allowed. */
   int MAX_FORWARD_BYTES = 16 << 20;
+
+  /** The size of the largest membership request or response. */
+  int MAX_MEMBER_REQUEST_BYTES = 256 << 10;
 
   /** Begins to connect and to receive messages. Called once, on the loop. */
   void start(Receiver receiver);
@@ -34,6 +47,73 @@ public interface Transport {
    * hellos.
    */
   void clusterIdKnown(ClusterId clusterId);
+
+  /**
+   * Sets this node's incarnation, whenever it changes (safety rule 11.8). Called on the loop, also
+   * before {@link #start}.
+   */
+  default void incarnationKnown(Incarnation incarnation) {}
+
+  /**
+   * Sets the latest membership in the log, committed or not. The links follow it (safety rule
+   * 11.11). Called on the loop, also before {@link #start}.
+   */
+  default void membershipChanged(Membership latest) {}
+
+  /**
+   * Sets the latest membership that is known to be committed. A node that it lists as removed, and
+   * that the latest membership does not list again, is notified (safety rule 11.10), and its
+   * forwarded writes and requests for log entries are refused (11.16). Called on the loop, also
+   * before {@link #start}.
+   */
+  default void membershipCommitted(Membership committed) {}
+
+  /**
+   * The addresses from this node's options, including its own, for the first CONFIG entry (safety
+   * rule 11.11).
+   */
+  default SortedMap<NodeId, String> startupAddresses() {
+    return new TreeMap<>();
+  }
+
+  /**
+   * The address at which the peer was dialled, spelled as in the membership if it is that one
+   * (safety rule 11.15). Null if there is no link, or if the latest messages from that id came from
+   * another process. Called on the loop.
+   */
+  default @Nullable String reachedAt(NodeId peer) {
+    return null;
+  }
+
+  /**
+   * Finds out which node listens at an address. If that node has no known address and belongs to no
+   * other cluster, it can be addressed by its id afterwards. {@code answer} is called on the loop,
+   * exactly once, within a few seconds.
+   */
+  default void probe(String address, Consumer<Probe> answer) {
+    answer.accept(new Probe.Unanswered("not supported"));
+  }
+
+  /**
+   * Asks the node at an address, whatever its id, to let this node join (safety rule 11.15). It
+   * arrives at {@link Receiver#joinRequested}. {@code answer} is called on the loop, exactly once:
+   * with the response, or with a refusal that says why none arrived in time.
+   */
+  default void join(
+      String address, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer) {
+    answer.accept(Outcome.refused(Refusal.notReady("not supported")));
+  }
+
+  /**
+   * Forwards a membership request to the leader, where it arrives at {@link
+   * Receiver#memberRequested}. {@code answer} is called on the loop, exactly once: with the
+   * response; with {@link Refusal.Reason#NOT_READY} if the request certainly did not arrive; else
+   * with {@link Refusal.Reason#OUTCOME_UNKNOWN}.
+   */
+  default void forwardMemberRequest(
+      NodeId to, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer) {
+    answer.accept(Outcome.refused(Refusal.notReady("not supported")));
+  }
 
   /**
    * Sets the level of the state that this node's log and snapshots contain, which is 1 until then.
@@ -110,6 +190,37 @@ public interface Transport {
      * thread.
      */
     void logAsked(NodeId from, LogQuestion question, Consumer<LogPage> answer);
+
+    /**
+     * A node asks to join. With TLS its certificate has proven {@code from}, and authorizes nothing
+     * but joining under that id (safety rule 11.16). {@code answer} is called exactly once, on any
+     * thread; of a refusal, only the sentence reaches the sender. A node that is not running
+     * refuses.
+     */
+    default void joinRequested(NodeId from, Bytes request, Consumer<Outcome<Bytes>> answer) {
+      answer.accept(Outcome.refused(Refusal.notReady("recovering")));
+    }
+
+    /**
+     * A member forwards a membership request. {@code answer} is called exactly once, on any thread.
+     * A refusal means that the request had no effect, and reaches the sender as NOT_READY; every
+     * other result belongs in the response.
+     */
+    default void memberRequested(NodeId from, Bytes request, Consumer<Outcome<Bytes>> answer) {
+      answer.accept(Outcome.refused(Refusal.notReady("recovering")));
+    }
+
+    /**
+     * A peer knows that this node's id was removed by the committed entry at that index (safety
+     * rule 11.10). May be repeated.
+     */
+    default void removedAt(NodeId from, long index) {}
+
+    /**
+     * A node that is not among this node's founders has shown a cluster id, so the cluster has
+     * formed already (safety rule 11.6). May be repeated.
+     */
+    default void formedClusterSeen(NodeId from, ClusterId clusterId) {}
   }
 
   /**
