@@ -78,6 +78,11 @@ public final class ClusterCalls {
         timeout);
   }
 
+  /** Requests that list, add, remove, replace and promote members. */
+  public MemberCalls membership() {
+    return new MemberCalls(engine);
+  }
+
   /**
    * The hash of one node's state after it applied an index. Equal hashes at one index mean equal
    * states.

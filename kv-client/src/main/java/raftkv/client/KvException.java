@@ -51,6 +51,9 @@ public final class KvException extends RuntimeException {
   /** Reason: the key of a client waiting for a lock or an election was deleted. */
   public static final String KEY_DELETED = "KEY_DELETED";
 
+  /** Reason: a membership change named a configuration that is no longer the current one. */
+  public static final String MEMBERS_CHANGED = "MEMBERS_CHANGED";
+
   /** In {@link #details} if no answer, or no connection, came in time. */
   public static final String TIMED_OUT = "timed_out";
 
