@@ -118,11 +118,32 @@ system_up() {
 # system_prepare NAME: starts nothing, but writes a start script for each node and the endpoints to $work.
 # etcd gets ports of its own, so that a stopped cluster of another system can start again beside it.
 system_prepare() (
-  if [ "$1" = etcd ]; then first_port=9601; else first_port=9501; fi
-  spawn() { echo "exec $(printf '%q ' "${@:2}")" >"$work/node$1.sh"; }
+  prepare_only "$1"
   system_up "$1"
   echo "$endpoints" >"$work/endpoints"
 )
+
+# system_prepare_joiner NAME ID MEMBERS: the same for a node that joins a running cluster. MEMBERS is the value
+# of our --join, or of etcd's --initial-cluster without the new node. Writes its addresses for clients and for
+# peers to $work/joiner.
+system_prepare_joiner() (
+  prepare_only "$1"
+  free_ports 2
+  local client=127.0.0.1:${ports[1]} peer=127.0.0.1:${ports[2]}
+  if [ "$1" = etcd ]; then
+    etcd_node "$2" "http://$client" "http://$peer" "$3,node$2=http://$peer" existing
+  else
+    peer=$client
+    spawn "$2" "$home/bin/kv-server" --id "$2" --port "${ports[1]}" --join "$3" --data-dir "$work/node$2"
+  fi
+  echo "$client,$peer" >"$work/joiner"
+)
+
+# prepare_only NAME: makes spawn write a start script instead of starting the node.
+prepare_only() {
+  if [ "$1" = etcd ]; then first_port=9601; else first_port=9501; fi
+  spawn() { echo "exec $(printf '%q ' "${@:2}")" >"$work/node$1.sh"; }
+}
 
 # Kills what system_up started, and removes its data: nothing of it is needed any more.
 system_down() {
@@ -156,13 +177,18 @@ etcd_up() {
   client_ports=("${ports[@]:0:nodes}")
   for ((id = 1; id <= nodes; id++)); do cluster+=("node$id=http://127.0.0.1:${ports[nodes + id]}"); done
   for ((id = 1; id <= nodes; id++)); do
-    local client=http://127.0.0.1:${ports[id]} peer=http://127.0.0.1:${ports[nodes + id]}
-    # shellcheck disable=SC2086 # several options in one variable
-    spawn "$id" "$(etcd_binary)" --name "node$id" --data-dir "$work/node$id" \
-      --listen-client-urls "$client" --advertise-client-urls "$client" \
-      --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
-      --initial-cluster "$(joined , "${cluster[@]}")" --initial-cluster-state new ${ETCD_OPTS:-}
+    etcd_node "$id" "http://127.0.0.1:${ports[id]}" "http://127.0.0.1:${ports[nodes + id]}" \
+      "$(joined , "${cluster[@]}")" new
   done
+}
+
+# etcd_node ID CLIENT_URL PEER_URL CLUSTER STATE
+etcd_node() {
+  # shellcheck disable=SC2086 # several options in one variable
+  spawn "$1" "$(etcd_binary)" --name "node$1" --data-dir "$work/node$1" \
+    --listen-client-urls "$2" --advertise-client-urls "$2" \
+    --listen-peer-urls "$3" --initial-advertise-peer-urls "$3" \
+    --initial-cluster "$4" --initial-cluster-state "$5" ${ETCD_OPTS:-}
 }
 
 # With the heap of its own launcher, 1000 MB, and its own defaults for the rest: forceSync is one.

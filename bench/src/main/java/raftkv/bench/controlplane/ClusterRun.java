@@ -9,7 +9,7 @@ import java.util.Set;
 record ClusterRun(Settings settings, String system, Size size, Results results) {
   /** The phases that fail on a rejected write or an election. The others only report them. */
   private static final Set<Phase> STEADY =
-      Set.of(Phase.COLD, Phase.WARM_UP, Phase.UPDATES, Phase.WATCHERS, Phase.LIST, Phase.HISTORY);
+      Set.of(Phase.COLD, Phase.WARM_UP, Phase.UPDATES, Phase.WATCHERS, Phase.LIST, Phase.HISTORY, Phase.JOIN);
 
   /** An estimate per node for the log and the history. */
   private static final double OVERHEAD_GB = 2;
@@ -33,7 +33,8 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
   private void checkFreeDisk(Path parent) throws IOException {
     double dataGb = Math.min(settings.diskCapGb, size.keys() / 1e9 * settings.valueBytes);
     double nodeGb = Math.min(settings.diskCapGb, 2 * dataGb + OVERHEAD_GB);
-    long neededGb = Math.round(nodeGb * (settings.has(Phase.BACKUP) ? 4 : 3));
+    int copies = settings.has(Phase.BACKUP) || settings.has(Phase.JOIN) ? 4 : 3;
+    long neededGb = Math.round(nodeGb * copies);
     long freeGb = parent.toFile().getUsableSpace() / 1_000_000_000;
     if (freeGb < neededGb) {
       throw new IOException(
@@ -103,6 +104,7 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
       case SIGTERM -> restarts.sigterm();
       case RESTART -> restarts.restartFollower();
       case RESTART_ALL -> restarts.restartAll();
+      case JOIN -> new JoinPhase(cluster, figures).run();
       case CRASH -> recovery.crash();
       case LAG -> recovery.lag(step.seconds());
       case LAG_SNAPSHOT -> recovery.lagBeyondLog();

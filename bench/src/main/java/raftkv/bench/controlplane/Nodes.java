@@ -28,9 +28,13 @@ final class Nodes implements AutoCloseable {
       home=$1 work=$2 nodes=$4 ETCD_OPTS="--quota-backend-bytes $6 ${ETCD_OPTS:-}"
       . "$home/bench/systems.sh"
       system_is_there "$3" || { echo "no $3: run bench/peers.sh $3" >&2; exit 1; }
-      home=$5 system_prepare "$3"
+      home=$5 "$7" "$3" "${@:8}"
       """;
 
+  /** A node that joins the cluster, with its addresses for clients and for peers. */
+  record Joiner(int id, String endpoint, String peerAddress) {}
+
+  final String system;
   final Path directory;
   final List<String> endpoints;
   private final Settings settings;
@@ -41,9 +45,10 @@ final class Nodes implements AutoCloseable {
   /** Prepares a new cluster, or finds the one in the directory. Starts no node. */
   Nodes(Settings settings, String system, int count, Path directory) throws IOException {
     this.settings = settings;
+    this.system = system;
     this.directory = directory;
     if (!existIn(directory)) {
-      prepare(system, count);
+      prepare(count);
     }
     endpoints = List.of(Files.readString(directory.resolve("endpoints")).strip().split(",", -1));
     if (settings.heap != null) {
@@ -67,10 +72,35 @@ final class Nodes implements AutoCloseable {
     return Files.exists(directory.resolve("endpoints"));
   }
 
-  private void prepare(String system, int count) throws IOException {
+  private void prepare(int count) throws IOException {
     // Fails if the directory exists, because closing deletes it.
     Files.createDirectory(directory);
-    List<String> command =
+    if (!runScript(count, "system_prepare")) {
+      Processes.remove(directory);
+      throw new IOException("cannot prepare a cluster of " + system);
+    }
+  }
+
+  /**
+   * Prepares an additional node, under an id that this cluster has never used.
+   *
+   * @param members the running members, as {@code system_prepare_joiner} expects them
+   */
+  Joiner prepareJoiner(String members) throws IOException {
+    int id = endpoints.size() + 1;
+    while (Files.exists(file(id, ".sh"))) {
+      id++;
+    }
+    if (!runScript(endpoints.size(), "system_prepare_joiner", Integer.toString(id), members)) {
+      throw new IOException("cannot prepare node " + id + " of " + system);
+    }
+    String[] addresses = Files.readString(directory.resolve("joiner")).strip().split(",", -1);
+    return new Joiner(id, addresses[0], addresses[1]);
+  }
+
+  /** Calls a function of {@code bench/systems.sh} and returns whether it succeeded. */
+  private boolean runScript(int count, String... call) throws IOException {
+    Stream<String> shell =
         Stream.of(
                 "bash",
                 "-c",
@@ -82,12 +112,9 @@ final class Nodes implements AutoCloseable {
                 count,
                 settings.programs(),
                 ETCD_QUOTA_BYTES)
-            .map(String::valueOf)
-            .toList();
-    if (new ProcessBuilder(command).inheritIO().start().onExit().join().exitValue() != 0) {
-      Processes.remove(directory);
-      throw new IOException("cannot prepare a cluster of " + system);
-    }
+            .map(String::valueOf);
+    List<String> command = Stream.concat(shell, Stream.of(call)).toList();
+    return new ProcessBuilder(command).inheritIO().start().onExit().join().exitValue() == 0;
   }
 
   /** The process id may belong to another program by now. */
@@ -135,11 +162,15 @@ final class Nodes implements AutoCloseable {
     exited().forEach(running::remove);
     for (int id : ids()) {
       if (!running.containsKey(id)) {
-        Process node = builder(List.of("bash", file(id, ".sh").toString()), output(id)).start();
-        running.put(id, node.toHandle());
-        Files.writeString(file(id, ".pid"), Long.toString(node.pid()));
+        start(id);
       }
     }
+  }
+
+  synchronized void start(int id) throws IOException {
+    Process node = builder(List.of("bash", file(id, ".sh").toString()), output(id)).start();
+    running.put(id, node.toHandle());
+    Files.writeString(file(id, ".pid"), Long.toString(node.pid()));
   }
 
   /** Starts {@code kv-cli} or a tool of {@code kv-server}, without the nodes' profiling options. */
@@ -203,9 +234,9 @@ final class Nodes implements AutoCloseable {
     }
     closed = true;
     tools.forEach(tool -> tool.destroyForcibly().onExit().join());
-    if (settings.keep() != Settings.Keep.RUNNING) {
-      kill(ids());
-    }
+    // A later run takes over the founders only, so a joiner never keeps running.
+    boolean keepsFounders = settings.keep() == Settings.Keep.RUNNING;
+    kill(running.keySet().stream().filter(id -> !keepsFounders || !ids().contains(id)).toList());
     if (settings.keepsData()) {
       return;
     }

@@ -15,6 +15,7 @@ enum Phase {
   RESTART,
   RESTART_ALL,
   VERIFY,
+  JOIN,
   CRASH,
   LAG,
   LAG_SNAPSHOT,

@@ -61,7 +61,7 @@ record ReadPhases(Cluster cluster, Figures figures) {
   void history(int seconds) {
     cluster.compactor.setPaused(true);
     RangeRequest.Builder page = Pods.range(0, checkedPageKeys());
-    RangeResponse original = read(cluster.client.next(), page);
+    RangeResponse original = read(cluster.client, cluster.client.next(), page);
     page.setRevision(original.getHeader().getRevision());
     try (Writers writers =
         Writers.updating(cluster.client, cluster.pods, Writers.perSecond(HISTORY_RATE))) {
@@ -70,7 +70,7 @@ record ReadPhases(Cluster cluster, Figures figures) {
         figures.fail("the cluster did not sustain " + HISTORY_RATE + " updates/s");
       }
       for (int id : cluster.nodes.ids()) {
-        if (!read(id, page).getKvsList().equals(original.getKvsList())) {
+        if (!read(cluster.client, id, page).getKvsList().equals(original.getKvsList())) {
           throw new IllegalStateException("the past revision has changed on node " + id);
         }
       }
@@ -81,25 +81,25 @@ record ReadPhases(Cluster cluster, Figures figures) {
   }
 
   void verifyAll() {
-    cluster.nodes.ids().forEach(id -> verify(id, checkedPageKeys()));
+    cluster.nodes.ids().forEach(id -> verify(cluster.client, id, checkedPageKeys()));
   }
 
-  void verifySample(int id) {
-    verify(id, Math.max(checkedPageKeys(), cluster.pods.count() / SAMPLED_PAGES));
+  void verifySample(Client client, int id) {
+    verify(client, id, Math.max(checkedPageKeys(), cluster.pods.count() / SAMPLED_PAGES));
   }
 
   /** Checks a node's own copy, one page every {@code stride} keys. Nothing may write meanwhile. */
-  private void verify(int id, int stride) {
+  private void verify(Client client, int id, int stride) {
     Pods pods = cluster.pods;
-    long revision = cluster.client.revision(id);
+    long revision = client.revision(id);
     cluster.await(
         "node " + id + " to apply",
-        () -> cluster.client.status(id).getHeader().getRevision() >= revision);
+        () -> client.status(id).getHeader().getRevision() >= revision);
     int verified = 0;
     for (int first = 0; first < pods.count(); first += stride) {
       int end = Math.min(pods.count(), first + checkedPageKeys());
       Iterator<KeyValue> page =
-          read(id, Pods.range(first, end).setSerializable(true)).getKvsList().iterator();
+          read(client, id, Pods.range(first, end).setSerializable(true)).getKvsList().iterator();
       for (int number = first; number < end; number++) {
         KeyValue found = page.hasNext() ? page.next() : KeyValue.getDefaultInstance();
         pods.check(number, pods.version(number), found);
@@ -115,7 +115,7 @@ record ReadPhases(Cluster cluster, Figures figures) {
     return Math.min(10 * PAGE_KEYS, CHECKED_PAGE_BYTES / cluster.pods.valueBytes);
   }
 
-  private RangeResponse read(int id, RangeRequest.Builder request) {
-    return cluster.client.send(id, KVGrpc.getRangeMethod(), request.build()).join();
+  private static RangeResponse read(Client client, int id, RangeRequest.Builder request) {
+    return client.send(id, KVGrpc.getRangeMethod(), request.build()).join();
   }
 }

@@ -153,7 +153,7 @@ record RecoveryPhases(Cluster cluster, Figures figures) {
     if (Set.copyOf(hashes).size() != 1) {
       figures.fail("state hashes differ at index " + request.getIndex() + ": " + hashes);
     }
-    new ReadPhases(cluster, figures).verifySample(sampled);
+    new ReadPhases(cluster, figures).verifySample(cluster.client, sampled);
   }
 
   private StatusResponse status(int id) {

@@ -36,6 +36,8 @@ import picocli.CommandLine.Option;
       "  restart       SIGTERM a follower; from its start to a linearizable read through it",
       "  restart-all   SIGKILL all nodes; from their start to a linearizable read",
       "  verify        check every key and value on every node",
+      "  join          a fourth node joins at 1,000 updates/s (etcd: a learner, promoted as soon as possible);",
+      "                until it votes and serves a linearizable read. Then it is checked and removed",
       "Recovery under load, skipped for etcd. State hashes and a sample of the values are checked.",
       "  crash         SIGKILL a follower and start it again",
       "  lag           the same, but it stays down for --seconds",
