@@ -9,7 +9,14 @@ import java.util.Set;
 record ClusterRun(Settings settings, String system, Size size, Results results) {
   /** The phases that fail on a rejected write or an election. The others only report them. */
   private static final Set<Phase> STEADY =
-      Set.of(Phase.COLD, Phase.WARM_UP, Phase.UPDATES, Phase.WATCHERS, Phase.LIST, Phase.HISTORY, Phase.JOIN);
+      Set.of(
+          Phase.COLD,
+          Phase.WARM_UP,
+          Phase.UPDATES,
+          Phase.WATCHERS,
+          Phase.LIST,
+          Phase.HISTORY,
+          Phase.JOIN);
 
   /** An estimate per node for the log and the history. */
   private static final double OVERHEAD_GB = 2;

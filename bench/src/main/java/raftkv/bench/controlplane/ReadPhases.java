@@ -93,8 +93,7 @@ record ReadPhases(Cluster cluster, Figures figures) {
     Pods pods = cluster.pods;
     long revision = client.revision(id);
     cluster.await(
-        "node " + id + " to apply",
-        () -> client.status(id).getHeader().getRevision() >= revision);
+        "node " + id + " to apply", () -> client.status(id).getHeader().getRevision() >= revision);
     int verified = 0;
     for (int first = 0; first < pods.count(); first += stride) {
       int end = Math.min(pods.count(), first + checkedPageKeys());

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.ClientBuilder;
 import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.op.Cmp;
@@ -12,30 +13,59 @@ import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.support.CloseableClient;
 import io.grpc.stub.StreamObserver;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import raftkv.client.TlsConfig;
 import raftkv.e2e.cluster.NodeProcess;
 
-/** A client with jetcd that talks to one node, so that it is known which node an error is from. */
+/** A client with jetcd. If it talks to one node, its errors name that node. */
 final class JetcdClient implements EtcdClient {
   private static final long PATIENCE_SECONDS = 60;
   private static final long LEASE_SECONDS = 4;
 
-  private final NodeProcess node;
+  private final int node;
   private final Client client;
 
   JetcdClient(NodeProcess node) {
-    this.node = node;
+    this.node = node.id();
     this.client = connect(List.of(node.endpoint()));
   }
 
+  /** Takes over a client that knows several nodes. */
+  JetcdClient(Client client) {
+    this.node = 0;
+    this.client = client;
+  }
+
   static Client connect(List<String> endpoints) {
-    String[] urls = endpoints.stream().map(each -> "http://" + each).toArray(String[]::new);
-    return Client.builder().endpoints(urls).build();
+    return connect(endpoints, null);
+  }
+
+  static Client connect(List<String> endpoints, @Nullable TlsConfig tls) {
+    String scheme = tls == null ? "http://" : "https://";
+    ClientBuilder builder =
+        Client.builder().endpoints(endpoints.stream().map(scheme::concat).toArray(String[]::new));
+    return (tls == null ? builder : secured(builder, tls)).build();
+  }
+
+  private static ClientBuilder secured(ClientBuilder builder, TlsConfig tls) {
+    try {
+      return builder
+          .authority("localhost")
+          .sslContext(
+              context ->
+                  context
+                      .trustManager(tls.authority().toFile())
+                      .keyManager(tls.certificate().toFile(), tls.key().toFile()));
+    } catch (SSLException unusable) {
+      throw new UncheckedIOException(unusable);
+    }
   }
 
   static ByteSequence bytes(String text) {
@@ -46,9 +76,9 @@ final class JetcdClient implements EtcdClient {
     try {
       return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
-      throw new CallFailed(node.id(), String.valueOf(e.getCause()));
+      throw new CallFailed(node, String.valueOf(e.getCause()));
     } catch (TimeoutException e) {
-      throw new CallFailed(node.id(), "no answer within " + PATIENCE_SECONDS + " s");
+      throw new CallFailed(node, "no answer within " + PATIENCE_SECONDS + " s");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new CallFailed(0, "interrupted");

@@ -27,12 +27,18 @@ final class RunAudit {
 
   /** Returns a sentence for each promise that was broken. */
   List<String> problems(Map<String, List<Change>> watches, LeaderKills kills) {
+    unexplained(kills).forEach(failure -> problems.add("an error of a living node: " + failure));
+    return problems(watches);
+  }
+
+  /** The same for a run in which any call may fail. */
+  List<String> problems(Map<String, List<Change>> watches) {
     watches.forEach(this::checkWatch);
     checkWrites();
     checkNumbers(RunClient.COUNTER, 1);
     checkNumbers(RunClient.GUARDED, 0);
     record.heldTwice().forEach(twice -> problems.add("the lock was held twice: " + twice));
-    unexplained(kills).forEach(failure -> problems.add("an error of a living node: " + failure));
+    record.staleReads().forEach(stale -> problems.add("a stale read of the counter: " + stale));
     return problems;
   }
 

@@ -83,6 +83,13 @@ class RunAuditTest {
   }
 
   @Test
+  void aStaleRead() {
+    record.counted(2, record.counter());
+    record.counted(1, record.counter());
+    assertProblem("a stale read of the counter: 1 after 2");
+  }
+
+  @Test
   void aTokenThatComesBack() {
     write(RunClient.GUARDED, "7 a-7", Fate.APPLIED);
     assertProblem("run/guarded is 7 after 9");

@@ -88,10 +88,14 @@ final class RunClient implements Runnable {
   }
 
   private void count() throws CallFailed {
+    long known = record.counter();
     Entry counter = client.get(COUNTER);
-    long next = counter == null ? 1 : 1 + Long.parseLong(counter.value().split(" ", 2)[0]);
+    long value = counter == null ? 0 : Long.parseLong(counter.value().split(" ", 2)[0]);
+    record.counted(value, known);
     long revision = counter == null ? 0 : counter.modRevision();
-    putIf(new Condition(COUNTER, Revision.MOD, revision), COUNTER, next);
+    if (putIf(new Condition(COUNTER, Revision.MOD, revision), COUNTER, value + 1)) {
+      record.counted(value + 1, value);
+    }
   }
 
   private boolean putIf(Condition condition, String key, long number) throws CallFailed {

@@ -8,6 +8,7 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
 /** What the clients of a run were told. Thread-safe. */
@@ -43,6 +44,30 @@ final class RunRecord {
   private final Queue<Failure> failures = new ConcurrentLinkedQueue<>();
   private final Queue<Hold> holds = new ConcurrentLinkedQueue<>();
   private final Queue<Long> answers = new ConcurrentLinkedQueue<>();
+  private final AtomicLong counter = new AtomicLong();
+  private final Queue<String> staleReads = new ConcurrentLinkedQueue<>();
+
+  /** The highest value of the counter that any client has read or written. */
+  long counter() {
+    return counter.get();
+  }
+
+  /**
+   * Records a value of the counter that a client has read or written.
+   *
+   * @param known the result of {@link #counter} before the call; a linearizable read returns no
+   *     less
+   */
+  void counted(long value, long known) {
+    counter.accumulateAndGet(value, Math::max);
+    if (value < known) {
+      staleReads.add(value + " after " + known);
+    }
+  }
+
+  List<String> staleReads() {
+    return List.copyOf(staleReads);
+  }
 
   /** Records a write by the tag at the end of its value, which no other write has. */
   void wrote(String tag, Fate fate) {

@@ -32,7 +32,12 @@ interface SeenChanges extends AutoCloseable {
     private final Watch.Watcher watcher;
 
     ByJetcd(List<String> endpoints, long from) {
-      client = JetcdClient.connect(endpoints);
+      this(JetcdClient.connect(endpoints), from);
+    }
+
+    /** Takes over the client. */
+    ByJetcd(Client client, long from) {
+      this.client = client;
       WatchOption option = WatchOption.builder().isPrefix(true).withRevision(from).build();
       watcher =
           client

@@ -24,6 +24,11 @@ public final class Certificates {
     return made;
   }
 
+  /** Issues a certificate for a further node. */
+  public void addNode(int id) {
+    run("node", id + "=localhost");
+  }
+
   private void run(String... words) {
     List<String> command = new ArrayList<>();
     command.add(Installation.launcher("kv-server").toString());

@@ -5,20 +5,23 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.TlsConfig;
+import raftkv.proto.kv.v1.Member;
+import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusResponse;
 
 /** The nodes of one cluster, with a client that asks them for their status. Owned by one thread. */
 public final class Cluster implements AutoCloseable {
   /** Long enough for three nodes to start on a busy machine. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static final Duration QUESTION = Duration.ofMillis(500);
 
@@ -26,16 +29,26 @@ public final class Cluster implements AutoCloseable {
   public static final List<String> PATIENT_ELECTIONS =
       List.of("--election-timeout-min-ms", "1000", "--election-timeout-max-ms", "2000");
 
-  private final List<NodeProcess> nodes;
+  private final Path directory;
+  private final List<String> moreOptions;
+
+  /** The members, and the nodes that have left or are yet to join. The observer knows them all. */
+  private final List<NodeProcess> created = new ArrayList<>();
+
+  private List<NodeProcess> nodes;
   private @Nullable TlsConfig tls;
   private KvClient observer;
 
   private Cluster(Path directory, int size, List<String> moreOptions) {
+    this.directory = directory;
+    this.moreOptions = moreOptions;
     List<Integer> ports = Installation.freePorts(size);
-    nodes =
-        IntStream.rangeClosed(1, size)
-            .mapToObj(id -> new NodeProcess(id, ports, directory, moreOptions))
-            .toList();
+    for (int id = 1; id <= size; id++) {
+      List<Integer> peers = new ArrayList<>(ports);
+      int port = peers.remove(id - 1);
+      created.add(new NodeProcess(id, port, directory.resolve("node" + id), peers, moreOptions));
+    }
+    nodes = List.copyOf(created);
     observer = connect();
   }
 
@@ -67,14 +80,38 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** All nodes in the order of their ids, which start at 1. */
+  /** All members in the order of their ids, which start at 1. */
   public List<NodeProcess> nodes() {
     return nodes;
   }
 
   /** Returns the node with the id. */
   public NodeProcess node(int id) {
-    return nodes.get(id - 1);
+    return nodes.stream().filter(node -> node.id() == id).findFirst().orElseThrow();
+  }
+
+  /** Creates a node with a port and a directory of its own. It is neither started nor a member. */
+  public NodeProcess newNode(int id) {
+    int port = Installation.freePorts(1).get(0);
+    Path data = directory.resolve("node" + id + "-" + port);
+    NodeProcess node = new NodeProcess(id, port, data, List.of(), moreOptions);
+    created.add(node);
+    reconnect();
+    return node;
+  }
+
+  /** Starts a new node with {@code --join}, and expects it to become a member. */
+  public void join(NodeProcess node, String... options) {
+    node.join(endpoints(), options);
+    nodes =
+        Stream.concat(nodes.stream(), Stream.of(node))
+            .sorted(Comparator.comparingInt(NodeProcess::id))
+            .toList();
+  }
+
+  /** No longer expects the node to be a member. It keeps running. */
+  public void exclude(NodeProcess node) {
+    nodes = without(node);
   }
 
   /** Returns all nodes except one. */
@@ -100,9 +137,18 @@ public final class Cluster implements AutoCloseable {
 
   /** Gives these files to all clients that are created from now on, and to this cluster's own. */
   public void useTls(TlsConfig files) {
-    observer.close();
     tls = files;
-    observer = connect();
+    reconnect();
+  }
+
+  /** The files that clients use, or null without TLS. */
+  public @Nullable TlsConfig tls() {
+    return tls;
+  }
+
+  private void reconnect() {
+    observer.close();
+    observer = KvClient.connect(config(created.stream().map(NodeProcess::endpoint).toList()));
   }
 
   /** Creates a client that talks to one node only. The caller closes it. */
@@ -120,14 +166,19 @@ public final class Cluster implements AutoCloseable {
     if (!node.isRunning()) {
       return null;
     }
-    return observer.cluster().status(node.id() - 1, QUESTION).exceptionally(e -> null).join();
+    return observer
+        .cluster()
+        .status(created.indexOf(node), QUESTION)
+        .exceptionally(e -> null)
+        .join();
   }
 
   /**
    * Returns the hash of a node's state at an index, after waiting until the node has applied it.
    */
   public String hashAt(NodeProcess node, long index) {
-    StateHashResponse answer = observer.cluster().stateHash(node.id() - 1, index, PATIENCE).join();
+    StateHashResponse answer =
+        observer.cluster().stateHash(created.indexOf(node), index, PATIENCE).join();
     return answer.getStateHash();
   }
 
@@ -167,6 +218,39 @@ public final class Cluster implements AutoCloseable {
     return awaitLeader();
   }
 
+  /**
+   * Waits until the leader lists exactly the expected members, all as voters that count, and they
+   * are healthy. Returns the leader.
+   */
+  public NodeProcess awaitVoters() {
+    List<String> expected = nodes.stream().map(node -> node.id() + " votes").toList();
+    await("the members of " + this)
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofMillis(20))
+        .until(this::listedMembers, expected::equals);
+    return awaitHealthy();
+  }
+
+  private List<String> listedMembers() {
+    NodeProcess leader = leader();
+    if (leader == null) {
+      return List.of();
+    }
+    return observer
+        .cluster()
+        .members(created.indexOf(leader), QUESTION)
+        .thenApply(MembersResponse::getMembersList)
+        .exceptionally(silent -> List.of())
+        .join()
+        .stream()
+        .map(Cluster::describe)
+        .toList();
+  }
+
+  private static String describe(Member member) {
+    return member.getNodeId() + (member.getCounts() ? " votes" : " does not count");
+  }
+
   private static boolean follows(@Nullable StatusResponse status, long index) {
     return status != null && status.getLeaderId() != 0 && status.getAppliedIndex() >= index;
   }
@@ -192,7 +276,7 @@ public final class Cluster implements AutoCloseable {
   @Override
   public void close() {
     observer.close();
-    nodes.forEach(NodeProcess::dispose);
+    created.forEach(NodeProcess::dispose);
   }
 
   @Override

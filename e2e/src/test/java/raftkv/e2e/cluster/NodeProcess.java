@@ -12,8 +12,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +27,11 @@ public final class NodeProcess {
   private static final String HEAP = "192m";
 
   private final int id;
-  private final List<Integer> ports;
+  private final int port;
+  private final String name;
   private final Path directory;
   private final List<String> moreOptions;
+  private List<String> clusterOptions;
   private @Nullable Process process;
   private @Nullable Path otherHome;
   private List<String> programOptions = List.of();
@@ -38,13 +41,16 @@ public final class NodeProcess {
   /**
    * Creates a node without starting it.
    *
-   * @param ports the ports of all members in ascending order; node n has the n-th port
-   * @param directory holds the data directory {@code node<id>} and the console output of each run
+   * @param data the data directory; the console output of each run is written beside it
+   * @param peers the ports of the other founders
    */
-  NodeProcess(int id, List<Integer> ports, Path directory, List<String> moreOptions) {
+  NodeProcess(int id, int port, Path data, List<Integer> peers, List<String> moreOptions) {
     this.id = id;
-    this.ports = ports;
-    this.directory = directory;
+    this.port = port;
+    this.name = data.getFileName().toString();
+    this.directory = data.getParent();
+    String ports = String.join(",", peers.stream().map(String::valueOf).toList());
+    this.clusterOptions = peers.isEmpty() ? List.of() : List.of("--peers", ports);
     this.moreOptions = moreOptions;
   }
 
@@ -55,7 +61,7 @@ public final class NodeProcess {
 
   /** The node's port. */
   public int port() {
-    return ports.get(id - 1);
+    return port;
   }
 
   /** The node's address for clients. */
@@ -65,7 +71,7 @@ public final class NodeProcess {
 
   /** The node's data directory. */
   public Path dataDirectory() {
-    return directory.resolve("node" + id);
+    return directory.resolve(name);
   }
 
   /**
@@ -77,6 +83,13 @@ public final class NodeProcess {
   public void install(@Nullable Path home, String... options) {
     otherHome = home;
     programOptions = List.of(options);
+  }
+
+  /** Starts the node with {@code --join} and further options. Later starts use them too. */
+  public void join(List<String> members, String... options) {
+    clusterOptions = new ArrayList<>(List.of("--join", String.join(",", members)));
+    clusterOptions.addAll(List.of(options));
+    start();
   }
 
   /** Limits the open files and connections of the process, from the next start on. */
@@ -93,14 +106,7 @@ public final class NodeProcess {
             : otherHome.resolve("bin").resolve("kv-server");
     command.add(launcher.toString());
     command.addAll(List.of("--id", Integer.toString(id), "--port", Integer.toString(port())));
-    if (ports.size() > 1) {
-      command.add("--peers");
-      command.add(
-          ports.stream()
-              .filter(port -> port != port())
-              .map(String::valueOf)
-              .collect(Collectors.joining(",")));
-    }
+    command.addAll(clusterOptions);
     command.addAll(List.of("--data-dir", dataDirectory().toString()));
     command.addAll(moreOptions);
     command.addAll(programOptions);
@@ -218,6 +224,16 @@ public final class NodeProcess {
     return lines(consoleFile());
   }
 
+  /** Waits for a line of the last run's console output that contains all texts, and returns it. */
+  public String awaitLine(String... texts) {
+    Predicate<String> matches = line -> Stream.of(texts).allMatch(line::contains);
+    return await(this + " logs " + List.of(texts))
+        .atMost(Cluster.PATIENCE)
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> console().stream().filter(matches).findFirst(), Optional::isPresent)
+        .orElseThrow();
+  }
+
   /** Whether the latest change of role in the node's log made it leader. */
   public boolean saysLastThatItLeads() {
     String last = "";
@@ -241,7 +257,7 @@ public final class NodeProcess {
   }
 
   private Path consoleFile() {
-    return directory.resolve("node" + id + "-run" + runs + ".out");
+    return directory.resolve(name + "-run" + runs + ".out");
   }
 
   private Process running() {
@@ -251,13 +267,13 @@ public final class NodeProcess {
     return process;
   }
 
-  private void signal(String name) {
+  private void signal(String signal) {
     String pid = Long.toString(running().pid());
     try {
-      int code = new ProcessBuilder("kill", "-" + name, pid).inheritIO().start().waitFor();
+      int code = new ProcessBuilder("kill", "-" + signal, pid).inheritIO().start().waitFor();
       if (code != 0) {
         throw new AssertionError(
-            "cannot send SIG" + name + " to node " + id + ": kill exited with " + code);
+            "cannot send SIG" + signal + " to node " + id + ": kill exited with " + code);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -4,9 +4,13 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.Stream;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Cluster;
@@ -31,6 +35,8 @@ final class Load implements AutoCloseable {
   private final History history = new History();
   private final Tally tally = new Tally();
   private final List<KvClient> clients = new ArrayList<>();
+  private final List<Map<NodeProcess, KvClient>> singleNodes =
+      Stream.<Map<NodeProcess, KvClient>>generate(ConcurrentHashMap::new).limit(CLIENTS).toList();
   private final List<Thread> threads = new ArrayList<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
@@ -52,13 +58,10 @@ final class Load implements AutoCloseable {
   static Load start(Cluster cluster, String prefix, int largeValueBytes) {
     Load load = new Load();
     Keys keys = new Keys(prefix, System.nanoTime());
+    load.follow(cluster);
     for (int number = 1; number <= CLIENTS; number++) {
       KvClient own = load.opened(cluster.config(cluster.endpoints()));
-      List<KvClient> singleNodes = new ArrayList<>();
-      for (NodeProcess node : cluster.nodes()) {
-        ClientConfig config = cluster.config(List.of(node.endpoint()));
-        singleNodes.add(load.opened(config.withTimeout(SINGLE_NODE_TIMEOUT)));
-      }
+      Collection<KvClient> singleNodes = load.singleNodes.get(number - 1).values();
       var recording = new LoadClient.Recording(load.history, load.tally);
       var client =
           new LoadClient(
@@ -69,6 +72,17 @@ final class Load implements AutoCloseable {
       thread.start();
     }
     return load;
+  }
+
+  /** Sends the requests that go to a single node to the cluster's current members. */
+  void follow(Cluster cluster) {
+    for (Map<NodeProcess, KvClient> byNode : singleNodes) {
+      for (NodeProcess node : cluster.nodes()) {
+        ClientConfig config = cluster.config(List.of(node.endpoint()));
+        byNode.computeIfAbsent(node, added -> opened(config.withTimeout(SINGLE_NODE_TIMEOUT)));
+      }
+      byNode.keySet().retainAll(cluster.nodes());
+    }
   }
 
   private KvClient opened(ClientConfig config) {

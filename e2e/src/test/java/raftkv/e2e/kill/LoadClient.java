@@ -1,5 +1,6 @@
 package raftkv.e2e.kill;
 
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +38,7 @@ final class LoadClient implements Runnable {
   private final int number;
   private final Keys keys;
   private final KvClient anyNode;
-  private final List<KvClient> singleNodes;
+  private final Collection<KvClient> singleNodes;
   private final History history;
   private final Tally tally;
   private final BooleanSupplier stopping;
@@ -50,14 +51,15 @@ final class LoadClient implements Runnable {
    * Creates a client of the load.
    *
    * @param anyNode knows all nodes, and is used by this client only
-   * @param singleNodes each talks to one node, leader or not; used by this client only
+   * @param singleNodes each talks to one node, leader or not; used by this client only, and changed
+   *     by another thread when the members change
    * @param largeValueBytes the minimum size of every fourth value
    */
   LoadClient(
       int number,
       Keys keys,
       KvClient anyNode,
-      List<KvClient> singleNodes,
+      Collection<KvClient> singleNodes,
       Recording recording,
       BooleanSupplier stopping,
       int largeValueBytes) {
@@ -200,7 +202,8 @@ final class LoadClient implements Runnable {
   }
 
   private KvClient anySingleNode() {
-    return singleNodes.get(random.nextInt(singleNodes.size()));
+    List<KvClient> current = List.copyOf(singleNodes);
+    return current.get(random.nextInt(current.size()));
   }
 
   private void recordChange(String key, Call call, long from) {

@@ -1,0 +1,56 @@
+package raftkv.e2e.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs {@code kv-cli} on the current members of a cluster.
+ *
+ * @param certificate the directory with the certificate and its key; null without TLS
+ */
+public record Operator(Cluster cluster, @Nullable Path certificate) {
+  /** Long enough for an election or a node's start on a busy machine. */
+  private static final String TIMEOUT = "--timeout=60s";
+
+  private static final Duration LIMIT = Duration.ofSeconds(90);
+
+  /** For a cluster without TLS. */
+  public Operator(Cluster cluster) {
+    this(cluster, null);
+  }
+
+  /** Runs a command, whatever its outcome. */
+  public Program attempt(String... words) {
+    List<String> command = new ArrayList<>();
+    command.add(Installation.launcher("kv-cli").toString());
+    command.addAll(List.of("--endpoints=" + String.join(",", cluster.endpoints()), TIMEOUT));
+    if (certificate != null) {
+      command.add("--tls-ca=" + certificate.resolve("ca.crt"));
+      command.add("--tls-cert=" + certificate.resolve("tls.crt"));
+      command.add("--tls-key=" + certificate.resolve("tls.key"));
+    }
+    command.addAll(List.of(words));
+    return Program.run(Installation.home(), Map.of(), LIMIT, command);
+  }
+
+  /** Runs a command that must succeed, and returns its output. */
+  public String run(String... words) {
+    Program program = attempt(words);
+    assertThat(program.exitCode()).as("%s: %s", List.of(words), program.err()).isZero();
+    return program.out();
+  }
+
+  /** Removes a member and waits until the others are healthy. Its process keeps running. */
+  public String remove(NodeProcess node) {
+    String output = run("member", "remove", Integer.toString(node.id()));
+    cluster.exclude(node);
+    cluster.awaitVoters();
+    return output;
+  }
+}
