@@ -209,8 +209,11 @@ public final class Errors {
           PROPOSAL_DROPPED,
           TOO_STALE,
           TRANSFER_FAILED,
+          CHANGE_IN_PROGRESS,
           LEVEL_TOO_LOW ->
           Code.UNAVAILABLE;
+      case MEMBERS_CHANGED -> Code.ABORTED;
+      case MEMBER_EXISTS, ADDRESS_IN_USE -> Code.ALREADY_EXISTS;
       case DISK_FULL,
           STORE_FULL,
           MESSAGE_TOO_LARGE,
@@ -220,7 +223,7 @@ public final class Errors {
           Code.RESOURCE_EXHAUSTED;
       case STATE_DIVERGED, VALUE_DAMAGED -> Code.DATA_LOSS;
       case FUTURE_INDEX, COMPACTED -> Code.OUT_OF_RANGE;
-      case LEASE_NOT_FOUND, KEY_NOT_FOUND -> Code.NOT_FOUND;
+      case LEASE_NOT_FOUND, KEY_NOT_FOUND, MEMBER_NOT_FOUND -> Code.NOT_FOUND;
       case INVALID_REQUEST,
           KEY_TOO_LARGE,
           VALUE_TOO_LARGE,
@@ -232,6 +235,11 @@ public final class Errors {
           ANSWER_TOO_LARGE ->
           Code.INVALID_ARGUMENT;
       case NO_TARGET,
+          MEMBER_UNREACHABLE,
+          MEMBER_UNFIT,
+          MEMBER_NOT_CAUGHT_UP,
+          QUORUM_AT_RISK,
+          LAST_VOTER,
           LEASE_EXISTS,
           SEQ_NUM_TOO_OLD,
           SEQ_NUM_AHEAD,

@@ -2,10 +2,14 @@ package raftkv.node;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.Backup;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.LeaseRequest;
+import raftkv.node.contract.MemberList;
+import raftkv.node.contract.MemberRequest;
+import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
@@ -20,6 +24,7 @@ import raftkv.node.turn.AfterTurn;
 import raftkv.node.turn.Inbox;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Written;
 import raftkv.raft.NodeId;
@@ -95,6 +100,19 @@ final class LoopRequests implements Requests {
   public void backup(SnapshotRequest request, Consumer<Outcome<Backup>> answer) {
     inbox.submit(SMALL_BYTES, answer, () -> snapshots.backups.begin(request, answer));
   }
+
+  @Override
+  public void changeMembers(MemberRequest request, Consumer<Outcome<MemberResult>> answer) {
+    inbox.submit(SMALL_BYTES, answer, () -> answer.accept(Outcome.refused(Refusal.levelTooLow())));
+  }
+
+  @Override
+  public void listMembers(long deadlineNanos, Consumer<Outcome<MemberList>> answer) {
+    inbox.submit(SMALL_BYTES, answer, () -> answer.accept(Outcome.refused(Refusal.levelTooLow())));
+  }
+
+  @Override
+  public void onSuspension(Consumer<@Nullable Refusal> listener) {}
 
   @Override
   public void status(Consumer<NodeStatus> answer) {

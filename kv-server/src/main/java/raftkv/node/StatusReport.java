@@ -3,6 +3,7 @@ package raftkv.node;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.limits.LimitMonitor;
@@ -68,7 +69,8 @@ final class StatusReport {
         snapshots.status(),
         monitors.turns.status(),
         monitors.limits.status(),
-        monitors.values.status());
+        monitors.values.status(),
+        ConfigurationStatus.ofFounders(context.peers().size() + 1));
   }
 
   /** Raises the level of the state as soon as all programs know it. */

@@ -57,6 +57,18 @@ public record Refusal(
     VALUE_DAMAGED(Retry.UNSAID),
     NO_TARGET(Retry.UNSAID),
     TRANSFER_FAILED(Retry.AFTER_ELECTION),
+    // Membership changes.
+    MEMBERS_CHANGED(Retry.UNSAID),
+    MEMBER_NOT_FOUND(Retry.UNSAID),
+    MEMBER_EXISTS(Retry.UNSAID),
+    ADDRESS_IN_USE(Retry.UNSAID),
+    MEMBER_UNREACHABLE(Retry.UNSAID),
+    MEMBER_UNFIT(Retry.UNSAID),
+    MEMBER_NOT_CAUGHT_UP(Retry.UNSAID),
+    QUORUM_AT_RISK(Retry.UNSAID),
+    LAST_VOTER(Retry.UNSAID),
+    CHANGE_IN_PROGRESS(Retry.AFTER_ELECTION),
+
     // Sessions.
     SEQ_NUM_REUSED(Retry.UNSAID),
     SEQ_NUM_TOO_OLD(Retry.UNSAID),
@@ -109,7 +121,9 @@ public record Refusal(
     /** The result was dropped: too many responses are unread, or this node cannot load it. */
     RESPONSE_DROPPED,
     /** The process ends. */
-    STOPPING
+    STOPPING,
+    /** This node is no longer a member, so it does not receive the entry. */
+    REMOVED
   }
 
   /** A refusal without a field and details. */

@@ -11,6 +11,9 @@ import raftkv.node.contract.Backup;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.LeaseRequest;
+import raftkv.node.contract.MemberList;
+import raftkv.node.contract.MemberRequest;
+import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
@@ -64,6 +67,10 @@ final class ScriptedRequests implements Requests {
   @Nullable WriteRequest written;
   @Nullable ReadRequest read;
   @Nullable LeaseRequest lease;
+  @Nullable MemberRequest memberRequest;
+  Outcome<MemberResult> memberOutcome = Outcome.refused(Refusal.noLeader());
+  Outcome<MemberList> memberList = Outcome.refused(Refusal.noLeader());
+  final List<Consumer<@Nullable Refusal>> suspensionListeners = new ArrayList<>();
 
   private final List<BooleanSupplier> listeners = new ArrayList<>();
 
@@ -116,6 +123,22 @@ final class ScriptedRequests implements Requests {
   @Override
   public void backup(SnapshotRequest request, Consumer<Outcome<Backup>> answer) {
     answer.accept(backupOutcome);
+  }
+
+  @Override
+  public void changeMembers(MemberRequest request, Consumer<Outcome<MemberResult>> answer) {
+    memberRequest = request;
+    answer.accept(memberOutcome);
+  }
+
+  @Override
+  public void listMembers(long deadlineNanos, Consumer<Outcome<MemberList>> answer) {
+    answer.accept(memberList);
+  }
+
+  @Override
+  public void onSuspension(Consumer<@Nullable Refusal> listener) {
+    suspensionListeners.add(listener);
   }
 
   @Override

@@ -8,6 +8,7 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest.Routing;
+import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.Outcome;
@@ -144,7 +145,8 @@ class StatusTest {
                 of.digestNanos(),
                 of.upgradeDelayNanos(),
                 of.snapshots(),
-                LogPolicy.DEFAULT);
+                LogPolicy.DEFAULT,
+                JoinSettings.NONE);
     cluster.startAll();
     ClusterNode lonely = cluster.otherThan(cluster.awaitLeader());
     cluster.cutOff(lonely);

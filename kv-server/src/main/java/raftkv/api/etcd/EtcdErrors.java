@@ -57,6 +57,7 @@ enum EtcdErrors {
         .build();
   }
 
+  // Kept whole: one table, in which a missing reason fails to compile.
   /** Translates a refusal. */
   static StatusRuntimeException of(Refusal refusal) {
     return switch (refusal.reason()) {
@@ -77,6 +78,17 @@ enum EtcdErrors {
       case LEASE_EXISTS -> LEASE_EXISTS.status(refusal);
       case TOO_MANY_KEYS, ANSWER_TOO_LARGE, KEY_TOO_LARGE, VALUE_TOO_LARGE, MESSAGE_TOO_LARGE ->
           TOO_LARGE.status(refusal);
+      case MEMBERS_CHANGED,
+          MEMBER_NOT_FOUND,
+          MEMBER_EXISTS,
+          ADDRESS_IN_USE,
+          MEMBER_UNREACHABLE,
+          MEMBER_UNFIT,
+          MEMBER_NOT_CAUGHT_UP,
+          QUORUM_AT_RISK,
+          LAST_VOTER,
+          CHANGE_IN_PROGRESS ->
+          inOurWords(Code.FAILED_PRECONDITION, refusal);
       case VALUE_DAMAGED -> inOurWords(Code.DATA_LOSS, refusal);
       case RESPONSE_TOO_LARGE -> inOurWords(Code.RESOURCE_EXHAUSTED, refusal);
       case INVALID_REQUEST,

@@ -20,17 +20,19 @@ import raftkv.raft.NodeView;
  * @param condition empty if the node is healthy, else its problem: "forming: waiting for members 2,
  *     3", "no leader", "no contact with the leader", "fenced", "diverged", "stopping", "disk
  *     hangs", "disk full" or another {@link Shortage}, "store is full", "values are damaged",
- *     "waiting for a value", "recovering", "comparing its state"
+ *     "waiting for a value", "recovering", "comparing its state", or a sentence that starts with
+ *     {@link #JOINING}, {@link #REMOVED} or {@link #SUSPENDED}
  * @param fence the durable fence of this replica, or null
  * @param contactAgeNanos on the leader: the time since a majority was known to follow it; on other
  *     nodes: the time since the last message from the leader; -1 if there was none
  * @param leaders the changes of the leader that this node has seen
  * @param uptimeNanos the time since the node started
  * @param waitingRequests the number of unanswered requests
- * @param members all members in ascending order, this node included
+ * @param members all members in ascending order; this node is among them while it is one
  * @param snapshots the stored snapshots, and the log after them
  * @param turns statistics of the event loop
  * @param values the large values on disk
+ * @param configuration the latest configuration in this node's log
  */
 public record NodeStatus(
     NodeId self,
@@ -47,13 +49,33 @@ public record NodeStatus(
     SnapshotStatus snapshots,
     TurnStatus turns,
     StoreStatus store,
-    ValueStatus values) {
+    ValueStatus values,
+    ConfigurationStatus configuration) {
+
+  /** The start of the condition of a node that knows it was removed. */
+  public static final String REMOVED = "removed";
+
+  /** The start of the condition of a node that is no longer listed, but may be again. */
+  public static final String SUSPENDED = "suspended";
+
+  /** The start of the condition of a new node until it has caught up. */
+  public static final String JOINING = "joining";
 
   /** The condition of a node that serves everything except some damaged values. */
   public static final String VALUES_DAMAGED = "values are damaged";
 
   /** The condition of a node whose data has reached the cap on the index, or the quota. */
   public static final String STORE_FULL = "store is full";
+
+  /** This node's role; null while it is not a member. */
+  public @Nullable MemberRole role() {
+    for (MemberStatus member : members) {
+      if (member.node().equals(self)) {
+        return member.role();
+      }
+    }
+    return null;
+  }
 
   /** "member", or "learner" or "recovering" if the node is not a full member yet. */
   public String standing() {
@@ -94,6 +116,9 @@ public record NodeStatus(
    *     node leads
    * @param lagEntries the number of entries that the member lacks; 0 unless this node leads
    * @param counts whether the member counts towards a majority; false unless this node leads
+   * @param address from the configuration, or before the first change from this node's options
+   * @param role only the leader and the member itself can tell a wiped voter from a voter
+   * @param progress {@link MemberProgress#UNKNOWN} unless this node leads
    */
   public record MemberStatus(
       NodeId node,
@@ -101,7 +126,31 @@ public record NodeStatus(
       String linkState,
       long matchIndex,
       long lagEntries,
-      boolean counts) {}
+      boolean counts,
+      String address,
+      MemberRole role,
+      MemberProgress progress) {
+
+    /** A voter without further details. */
+    public MemberStatus(
+        NodeId node,
+        boolean isLeader,
+        String linkState,
+        long matchIndex,
+        long lagEntries,
+        boolean counts) {
+      this(
+          node,
+          isLeader,
+          linkState,
+          matchIndex,
+          lagEntries,
+          counts,
+          "",
+          MemberRole.VOTER,
+          MemberProgress.UNKNOWN);
+    }
+  }
 
   /**
    * The changes of the leader since this node started.

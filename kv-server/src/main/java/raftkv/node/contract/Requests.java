@@ -2,7 +2,9 @@ package raftkv.node.contract;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Written;
 import raftkv.raft.NodeId;
@@ -43,6 +45,22 @@ public interface Requests {
 
   /** Opens a snapshot that contains every write that was acknowledged before this call. */
   void backup(SnapshotRequest request, Consumer<Outcome<Backup>> answer);
+
+  /**
+   * Changes the membership through the leader, on this or another node, and waits until the change
+   * is committed. Its outcome follows safety rule 3.1, and repeating it is safe.
+   */
+  void changeMembers(MemberRequest request, Consumer<Outcome<MemberResult>> answer);
+
+  /** Returns the leader's view of the committed membership. The result is linearizable. */
+  void listMembers(long deadlineNanos, Consumer<Outcome<MemberList>> answer);
+
+  /**
+   * Calls the listener on the loop with a refusal when this node stops serving because it is not a
+   * member, and with null when it serves again (safety rule 13.17). Meanwhile the node refuses
+   * requests itself; the listener ends streams. It must neither block nor throw.
+   */
+  void onSuspension(Consumer<@Nullable Refusal> listener);
 
   /** Returns the status of this node. Never refused. */
   void status(Consumer<NodeStatus> answer);

@@ -5,10 +5,15 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.Backup;
+import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.LeaseRequest;
+import raftkv.node.contract.MemberList;
+import raftkv.node.contract.MemberRequest;
+import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
@@ -105,6 +110,19 @@ final class RestoringRequests implements Requests {
   public void onChange(BooleanSupplier task) {}
 
   @Override
+  public void changeMembers(MemberRequest request, Consumer<Outcome<MemberResult>> answer) {
+    refuse(answer, RECOVERING);
+  }
+
+  @Override
+  public void listMembers(long deadlineNanos, Consumer<Outcome<MemberList>> answer) {
+    refuse(answer, RECOVERING);
+  }
+
+  @Override
+  public void onSuspension(Consumer<@Nullable Refusal> listener) {}
+
+  @Override
   public void status(Consumer<NodeStatus> answer) {
     loop.execute(() -> answer.accept(status()));
   }
@@ -131,7 +149,8 @@ final class RestoringRequests implements Requests {
         new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
         new NodeStatus.TurnStatus(0, 0, 0, 0),
         NodeStatus.StoreStatus.UNKNOWN,
-        NodeStatus.ValueStatus.UNKNOWN);
+        NodeStatus.ValueStatus.UNKNOWN,
+        ConfigurationStatus.ofFounders(members.size()));
   }
 
   private NodeView view() {

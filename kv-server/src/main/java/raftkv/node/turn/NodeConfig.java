@@ -28,6 +28,7 @@ import raftkv.raft.RaftConfig;
  *     the leader raises it; until then they can be replaced by the older one
  * @param snapshots when snapshots are taken
  * @param log how much of the log is kept
+ * @param join how the node asks to become a member while its log is empty
  */
 public record NodeConfig(
     RaftConfig raft,
@@ -45,7 +46,8 @@ public record NodeConfig(
     long digestNanos,
     long upgradeDelayNanos,
     SnapshotPolicy snapshots,
-    LogPolicy log) {
+    LogPolicy log,
+    JoinSettings join) {
 
   public NodeConfig {
     Check.that(maxPeerMessages > 0 && maxPeerBytes > 0, "limits of peers' messages are positive");
@@ -58,20 +60,29 @@ public record NodeConfig(
 
   /** The same settings with another snapshot policy. */
   public NodeConfig withSnapshots(SnapshotPolicy policy) {
-    return with(upgradeDelayNanos, policy, log);
+    return with(upgradeDelayNanos, policy, log, join);
   }
 
   /** The same settings with another delay before the level of the state rises. */
   public NodeConfig withUpgradeDelay(long nanos) {
-    return with(nanos, snapshots, log);
+    return with(nanos, snapshots, log, join);
   }
 
   /** The same settings with another log policy. */
   public NodeConfig withLog(LogPolicy policy) {
-    return with(upgradeDelayNanos, snapshots, policy);
+    return with(upgradeDelayNanos, snapshots, policy, join);
   }
 
-  private NodeConfig with(long otherUpgradeDelayNanos, SnapshotPolicy policy, LogPolicy otherLog) {
+  /** The same settings for a node that joins. */
+  public NodeConfig withJoin(JoinSettings settings) {
+    return with(upgradeDelayNanos, snapshots, log, settings);
+  }
+
+  private NodeConfig with(
+      long otherUpgradeDelayNanos,
+      SnapshotPolicy policy,
+      LogPolicy otherLog,
+      JoinSettings otherJoin) {
     return new NodeConfig(
         raft,
         maxPeerMessages,
@@ -88,7 +99,8 @@ public record NodeConfig(
         digestNanos,
         otherUpgradeDelayNanos,
         policy,
-        otherLog);
+        otherLog,
+        otherJoin);
   }
 
   /** The documented defaults. */
@@ -109,6 +121,7 @@ public record NodeConfig(
         1_000_000_000L,
         600_000_000_000L,
         SnapshotPolicy.DEFAULT,
-        LogPolicy.DEFAULT);
+        LogPolicy.DEFAULT,
+        JoinSettings.NONE);
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.ports.StateHash;
@@ -104,6 +105,7 @@ class DataSafetyTest {
         new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
         new NodeStatus.TurnStatus(0, 0, 0, 0),
         new NodeStatus.StoreStatus(1_000, false, 0),
-        NodeStatus.ValueStatus.UNKNOWN);
+        NodeStatus.ValueStatus.UNKNOWN,
+        ConfigurationStatus.ofFounders(3));
   }
 }

@@ -139,7 +139,8 @@ class DiskWatchTest {
                 of.digestNanos(),
                 of.upgradeDelayNanos(),
                 of.snapshots(),
-                LogPolicy.DEFAULT);
+                LogPolicy.DEFAULT,
+                JoinSettings.NONE);
     cluster.startAll();
     ClusterNode node = cluster.awaitLeader();
     node.log.hangs = true;

@@ -46,7 +46,8 @@ class InboxTest {
             1,
             1,
             SnapshotPolicy.DEFAULT,
-            LogPolicy.DEFAULT);
+            LogPolicy.DEFAULT,
+            JoinSettings.NONE);
     return new Inbox(loop, config);
   }
 

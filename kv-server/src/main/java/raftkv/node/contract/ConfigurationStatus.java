@@ -1,0 +1,26 @@
+package raftkv.node.contract;
+
+import java.util.List;
+import raftkv.raft.NodeId;
+
+/**
+ * What a node knows about the configuration as a whole (safety rule 13.22).
+ *
+ * @param index the configuration index; 0 before the first change
+ * @param voters the number of voters, including wiped ones, since they contribute to quorum size
+ * @param spareVoters how many more voters may fail without losing the quorum; {@link #UNKNOWN}
+ *     except on the leader
+ * @param changeBlocker on the leader: why no change can be made now; otherwise empty
+ * @param removed the ids that were removed and not added again, in ascending order
+ */
+public record ConfigurationStatus(
+    long index, int voters, int spareVoters, String changeBlocker, List<NodeId> removed) {
+
+  /** The number of spare voters on a node that does not lead. */
+  public static final int UNKNOWN = -1;
+
+  /** The status of a cluster that has only ever had its founders, seen from a follower. */
+  public static ConfigurationStatus ofFounders(int voters) {
+    return new ConfigurationStatus(0, voters, UNKNOWN, "", List.of());
+  }
+}

@@ -1,0 +1,22 @@
+package raftkv.node.turn;
+
+import java.util.List;
+
+/**
+ * How a node with an empty log asks to become a member (safety rule 13.15).
+ *
+ * @param addresses where to find the cluster, as {@code host:port}; empty if the node never asks
+ * @param advertised where the other members reach this node
+ * @param replace whether to take over the id of a member that no longer responds
+ * @param replica whether to stay a learner
+ */
+public record JoinSettings(
+    List<String> addresses, String advertised, boolean replace, boolean replica) {
+
+  /** The settings of a node without {@code --join}. */
+  public static final JoinSettings NONE = new JoinSettings(List.of(), "", false, false);
+
+  public JoinSettings {
+    addresses = addresses.stream().distinct().toList();
+  }
+}
