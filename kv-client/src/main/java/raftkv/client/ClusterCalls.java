@@ -55,7 +55,18 @@ public final class ClusterCalls {
 
   /** The endpoints of this client, in the order in which they were configured. */
   public List<String> endpoints() {
-    return engine.nodes().stream().map(NodeChannel::toString).toList();
+    return engine.configured().stream().map(NodeChannel::toString).toList();
+  }
+
+  /**
+   * The configured endpoints, followed by the discovered ones that are in use. For a client with
+   * {@linkplain KvClient#connectWithDiscovery discovery}, completes once it has tried each member.
+   */
+  public CompletableFuture<List<String>> allEndpoints() {
+    Discovery discovery = engine.discovery();
+    return discovery == null
+        ? CompletableFuture.completedFuture(endpoints())
+        : discovery.endpoints();
   }
 
   /**
@@ -63,7 +74,7 @@ public final class ClusterCalls {
    */
   public CompletableFuture<StatusResponse> status(int endpoint, Duration timeout) {
     return once(
-        endpoint,
+        engine.configured().get(endpoint),
         ClusterServiceGrpc.getStatusMethod(),
         StatusRequest.getDefaultInstance(),
         timeout);
@@ -72,7 +83,7 @@ public final class ClusterCalls {
   /** The members of the cluster, as one node sees them. The leader knows most. */
   public CompletableFuture<MembersResponse> members(int endpoint, Duration timeout) {
     return once(
-        endpoint,
+        engine.configured().get(endpoint),
         ClusterServiceGrpc.getMembersMethod(),
         MembersRequest.getDefaultInstance(),
         timeout);
@@ -92,7 +103,7 @@ public final class ClusterCalls {
   public CompletableFuture<StateHashResponse> stateHash(
       int endpoint, long index, Duration timeout) {
     return once(
-        endpoint,
+        engine.configured().get(endpoint),
         ClusterServiceGrpc.getStateHashMethod(),
         StateHashRequest.newBuilder().setIndex(index).build(),
         timeout);
@@ -101,7 +112,7 @@ public final class ClusterCalls {
   /** One node's options, threads, metrics and the end of its log, by file name. */
   public CompletableFuture<DiagnoseResponse> diagnose(int endpoint, Duration timeout) {
     return once(
-        endpoint,
+        engine.configured().get(endpoint),
         ClusterServiceGrpc.getDiagnoseMethod(),
         DiagnoseRequest.getDefaultInstance(),
         timeout);
@@ -110,7 +121,7 @@ public final class ClusterCalls {
   /** Makes one node take a snapshot now. Completes when the snapshot is durable. */
   public CompletableFuture<SnapshotResponse> snapshot(int endpoint, Duration timeout) {
     return once(
-        endpoint,
+        engine.configured().get(endpoint),
         ClusterServiceGrpc.getSnapshotMethod(),
         SnapshotRequest.getDefaultInstance(),
         timeout);
@@ -127,7 +138,7 @@ public final class ClusterCalls {
    */
   public CompletableFuture<BackupResponse> backup(
       int endpoint, Duration timeout, Consumer<BackupResponse> messages) {
-    return BackupCall.start(engine.node(endpoint), timeout, messages);
+    return BackupCall.start(engine.configured().get(endpoint), timeout, messages);
   }
 
   /**
@@ -195,8 +206,8 @@ public final class ClusterCalls {
         CallStyle.UNARY);
   }
 
-  private <Q extends MessageLite, A> CompletableFuture<A> once(
-      int endpoint, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
+  static <Q extends MessageLite, A> CompletableFuture<A> once(
+      NodeChannel node, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
     CompletableFuture<A> result = new CompletableFuture<>();
     ResponseCallback<A> callback =
         new ResponseCallback<>() {
@@ -210,7 +221,7 @@ public final class ClusterCalls {
             result.completeExceptionally(exception(error));
           }
         };
-    engine.node(endpoint).call(method, message, timeout.toNanos(), callback);
+    node.call(method, message, timeout.toNanos(), callback);
     return result;
   }
 

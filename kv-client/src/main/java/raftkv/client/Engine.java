@@ -1,9 +1,10 @@
 package raftkv.client;
 
+import java.util.Objects;
 import com.google.protobuf.MessageLite;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +42,13 @@ final class Engine implements AutoCloseable {
 
   private final ClientConfig config;
   private final ClientLoop loop = new ClientLoop();
-  private final List<NodeChannel> nodes = new ArrayList<>();
+  private final @Nullable SslContext tls;
+  private final List<NodeChannel> configured;
+
+  /** The discovered endpoints, by their number in the leader map. Removed ones stay, closed. */
+  private final Map<Integer, NodeChannel> discovered = new HashMap<>();
+
+  private final @Nullable Discovery discovery;
   private final LeaderMap leaders;
   private final Questions questions;
   private final RandomGenerator random = new SplittableRandom();
@@ -54,20 +61,22 @@ final class Engine implements AutoCloseable {
 
   final KeepAlives keepAlives = new KeepAlives();
 
-  Engine(ClientConfig config) {
+  Engine(ClientConfig config, boolean discovers) {
     this.config = config;
     if (config.tls() == null) {
       NodeAddress.checkPlaintext(config.endpoints());
     }
-    SslContext tls = config.tls() == null ? null : config.tls().context();
-    for (String endpoint : config.endpoints()) {
-      nodes.add(new NodeChannel(Address.parse(endpoint), loop, tls));
-    }
-    this.leaders = new LeaderMap(nodes.stream().map(NodeChannel::toString).toList());
+    this.tls = config.tls() == null ? null : config.tls().context();
+    this.configured = config.endpoints().stream().map(this::channelTo).toList();
+    this.leaders = new LeaderMap(configured.stream().map(NodeChannel::toString).toList());
     this.questions = new Questions(config.policy());
     this.sessions = new SessionPool(this);
     this.timer = new SharedTimer(loop, this::wakePending);
     loop.schedule(Engine::warmUp, WARM_UP_DELAY_NANOS);
+    this.discovery = discovers ? new Discovery(this, configured) : null;
+    if (discovery != null) {
+      loop.execute(discovery::startRound);
+    }
   }
 
   /** Loads the classes that the first error needs, on a thread of its own, before there is one. */
@@ -97,12 +106,33 @@ final class Engine implements AutoCloseable {
     return sessions;
   }
 
+  /** The connection to an endpoint, by its number in the leader map. */
   NodeChannel node(int endpoint) {
-    return nodes.get(endpoint);
+    return endpoint < configured.size()
+        ? configured.get(endpoint)
+        : Objects.requireNonNull(discovered.get(endpoint));
   }
 
-  List<NodeChannel> nodes() {
-    return nodes;
+  List<NodeChannel> configured() {
+    return configured;
+  }
+
+  @Nullable Discovery discovery() {
+    return discovery;
+  }
+
+  NodeChannel channelTo(String address) {
+    return new NodeChannel(Address.parse(address), loop, tls);
+  }
+
+  /** Starts to send requests to a discovered member. */
+  void addEndpoint(int nodeId, NodeChannel node) {
+    discovered.put(leaders.add(nodeId, node.toString()), node);
+  }
+
+  /** Stops using a discovered member. Its requests in flight fail, and are retried elsewhere. */
+  void removeEndpoint(int nodeId) {
+    node(leaders.remove(nodeId)).close();
   }
 
   SharedTimer timer() {
@@ -204,6 +234,9 @@ final class Engine implements AutoCloseable {
   /** Learns who leads from the header of a response. */
   void learn(int endpoint, ResponseHeader header) {
     leaders.heard(endpoint);
+    if (discovery != null) {
+      discovery.onConfigurationIndex(header.getConfigurationIndex());
+    }
     if (leaders.knows(endpoint, header.getNodeId(), header.getTerm(), header.getLeaderId())) {
       return;
     }
@@ -216,8 +249,15 @@ final class Engine implements AutoCloseable {
             header.getLeaderEndpoint()));
   }
 
-  /** Learns who leads from a refusal; null if it does not say. */
-  void learn(int endpoint, @Nullable Sighting sighting) {
+  /** Learns who leads from a refusal. */
+  void learn(int endpoint, ErrorReader.ParsedError error) {
+    if (discovery != null) {
+      discovery.onConfigurationIndex(error.number("configuration_index"));
+    }
+    learn(endpoint, error.sighting());
+  }
+
+  private void learn(int endpoint, @Nullable Sighting sighting) {
     if (sighting == null || !leaders.learn(endpoint, sighting)) {
       return;
     }
@@ -266,7 +306,7 @@ final class Engine implements AutoCloseable {
     @Override
     public void onFailure(ErrorReader.ParsedError error) {
       trace(node(endpoint) + " does not know who leads: " + error.failure().text());
-      loop.executeIfOpen(() -> learn(endpoint, error.sighting()));
+      loop.executeIfOpen(() -> learn(endpoint, error));
     }
   }
 
@@ -285,7 +325,11 @@ final class Engine implements AutoCloseable {
           sessions.close();
           List.copyOf(background).forEach(Runnable::run);
           List.copyOf(pending).forEach(PendingRequest::onClosed);
-          nodes.forEach(NodeChannel::close);
+          if (discovery != null) {
+            discovery.close();
+          }
+          configured.forEach(NodeChannel::close);
+          discovered.values().forEach(NodeChannel::close);
           loop.close();
           done.complete(null);
         };

@@ -53,8 +53,12 @@ public final class KvClient implements AutoCloseable {
 
   /** A client whose blocking methods send their requests in this style. */
   KvClient(ClientConfig config, CallStyle style) {
-    engine = new Engine(config);
-    async = new AsyncKv(engine, config.asyncStyle());
+    this(new Engine(config, false), style);
+  }
+
+  private KvClient(Engine engine, CallStyle style) {
+    this.engine = engine;
+    async = new AsyncKv(engine, engine.config().asyncStyle());
     blocking = new AsyncKv(engine, style);
     cluster = new ClusterCalls(engine);
     leases = new LeaseCalls(engine);
@@ -74,6 +78,14 @@ public final class KvClient implements AutoCloseable {
   /** Creates a client with this configuration. */
   public static KvClient connect(ClientConfig config) {
     return new KvClient(config, CallStyle.UNARY);
+  }
+
+  /**
+   * Creates a client that follows membership changes. It keeps the configured endpoints, and adds
+   * each other member whose address it can reach and verify as a node of the same cluster.
+   */
+  public static KvClient connectWithDiscovery(ClientConfig config) {
+    return new KvClient(new Engine(config, true), CallStyle.UNARY);
   }
 
   /** The same requests with futures. They share this client's connections and sessions. */

@@ -32,7 +32,7 @@ import raftkv.proto.kv.v1.ResponseHeader;
  * <p>A change names the configuration on which the caller based its decision, and fails with {@link
  * KvException#MEMBERS_CHANGED} if that is no longer the current one. A request that is already
  * satisfied succeeds regardless. So the client retries a change until its timeout, and the caller
- * may repeat one whose outcome is unknown (safety rule 11.12).
+ * may repeat one whose outcome is unknown (safety rule 13.12).
  */
 public final class MemberCalls {
   private final Engine engine;

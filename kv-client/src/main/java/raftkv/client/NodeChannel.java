@@ -102,6 +102,11 @@ final class NodeChannel {
     return known;
   }
 
+  /** Runs a task, on any thread, once the present connection is lost; at once if there is none. */
+  void whenDisconnected(Runnable task) {
+    channel.notifyWhenStateChanged(ConnectivityState.READY, task);
+  }
+
   void close() {
     channel.shutdownNow();
   }

@@ -225,7 +225,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
   }
 
   private void failed(int copy, int endpoint, ErrorReader.ParsedError error) {
-    engine.learn(endpoint, error.sighting());
+    engine.learn(endpoint, error);
     if (ended) {
       return;
     }

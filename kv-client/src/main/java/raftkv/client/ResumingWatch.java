@@ -200,7 +200,7 @@ final class ResumingWatch {
   }
 
   private void onEnd(ErrorReader.ParsedError error) {
-    engine.learn(endpoint, error.sighting());
+    engine.learn(endpoint, error);
     CopyFailure why = error.failure();
     KvException failure =
         new KvException(

@@ -1,15 +1,16 @@
 package raftkv.client.session;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which of the configured endpoints leads, as far as this client knows. Endpoints are numbered in
- * the order in which they were given; {@link #NONE} stands for none.
+ * Which of the endpoints leads, as far as this client knows. Endpoints are numbered in
+ * the order in which they were given or discovered; {@link #NONE} stands for none.
  *
  * <p>A leader is named by node id and an address. The address may be a name from inside a container
  * network, so it is the last thing to be believed: first the id, learned from the answers of the
  * endpoints themselves; then an address that was configured literally; then a port that only one
- * configured endpoint has. An address that was not configured is never connected to.
+ * configured endpoint has. The address itself is never connected to.
  *
  * <p>An endpoint that let a whole deadline pass without a word is distrusted for a while: it is no
  * leader, whoever names it so, since a follower may hear it well while its connection to this
@@ -21,43 +22,91 @@ public final class LeaderMap {
   /** No endpoint. */
   public static final int NONE = -1;
 
-  private final List<String> endpoints;
+  /** The configured endpoints, then at most one discovered endpoint per node id. */
+  private final List<Endpoint> endpoints = new ArrayList<>();
 
-  /** Node id behind each endpoint; 0 until it has answered. */
-  private final int[] nodeIds;
-
-  /** How often each endpoint has answered anything. */
-  private final long[] answers;
-
-  /** Which endpoints are distrusted, and until when. */
-  private final boolean[] distrusted;
-
-  private final long[] distrustedUntilNanos;
-
+  private final int configured;
+  private int inUse;
   private long term;
   private int leader = NONE;
   private int cursor;
+
+  /** What is known of one endpoint. */
+  private static final class Endpoint {
+    String address;
+
+    /** 0 until it has answered. */
+    int nodeId;
+
+    /** How often it has answered anything. */
+    long answers;
+
+    boolean distrusted;
+    long distrustedUntilNanos;
+    boolean removed;
+
+    Endpoint(String address) {
+      this.address = address;
+    }
+  }
 
   /** Endpoints as {@code host:port}, at least one. */
   public LeaderMap(List<String> endpoints) {
     if (endpoints.isEmpty()) {
       throw new IllegalArgumentException("at least one endpoint is needed");
     }
-    this.endpoints = List.copyOf(endpoints);
-    this.nodeIds = new int[endpoints.size()];
-    this.answers = new long[endpoints.size()];
-    this.distrusted = new boolean[endpoints.size()];
-    this.distrustedUntilNanos = new long[endpoints.size()];
+    endpoints.forEach(address -> this.endpoints.add(new Endpoint(address)));
+    this.configured = endpoints.size();
+    this.inUse = configured;
   }
 
-  /** Number of endpoints. */
+  /** Number of endpoints in use. */
   public int size() {
-    return endpoints.size();
+    return inUse;
   }
 
   /** The address of an endpoint, as it was given. */
   public String address(int endpoint) {
-    return endpoints.get(endpoint);
+    return endpoints.get(endpoint).address;
+  }
+
+  /**
+   * Adds a discovered endpoint for a node that has none, and returns its number. A node always gets
+   * the same number, so the numbers that requests in flight hold never come to mean another node.
+   */
+  public int add(int nodeId, String address) {
+    int number = discoveredNumberOf(nodeId);
+    if (number == NONE) {
+      number = endpoints.size();
+      endpoints.add(new Endpoint(address));
+    }
+    Endpoint endpoint = endpoints.get(number);
+    endpoint.address = address;
+    endpoint.nodeId = nodeId;
+    endpoint.distrusted = false;
+    endpoint.removed = false;
+    inUse++;
+    // The next response names the leader again, which may be better reached here.
+    leader = NONE;
+    return number;
+  }
+
+  /** Stops using a node's discovered endpoint, and returns its number. */
+  public int remove(int nodeId) {
+    int number = discoveredNumberOf(nodeId);
+    endpoints.get(number).removed = true;
+    inUse--;
+    suspect(number);
+    return number;
+  }
+
+  private int discoveredNumberOf(int nodeId) {
+    for (int i = configured; i < endpoints.size(); i++) {
+      if (endpoints.get(i).nodeId == nodeId) {
+        return i;
+      }
+    }
+    return NONE;
   }
 
   /** The endpoint that leads, or {@link #NONE}. */
@@ -82,7 +131,9 @@ public final class LeaderMap {
 
   /** The endpoint behind this one in the order given, the first behind the last. */
   public int following(int endpoint) {
-    return (endpoint + 1) % endpoints.size();
+    int next = (endpoint + 1) % endpoints.size();
+    // Ends at 0 at the latest: configured endpoints are never removed.
+    return endpoints.get(next).removed ? following(next) : next;
   }
 
   /**
@@ -93,7 +144,7 @@ public final class LeaderMap {
   public boolean learn(int endpoint, Sighting said) {
     heard(endpoint);
     if (said.nodeId() > 0) {
-      nodeIds[endpoint] = said.nodeId();
+      endpoints.get(endpoint).nodeId = said.nodeId();
     }
     if (said.term() < term || (said.leaderId() == 0 && said.term() == term)) {
       return false;
@@ -113,8 +164,8 @@ public final class LeaderMap {
     return leader != NONE
         && saidTerm == term
         && leaderId > 0
-        && nodeIds[leader] == leaderId
-        && nodeIds[endpoint] == nodeId;
+        && endpoints.get(leader).nodeId == leaderId
+        && endpoints.get(endpoint).nodeId == nodeId;
   }
 
   /**
@@ -133,13 +184,13 @@ public final class LeaderMap {
 
   /** An endpoint has answered, whatever it said: it is to be trusted again. */
   public void heard(int endpoint) {
-    answers[endpoint]++;
-    distrusted[endpoint] = false;
+    endpoints.get(endpoint).answers++;
+    endpoints.get(endpoint).distrusted = false;
   }
 
   /** How often an endpoint has answered anything. */
   public long answersOf(int endpoint) {
-    return answers[endpoint];
+    return endpoints.get(endpoint).answers;
   }
 
   /**
@@ -148,39 +199,48 @@ public final class LeaderMap {
    */
   public void distrust(int endpoint, long untilNanos) {
     suspect(endpoint);
-    distrusted[endpoint] = true;
-    distrustedUntilNanos[endpoint] = untilNanos;
+    endpoints.get(endpoint).distrusted = true;
+    endpoints.get(endpoint).distrustedUntilNanos = untilNanos;
   }
 
   /** Time has passed: distrust that has lasted long enough ends. */
   public void forgive(long nowNanos) {
-    for (int i = 0; i < distrusted.length; i++) {
-      distrusted[i] &= nowNanos - distrustedUntilNanos[i] < 0;
+    for (Endpoint endpoint : endpoints) {
+      endpoint.distrusted &= nowNanos - endpoint.distrustedUntilNanos < 0;
     }
   }
 
   private int trusted(int endpoint) {
-    return endpoint != NONE && distrusted[endpoint] ? NONE : endpoint;
+    return endpoint != NONE && endpoints.get(endpoint).distrusted ? NONE : endpoint;
   }
 
   private int endpointOf(int nodeId, String address) {
     if (nodeId == 0) {
       return NONE;
     }
-    for (int i = 0; i < nodeIds.length; i++) {
-      if (nodeIds[i] == nodeId) {
+    // A node has a discovered endpoint only while no configured one reaches it.
+    int discovered = discoveredNumberOf(nodeId);
+    if (discovered != NONE && !endpoints.get(discovered).removed) {
+      return discovered;
+    }
+    for (int i = 0; i < configured; i++) {
+      if (endpoints.get(i).nodeId == nodeId) {
         return i;
       }
     }
-    int literal = endpoints.indexOf(address);
-    return literal >= 0 ? literal : onlyEndpointWithPortOf(address);
+    for (int i = 0; i < configured; i++) {
+      if (address(i).equals(address)) {
+        return i;
+      }
+    }
+    return onlyEndpointWithPortOf(address);
   }
 
   private int onlyEndpointWithPortOf(String address) {
     String port = portOf(address);
     int found = NONE;
-    for (int i = 0; i < endpoints.size(); i++) {
-      if (port.isEmpty() || nodeIds[i] != 0 || !portOf(endpoints.get(i)).equals(port)) {
+    for (int i = 0; i < configured; i++) {
+      if (port.isEmpty() || endpoints.get(i).nodeId != 0 || !portOf(address(i)).equals(port)) {
         continue;
       }
       if (found != NONE) {

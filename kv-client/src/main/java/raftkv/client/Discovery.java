@@ -1,0 +1,235 @@
+package raftkv.client;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import raftkv.proto.kv.v1.ClusterServiceGrpc;
+import raftkv.proto.kv.v1.Member;
+import raftkv.proto.kv.v1.MembersRequest;
+import raftkv.proto.kv.v1.MembersResponse;
+import raftkv.proto.kv.v1.ResponseHeader;
+
+/**
+ * Adds the members that no configured endpoint reaches to the client's endpoints (safety rule
+ * 13.19). It works in rounds, one at a time:
+ *
+ * <ol>
+ *   <li>Request the member list from every endpoint in use, and keep the newest.
+ *   <li>Drop the discovered endpoints that it no longer lists, or that are no longer needed.
+ *   <li>Connect to each member that did not respond. Use the connection if the node there has the
+ *       expected cluster id and node id.
+ * </ol>
+ *
+ * <p>A round runs at the start and when the configuration index rises, and is repeated with backoff
+ * while a member is missing. That check holds for one connection only: by the time the client
+ * reconnects, the address may belong to another cluster. Owned by the loop.
+ */
+final class Discovery {
+  /** Long enough for a process's first TLS handshake. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
+
+  private static final long MIN_PAUSE_NANOS = 100_000_000L;
+  private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
+
+  private final Engine engine;
+  private final List<NodeChannel> configured;
+
+  /** The verified connections, by node id. */
+  private final Map<Integer, NodeChannel> discovered = new TreeMap<>();
+
+  /** The connections that this round is verifying. */
+  private final List<NodeChannel> candidates = new ArrayList<>();
+
+  private final CompletableFuture<Void> firstRound = new CompletableFuture<>();
+  private volatile List<String> endpoints;
+
+  /** The cluster of the first configured endpoint that named one. */
+  private String clusterId = "";
+
+  private MembersResponse newest = MembersResponse.getDefaultInstance();
+  private long highestIndex;
+  private long pauseNanos = MIN_PAUSE_NANOS;
+  private Runnable cancelTimer = () -> {};
+  private boolean inRound;
+
+  Discovery(Engine engine, List<NodeChannel> configured) {
+    this.engine = engine;
+    this.configured = configured;
+    this.endpoints = addresses();
+  }
+
+  /** The endpoints in use, as soon as the first round has ended. Thread-safe. */
+  CompletableFuture<List<String>> endpoints() {
+    return firstRound.thenApply(ended -> endpoints);
+  }
+
+  /** Notes the configuration index in a response or an error. */
+  void onConfigurationIndex(long index) {
+    if (index > highestIndex) {
+      highestIndex = index;
+      pauseNanos = MIN_PAUSE_NANOS;
+      startRound();
+    }
+  }
+
+  void startRound() {
+    if (inRound || !engine.loop().isOpen()) {
+      return;
+    }
+    inRound = true;
+    cancelTimer.run();
+    List<NodeChannel> nodes = new ArrayList<>(configured);
+    nodes.addAll(discovered.values());
+    Map<NodeChannel, CompletableFuture<MembersResponse>> responses = new LinkedHashMap<>();
+    nodes.forEach(node -> responses.put(node, requestMembers(node)));
+    whenAllEnd(List.copyOf(responses.values()), () -> onLists(responses));
+  }
+
+  private void onLists(Map<NodeChannel, CompletableFuture<MembersResponse>> responses) {
+    responses.values().removeIf(CompletableFuture::isCompletedExceptionally);
+    List<MembersResponse> lists = responses.values().stream().map(CompletableFuture::join).toList();
+    keepNewest(lists);
+    Map<Integer, String> needed = new TreeMap<>();
+    newest.getMembersList().forEach(member -> needed.put(member.getNodeId(), member.getEndpoint()));
+    for (NodeChannel node : configured) {
+      CompletableFuture<MembersResponse> response = responses.get(node);
+      if (response != null && isFromCurrentMember(response.join())) {
+        needed.remove(response.join().getHeader().getNodeId());
+      }
+    }
+    for (int id : List.copyOf(discovered.keySet())) {
+      if (!String.valueOf(discovered.get(id)).equals(needed.get(id))) {
+        drop(id);
+      }
+    }
+    List<CompletableFuture<?>> checks = new ArrayList<>();
+    needed.forEach((id, address) -> checks.add(connect(id, address)));
+    whenAllEnd(checks, () -> endRound(discovered.keySet().containsAll(needed.keySet())));
+  }
+
+  private void keepNewest(List<MembersResponse> lists) {
+    for (MembersResponse list : lists) {
+      if (clusterId.isEmpty()) {
+        clusterId = list.getHeader().getClusterId();
+      }
+    }
+    lists.stream()
+        .filter(list -> isOwnCluster(list.getHeader()))
+        .filter(list -> list.getConfigurationIndex() >= newest.getConfigurationIndex())
+        .max(Comparator.comparingLong(MembersResponse::getConfigurationIndex))
+        .ifPresent(list -> newest = list);
+  }
+
+  private boolean isOwnCluster(ResponseHeader header) {
+    return !clusterId.isEmpty() && header.getClusterId().equals(clusterId);
+  }
+
+  /** A node that was removed or replaced still responds under its id, but from an older list. */
+  private boolean isFromCurrentMember(MembersResponse response) {
+    int id = response.getHeader().getNodeId();
+    return isOwnCluster(response.getHeader())
+        && (response.getConfigurationIndex() == newest.getConfigurationIndex()
+            || addressIn(response, id).equals(addressIn(newest, id)));
+  }
+
+  private static String addressIn(MembersResponse list, int id) {
+    return list.getMembersList().stream()
+        .filter(member -> member.getNodeId() == id)
+        .map(Member::getEndpoint)
+        .findAny()
+        .orElse("");
+  }
+
+  /** Verifies a member's address, unless it is in use already. */
+  private CompletableFuture<?> connect(int id, String address) {
+    if (discovered.containsKey(id) || endpoints.contains(address)) {
+      return CompletableFuture.completedFuture(address);
+    }
+    NodeChannel node;
+    try {
+      node = engine.channelTo(address);
+    } catch (IllegalArgumentException malformed) {
+      return CompletableFuture.failedFuture(malformed);
+    }
+    candidates.add(node);
+    return requestMembers(node)
+        .thenAcceptAsync(
+            response -> verify(id, node, response.getHeader()), engine.loop()::executeIfOpen);
+  }
+
+  private void verify(int id, NodeChannel node, ResponseHeader header) {
+    if (!isOwnCluster(header) || header.getNodeId() != id) {
+      engine.trace(node + " is not node " + id + " of this cluster: not used");
+      return;
+    }
+    engine.trace("discovered node " + id + " at " + node);
+    candidates.remove(node);
+    discovered.put(id, node);
+    endpoints = addresses();
+    engine.addEndpoint(id, node);
+    node.whenDisconnected(() -> engine.loop().executeIfOpen(() -> onDisconnected(id, node)));
+  }
+
+  private void onDisconnected(int id, NodeChannel node) {
+    if (discovered.get(id) == node) {
+      drop(id);
+      pauseNanos = MIN_PAUSE_NANOS;
+      scheduleRound();
+    }
+  }
+
+  private void drop(int id) {
+    engine.trace("node " + id + " at " + discovered.remove(id) + " is no longer used");
+    endpoints = addresses();
+    engine.removeEndpoint(id);
+  }
+
+  private void endRound(boolean allReached) {
+    inRound = false;
+    closeCandidates();
+    if (!allReached || clusterId.isEmpty() || newest.getConfigurationIndex() < highestIndex) {
+      scheduleRound();
+    }
+    firstRound.complete(null);
+  }
+
+  private void scheduleRound() {
+    cancelTimer.run();
+    cancelTimer = engine.loop().schedule(this::startRound, pauseNanos);
+    pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE_NANOS);
+  }
+
+  /** Ends the round in flight. The engine closes the connections that are in use. */
+  void close() {
+    closeCandidates();
+    firstRound.complete(null);
+  }
+
+  private void closeCandidates() {
+    candidates.forEach(NodeChannel::close);
+    candidates.clear();
+  }
+
+  private List<String> addresses() {
+    List<String> all = new ArrayList<>();
+    configured.forEach(node -> all.add(node.toString()));
+    discovered.values().forEach(node -> all.add(node.toString()));
+    return List.copyOf(all);
+  }
+
+  private static CompletableFuture<MembersResponse> requestMembers(NodeChannel node) {
+    return ClusterCalls.once(
+        node, ClusterServiceGrpc.getMembersMethod(), MembersRequest.getDefaultInstance(), TIMEOUT);
+  }
+
+  private void whenAllEnd(List<? extends CompletableFuture<?>> futures, Runnable then) {
+    var unused =
+        CompletableFuture.allOf(futures.toArray(new CompletableFuture<?>[0]))
+            .whenComplete((done, failure) -> engine.loop().executeIfOpen(then));
+  }
+}
