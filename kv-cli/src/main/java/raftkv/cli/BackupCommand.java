@@ -14,6 +14,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.UsageError;
 
 /** Writes a copy of the whole state to a file. */
 @Command(

@@ -2,6 +2,8 @@ package raftkv.cli;
 
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Futures;
+import raftkv.cli.common.RemainingTime;
 import raftkv.client.KvClient;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;

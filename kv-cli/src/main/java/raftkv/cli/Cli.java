@@ -14,6 +14,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.UsageError;
 import raftkv.client.KvException;
 
 /**

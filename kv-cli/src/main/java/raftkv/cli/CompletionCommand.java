@@ -8,6 +8,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import raftkv.cli.common.ExitCode;
 
 /** Prints a script that completes commands and options in a shell. */
 @Command(

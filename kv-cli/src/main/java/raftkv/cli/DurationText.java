@@ -6,6 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
+import raftkv.cli.common.UsageError;
 
 /** Parses durations: 5 and 5s are seconds; 500ms, 0.5s, 1m, 1h30m and 7d are valid too. */
 final class DurationText implements CommandLine.ITypeConverter<Duration> {

@@ -15,6 +15,7 @@ import org.jline.reader.UserInterruptException;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Futures;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;

@@ -10,6 +10,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Json;
 import raftkv.client.Election;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;

@@ -2,6 +2,7 @@ package raftkv.cli;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import raftkv.cli.common.UsageError;
 
 /**
  * Escapes characters that would break a line or control a terminal: {@code \t \n \r \s} (space)

@@ -8,6 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.ExitCode;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;

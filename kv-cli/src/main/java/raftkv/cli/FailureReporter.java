@@ -3,6 +3,8 @@ package raftkv.cli;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Json;
 import raftkv.client.KvException;
 import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;

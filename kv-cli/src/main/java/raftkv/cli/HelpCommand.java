@@ -7,6 +7,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.UsageError;
 
 /** Shows the same as --help. */
 @Command(name = "help", description = "Show the help of a command, as COMMAND --help does.")

@@ -9,6 +9,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Futures;
 import raftkv.client.ClusterCalls;
 import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.GetLimitsResponse;

@@ -4,6 +4,8 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import raftkv.cli.common.Json;
+import raftkv.cli.common.Table;
 import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.Usage;
 import raftkv.units.ByteSizes;

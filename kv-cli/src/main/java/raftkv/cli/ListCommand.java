@@ -8,6 +8,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.UsageError;
 import raftkv.client.KeyRange;
 import raftkv.client.KvEntry;
 import raftkv.client.ListPage;

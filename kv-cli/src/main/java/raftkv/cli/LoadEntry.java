@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.UsageError;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
 

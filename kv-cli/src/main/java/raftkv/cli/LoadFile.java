@@ -13,6 +13,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.UsageError;
 
 /**
  * A file of entries. It is read twice: first to check all lines, then to send them. Input that can

@@ -5,6 +5,7 @@ import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.UsageError;
 
 /**
  * The session in which a file is loaded. A later load with the same identity continues an

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.UsageError;
 import raftkv.client.AsyncKv;
 import raftkv.client.KvException;
 import raftkv.client.PutResult;

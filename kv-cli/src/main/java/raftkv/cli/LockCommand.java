@@ -9,6 +9,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Json;
 import raftkv.client.Lock;
 import raftkv.client.Turn;
 

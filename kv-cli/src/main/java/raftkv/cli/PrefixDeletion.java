@@ -2,6 +2,7 @@ package raftkv.cli;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Futures;
 import raftkv.client.DeletedKeys;
 import raftkv.client.KeyRange;
 import raftkv.client.KvEntry;

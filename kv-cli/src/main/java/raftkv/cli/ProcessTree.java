@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import raftkv.cli.common.RemainingTime;
 
 /**
  * A child process and its descendants. A process that outlives its parent is no longer a

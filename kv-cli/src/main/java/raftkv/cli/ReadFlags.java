@@ -1,6 +1,7 @@
 package raftkv.cli;
 
 import picocli.CommandLine.Option;
+import raftkv.cli.common.UsageError;
 import raftkv.client.ReadMode;
 
 /** The options that all reads share. */

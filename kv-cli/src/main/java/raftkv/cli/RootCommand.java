@@ -13,6 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import raftkv.address.NodeAddress;
+import raftkv.cli.common.UsageError;
 import raftkv.client.CallStyle;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;

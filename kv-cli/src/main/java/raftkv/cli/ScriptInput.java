@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.UsageError;
 
 /** Lines from a pipe or a file. The writer of a pipe may wait for each result. */
 final class ScriptInput implements ShellInput {

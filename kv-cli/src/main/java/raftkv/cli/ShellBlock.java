@@ -7,6 +7,8 @@ import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.UsageError;
 
 /** The stdin of a command in the shell: the lines up to an empty one, read on first use. */
 final class ShellBlock extends InputStream {

@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Json;
+import raftkv.cli.common.RemainingTime;
+import raftkv.cli.common.Table;
 import raftkv.client.ClusterCalls;
 import raftkv.proto.kv.v1.MembersResponse;
 

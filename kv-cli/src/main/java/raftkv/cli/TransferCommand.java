@@ -6,6 +6,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Futures;
+import raftkv.cli.common.Json;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 
 /** Transfers the leadership. */

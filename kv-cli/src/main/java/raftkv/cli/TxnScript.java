@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import raftkv.cli.common.UsageError;
 import raftkv.client.Compare;
 import raftkv.client.Compare.Property;
 import raftkv.client.Compare.Relation;

@@ -7,6 +7,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.UsageError;
 import raftkv.client.KvValue;
 
 /** Decodes UTF-8, and refuses files in other Unicode encodings. */

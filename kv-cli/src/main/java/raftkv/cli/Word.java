@@ -2,6 +2,7 @@ package raftkv.cli;
 
 import java.util.ArrayList;
 import java.util.List;
+import raftkv.cli.common.UsageError;
 
 /**
  * A word of a line, as transactions and the shell read them.

@@ -2,6 +2,7 @@ package raftkv.cli;
 
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
+import raftkv.cli.common.UsageError;
 import raftkv.client.AnsweredBy;
 import raftkv.client.WriteOptions;
 import raftkv.client.session.RequestId;

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
+import raftkv.cli.common.ExitCode;
 import raftkv.client.fake.Treatment;
 import raftkv.proto.kv.v1.Consistency;
 import raftkv.proto.kv.v1.Entry;

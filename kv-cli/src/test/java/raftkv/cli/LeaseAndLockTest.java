@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.cli.CallFixture.Call;
+import raftkv.cli.common.ExitCode;
 import raftkv.client.KvClient;
 import raftkv.client.KvValue;
 import raftkv.client.Lock;

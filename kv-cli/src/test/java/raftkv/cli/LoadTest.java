@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
+import raftkv.cli.common.ExitCode;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
 import raftkv.proto.kv.v1.Entry;

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
+import raftkv.cli.common.ExitCode;
 import raftkv.proto.kv.v1.ListRequest;
 
 /** Output that cannot be written, and unexpected exceptions. */

@@ -18,8 +18,7 @@ import raftkv.client.session.RetryPolicy;
  *
  * @param endpoints addresses of the nodes, {@code host:port} each, at least one. Without
  *     {@linkplain KvClient#connectWithDiscovery discovery} the client connects to no other address,
- *     so name all nodes. An item may hold several, separated by
- *     commas
+ *     so name all nodes. An item may hold several, separated by commas
  * @param timeout for a request as a whole, with all its retries
  * @param maxInFlight most writes that are sent and not answered. Above 128, the default window of a
  *     session, the client opens several sessions

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which of the endpoints leads, as far as this client knows. Endpoints are numbered in
- * the order in which they were given or discovered; {@link #NONE} stands for none.
+ * Which of the endpoints leads, as far as this client knows. Endpoints are numbered in the order in
+ * which they were given or discovered; {@link #NONE} stands for none.
  *
  * <p>A leader is named by node id and an address. The address may be a name from inside a container
  * network, so it is the last thing to be believed: first the id, learned from the answers of the

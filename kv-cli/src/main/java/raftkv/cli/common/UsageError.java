@@ -1,10 +1,10 @@
-package raftkv.cli;
+package raftkv.cli.common;
 
 /** An error of the user, such as conflicting options. The sentence is shown to the user. */
-final class UsageError extends RuntimeException {
+public final class UsageError extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  UsageError(String sentence) {
+  public UsageError(String sentence) {
     super(sentence);
   }
 }

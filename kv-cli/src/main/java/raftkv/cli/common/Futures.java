@@ -1,4 +1,4 @@
-package raftkv.cli;
+package raftkv.cli.common;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.KvException;
 
 /** Waits for the answer to a request. */
-final class Futures {
+public final class Futures {
   private Futures() {}
 
   /**
@@ -18,7 +18,7 @@ final class Futures {
    *
    * @throws KvException if the request failed
    */
-  static <A> A on(CompletableFuture<A> future) {
+  public static <A> A on(CompletableFuture<A> future) {
     try {
       return future.join();
     } catch (CompletionException failed) {
@@ -30,7 +30,7 @@ final class Futures {
   }
 
   /** Returns the answer, or null if the request failed. */
-  static <A> @Nullable A orNull(CompletableFuture<A> future) {
+  public static <A> @Nullable A orNull(CompletableFuture<A> future) {
     try {
       return on(future);
     } catch (KvException noAnswer) {
@@ -39,7 +39,8 @@ final class Futures {
   }
 
   /** Waits until the future completes in any way, or the time is up. */
-  static void await(CompletableFuture<?> future, Duration limit) throws InterruptedException {
+  public static void await(CompletableFuture<?> future, Duration limit)
+      throws InterruptedException {
     try {
       future.get(limit.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException notSuccessful) {

@@ -1,4 +1,4 @@
-package raftkv.cli;
+package raftkv.cli.common;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -7,10 +7,10 @@ import org.jspecify.annotations.Nullable;
  * Builds a JSON object on one line. Members keep their order. Unlike Gson's writer, it escapes DEL
  * and the C1 controls, which a terminal would interpret.
  */
-final class Json {
+public final class Json {
   private final StringBuilder text = new StringBuilder("{");
 
-  Json with(String name, @Nullable String value) {
+  public Json with(String name, @Nullable String value) {
     name(name);
     if (value == null) {
       text.append("null");
@@ -20,19 +20,19 @@ final class Json {
     return this;
   }
 
-  Json with(String name, long value) {
+  public Json with(String name, long value) {
     name(name);
     text.append(value);
     return this;
   }
 
-  Json with(String name, boolean value) {
+  public Json with(String name, boolean value) {
     name(name);
     text.append(value);
     return this;
   }
 
-  Json with(String name, List<Json> values) {
+  public Json with(String name, List<Json> values) {
     name(name);
     text.append('[');
     String separator = "";
@@ -44,7 +44,7 @@ final class Json {
     return this;
   }
 
-  Json with(String name, Json value) {
+  public Json with(String name, Json value) {
     name(name);
     text.append(value);
     return this;

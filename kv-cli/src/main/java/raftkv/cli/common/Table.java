@@ -1,17 +1,17 @@
-package raftkv.cli;
+package raftkv.cli.common;
 
 import java.util.ArrayList;
 import java.util.List;
 
 /** A text table. Each column is as wide as its widest cell. */
-final class Table {
+public final class Table {
   private final List<String[]> rows = new ArrayList<>();
 
-  Table(String... titles) {
+  public Table(String... titles) {
     rows.add(titles);
   }
 
-  Table row(String... cells) {
+  public Table row(String... cells) {
     rows.add(cells);
     return this;
   }
