@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import raftkv.raft.Admission;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
+import raftkv.raft.Roster;
 import raftkv.raft.Settings;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvCommand;
@@ -21,6 +22,7 @@ final class EntryDescription {
         case COMMAND -> command(CommandCodec.decode(entry.body()));
         case SETTINGS -> settings(Settings.decode(entry.body()));
         case ADMIT -> admission(Admission.decode(entry.body()));
+        case CONFIG -> "members " + Roster.decode(entry.body()).members();
         case MEMBERS -> "a change of members, which this version does not know";
       };
     } catch (IllegalArgumentException malformed) {

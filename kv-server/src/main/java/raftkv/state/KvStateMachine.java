@@ -470,7 +470,7 @@ public final class KvStateMachine implements StateMachine {
       case COMMAND -> applyCommand(entry);
       case SETTINGS -> applySettings(Settings.decode(entry.body()));
       case ADMIT -> applyAdmission(Admission.decode(entry.body()));
-      case MEMBERS ->
+      case MEMBERS, CONFIG ->
           throw new StorageFailure(
               ExitCode.NEWER_FORMAT,
               "entry " + entry + ": changes of membership are not known to this version");

@@ -1,98 +1,131 @@
 package raftkv.raft;
 
-import java.util.SortedMap;
-import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
- * How a leader admits a peer whose data is new (safety rule 5.4). The peer follows like any other.
- * Once it has caught up, the leader appends an ADMIT entry that names its incarnation.
- *
- * <p>A peer has caught up when it reaches, within an election timeout, the commit index of the time
- * when its lap began (thesis §4.2.1). Under steady load a peer never has every entry, but its laps
- * get shorter. On a slow disk a lap may never get that short. Then it is enough that a lap took no
- * less time than the one before.
+ * How a leader promotes a learner, and readmits a voter whose data is new (safety rules 5.4, 13.7).
+ * The peer follows without counting. Once no {@link Obstacle} is left, the leader appends an ADMIT
+ * entry that names the peer's incarnation.
  */
 final class AdmissionRules {
-  /**
-   * The current lap of a peer.
-   *
-   * @param previousNanos how long the lap before it took; {@code Long.MAX_VALUE} in the first lap
-   */
-  private record Lap(
-      Incarnation incarnation, long targetIndex, long sinceNanos, long previousNanos) {}
-
   private final RaftNode node;
-  private final SortedMap<NodeId, Lap> laps = new TreeMap<>();
+  private final Leader leader;
+  private final Followers followers;
 
-  AdmissionRules(RaftNode node) {
+  AdmissionRules(RaftNode node, Leader leader, Followers followers) {
     this.node = node;
+    this.leader = leader;
+    this.followers = followers;
   }
 
-  /** Handles an answer of a peer, and admits the peer if it is time for that. */
-  void onReply(Progress progress, long firstIndexOfTerm) {
-    VoterIdentity identity = progress.identity();
-    if (identity == null || !needsName(progress.peer, identity)) {
-      laps.remove(progress.peer);
+  /** Handles a response of a peer, and admits the peer if it is time for that. */
+  void onReply(Progress progress) {
+    if (!isUnnamed(progress)) {
+      progress.catchUp.reset();
       return;
     }
-    if (hasCaughtUp(progress, identity.incarnation()) && mayName(firstIndexOfTerm)) {
-      laps.remove(progress.peer);
+    if (progress.state() == Progress.State.REPLICATE) {
+      progress.catchUp.onReply(progress.matchIndex(), node.commitIndex(), node.now(), lapNanos());
+    }
+    if (!membership().isReplica(progress.peer) && obstacle(progress) == null) {
+      VoterIdentity identity = Check.present(progress.identity(), "the peer has responded");
       Admission admission = new Admission(progress.peer, identity.incarnation());
-      node.appendOwn(EntryKind.ADMIT, admission.encode());
+      leader.appendChange(EntryKind.ADMIT, admission.encode());
       node.notice(new Notice.Admitting(admission.node(), admission.incarnation()));
     }
   }
 
   /**
-   * Whether the peer waits for admission, because the log names another incarnation of it.
-   *
-   * <p>A peer that says it is admitted was named once itself. It runs on an older volume and does
-   * not know that yet. It is not admitted here, because it would count before its ADMIT is
-   * committed. It will draw a new incarnation (safety rule 5.1).
+   * What keeps that peer from being admitted now. Null if nothing does, or if it needs no
+   * admission. For a replica, what would keep it from being promoted on request.
    */
-  private boolean needsName(NodeId peer, VoterIdentity identity) {
-    Membership membership = node.stable().votingRules().membership();
-    Membership.Named named = membership == null ? null : membership.named(peer);
-    return named != null
-        && !named.incarnation().equals(identity.incarnation())
-        && !identity.admitted();
+  @Nullable Obstacle obstacle(Progress progress) {
+    if (!isUnnamed(progress)) {
+      return null;
+    }
+    Obstacle own = obstacleAt(progress);
+    if (own != null) {
+      return own;
+    }
+    if (!leader.mayChangeMembers()) {
+      return Obstacle.CHANGE_IN_PROGRESS;
+    }
+    if (!followers.rollCallWith(progress.peer).hasMajority()) {
+      return Obstacle.NO_QUORUM;
+    }
+    return awaitsSecondLearner(progress) ? Obstacle.AWAITS_SECOND_LEARNER : null;
   }
 
-  private boolean hasCaughtUp(Progress progress, Incarnation incarnation) {
-    if (progress.state() != Progress.State.REPLICATE) {
-      return false;
+  /** Whether the peer is a learner, or a voter for which the log names another incarnation. */
+  private boolean isUnnamed(Progress progress) {
+    VoterIdentity identity = progress.identity();
+    if (!progress.isVoter()) {
+      return !progress.isDeparting();
     }
-    Lap lap = laps.get(progress.peer);
-    if (lap == null || !lap.incarnation().equals(incarnation)) {
-      lap = begin(progress.peer, incarnation, Long.MAX_VALUE);
-    }
-    if (progress.matchIndex() < lap.targetIndex()) {
-      return false;
-    }
-    long took = node.now() - lap.sinceNanos();
-    boolean hasCaughtUp =
-        took <= node.config().elections().timeoutMinNanos()
-            || took >= lap.previousNanos()
-            || progress.matchIndex() >= node.commitIndex();
-    if (!hasCaughtUp) {
-      begin(progress.peer, incarnation, took);
-    }
-    return hasCaughtUp;
-  }
-
-  private Lap begin(NodeId peer, Incarnation incarnation, long previousNanos) {
-    Lap lap = new Lap(incarnation, node.commitIndex(), node.now(), previousNanos);
-    laps.put(peer, lap);
-    return lap;
+    return identity != null && !membership().names(progress.peer, identity.incarnation());
   }
 
   /**
-   * Whether an ADMIT may be appended now. The first entry of the term must be committed, and with
-   * it all earlier ones, and no other ADMIT may be uncommitted. So two changes never overlap.
+   * The obstacle that lies with the peer itself, or null.
+   *
+   * <p>A peer that says it is admitted was named once. It runs on an older volume and does not know
+   * that yet. It is not admitted here, because it would count before its ADMIT is committed. It
+   * will draw a new incarnation (safety rule 5.1).
    */
-  private boolean mayName(long firstIndexOfTerm) {
-    long commit = node.commitIndex();
-    return commit >= firstIndexOfTerm
-        && !node.stable().votingRules().changesBetween(commit, node.log().lastIndex());
+  @Nullable Obstacle obstacleAt(Progress progress) {
+    VoterIdentity identity = progress.identity();
+    if (identity == null || progress.silenceNanos(node.now()) >= node.longestTimeoutNanos()) {
+      return Obstacle.SILENT;
+    }
+    String recorded = membership().address(progress.peer);
+    if (recorded != null && !recorded.equals(node.addressReached(progress.peer))) {
+      return Obstacle.WRONG_ADDRESS;
+    }
+    if (identity.admitted()) {
+      return Obstacle.OLD_VOLUME;
+    }
+    if (progress.state() != Progress.State.REPLICATE
+        || !progress.catchUp.isDone(progress.matchIndex(), node.now(), lapNanos())) {
+      return Obstacle.CATCHING_UP;
+    }
+    return progress.abilities().mayLead() ? null : Obstacle.UNHEALTHY;
+  }
+
+  /**
+   * Whether this promotion should wait for that of another learner. An even number of voters needs
+   * a larger majority and tolerates no more failures, so it should be passed quickly.
+   */
+  private boolean awaitsSecondLearner(Progress first) {
+    boolean becomesEven = !first.isVoter() && membership().members().size() % 2 == 1;
+    if (!becomesEven || !awaitsPromotion(first)) {
+      return false;
+    }
+    boolean isExpected = false;
+    for (Progress other : followers.all()) {
+      if (other.peer.equals(first.peer) || !awaitsPromotion(other)) {
+        continue;
+      }
+      Obstacle obstacle = obstacleAt(other);
+      if (obstacle == null) {
+        return false;
+      }
+      isExpected |=
+          obstacle == Obstacle.SILENT
+              ? other.silenceNanos(node.now()) < Followers.PATIENCE_NANOS
+              : obstacle == Obstacle.CATCHING_UP;
+    }
+    return isExpected;
+  }
+
+  private boolean awaitsPromotion(Progress progress) {
+    return !progress.isVoter() && !progress.isDeparting() && !membership().isReplica(progress.peer);
+  }
+
+  private long lapNanos() {
+    return node.config().elections().timeoutMinNanos();
+  }
+
+  private Membership membership() {
+    return leader.membership();
   }
 }

@@ -1,5 +1,7 @@
 package raftkv.raft;
 
+import java.nio.charset.StandardCharsets;
+
 /**
  * Reads the binary bodies of entries. Throws {@link MalformedBody} if a body is too short or too
  * long.
@@ -36,6 +38,14 @@ final class BytesReader {
       throw new MalformedBody("node id 0");
     }
     return new NodeId(value);
+  }
+
+  /** Reads that many bytes of UTF-8. */
+  String text(int length) {
+    need(length);
+    String text = new String(body.array(), body.offset() + next, length, StandardCharsets.UTF_8);
+    next += length;
+    return text;
   }
 
   Bytes rest() {

@@ -40,12 +40,19 @@ final class Candidate extends Role {
 
   private void askOpenOnes() {
     refusals.clear();
-    for (NodeId peer : node.peers()) {
-      if (!grants.containsKey(peer)) {
-        toAsk.add(peer);
-      }
-    }
+    toAsk.addAll(missingGrants());
     askAgainNanos = node.now() + node.config().elections().heartbeatNanos();
+  }
+
+  /** The other voters that have not granted. Learners are never asked. */
+  private List<NodeId> missingGrants() {
+    List<NodeId> missing = new ArrayList<>(voters());
+    missing.removeIf(voter -> voter.equals(node.self()) || grants.containsKey(voter));
+    return missing;
+  }
+
+  private List<NodeId> voters() {
+    return node.stable().votingRules().voters();
   }
 
   Phase phase() {
@@ -104,13 +111,7 @@ final class Candidate extends Role {
     if (!node.log().last().isZero() || node.majority().isHopeless()) {
       return;
     }
-    List<NodeId> missing = new ArrayList<>();
-    for (NodeId peer : node.peers()) {
-      if (!grants.containsKey(peer)) {
-        missing.add(peer);
-      }
-    }
-    node.notice(new Notice.WaitingForMembers(missing));
+    node.notice(new Notice.WaitingForMembers(missingGrants()));
   }
 
   /** Counts this node's own grant: a pre-vote at once, a vote when it is durable. */
@@ -137,6 +138,9 @@ final class Candidate extends Role {
   }
 
   private void answered(NodeId from, boolean granted, VoterIdentity identity) {
+    if (!voters().contains(from)) {
+      return;
+    }
     toAsk.remove(from);
     if (granted) {
       refusals.remove(from);
@@ -175,8 +179,8 @@ final class Candidate extends Role {
    * timeout.
    */
   private void maybeGiveUp() {
-    int members = node.stable().votingRules().members().size();
-    if (phase == Phase.PRE_VOTE && refusals.size() > members - Quorum.majorityOf(members)) {
+    int voters = voters().size();
+    if (phase == Phase.PRE_VOTE && refusals.size() > voters - Quorum.majorityOf(voters)) {
       reportMissing();
       node.becomeFollower(null);
     }

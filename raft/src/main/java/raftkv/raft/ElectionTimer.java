@@ -76,13 +76,14 @@ final class ElectionTimer {
    * Lets the timer expire soon because the link to the leader broke (ADR 36 and 40), unless that
    * was the reason for a pre-vote less than an election timeout ago.
    *
-   * <p>The delay grows with this node's place behind the leader in the ring of members. Without it,
+   * <p>The delay grows with this node's place behind the leader in the ring of voters. Without it,
    * the two survivors of three nodes would usually tie. Clients look for a new leader in the same
    * order.
+   *
+   * @param places how many voters come between the leader and this node
    */
-  void hurryAfterLinkLoss(NodeId leader, long nowNanos) {
+  void hurryAfterLinkLoss(int places, long nowNanos) {
     if (nowNanos >= linkLossPauseEndNanos) {
-      long places = config.placesAfter(leader, config.self()) - 1L;
       long jitter = Xoshiro256.between(random, 0, PLACE_JITTER_NANOS);
       hurry(nowNanos + places * PLACE_DELAY_NANOS + jitter);
     }

@@ -10,10 +10,12 @@ public enum EntryKind {
   COMMAND(2),
   /** The cluster's first entry: id, members with incarnations, limits. Body: {@link Settings}. */
   SETTINGS(3),
-  /** Reserved for changes of membership. */
+  /** Never written: released versions store this kind, but cannot apply it (safety rule 13.14). */
   MEMBERS(4),
-  /** Names the new incarnation of a member (safety rule 5.4). Body: {@link Admission}. */
-  ADMIT(5);
+  /** Names the incarnation of a new or wiped voter (safety rule 5.4). Body: {@link Admission}. */
+  ADMIT(5),
+  /** Lists all members and their addresses (safety rule 13.1). Body: {@link Roster}. */
+  CONFIG(6);
 
   private static final EntryKind[] ALL = values();
 

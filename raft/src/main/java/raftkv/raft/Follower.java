@@ -173,12 +173,12 @@ final class Follower extends Role {
   }
 
   /**
-   * Whether this node may campaign. One that does not count never does. One that could not lead
+   * Whether this node may campaign. One that is not eligible never does. One that could not lead
    * well skips a few timeouts, in which a better node may be elected, and then campaigns all the
    * same (safety rule 7.3).
    */
   private boolean maySeekLeadership() {
-    if (!node.log().last().isZero() && !node.stable().selfCounts()) {
+    if (!node.isEligible()) {
       return false;
     }
     if (!node.abilities().mayCampaign() && skippedTimeouts < MAX_SKIPPED_TIMEOUTS) {
@@ -197,7 +197,8 @@ final class Follower extends Role {
     boolean reacts = node.config().elections().reactToLinkLoss();
     if (reacts && peer.equals(leader) && !leaderLinkLost) {
       leaderLinkLost = true;
-      timer.hurryAfterLinkLoss(peer, node.now());
+      int places = node.stable().votingRules().votersBetween(peer, node.self());
+      timer.hurryAfterLinkLoss(places, node.now());
     }
   }
 
@@ -217,7 +218,8 @@ final class Follower extends Role {
         from.equals(leader)
             && message.lastIndex() <= node.log().lastIndex()
             && node.abilities().mayLead()
-            && node.stable().selfCounts();
+            && node.stable().selfCounts()
+            && node.isEligible();
     if (obey) {
       node.becomeCandidate(true);
     }

@@ -1,19 +1,28 @@
 package raftkv.raft;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's followers, and what a majority of the members has reached. Only members that count are
- * included, and this node itself only if it counts (safety rules 2.2, 5.3).
+ * A leader's followers, and what a majority of the voters has reached. Only voters that count are
+ * included in a majority, and this node itself only if it counts (safety rules 2.2, 5.3, 13.18).
+ * The other followers are learners, and removed members that have yet to hear of their removal.
  */
 final class Followers {
+  /**
+   * How long a leader waits for a silent learner or departing member (safety rules 13.7, 13.10).
+   */
+  static final long PATIENCE_NANOS = 10_000_000_000L;
+
   /** The value of a member that does not count. */
   private static final long NOTHING = Long.MIN_VALUE;
 
@@ -30,11 +39,60 @@ final class Followers {
   private final RaftNode node;
   private final SortedMap<NodeId, Progress> followers = new TreeMap<>();
 
-  Followers(RaftNode node, long nextIndex) {
+  /** The followers that are voters. */
+  private final ArrayList<Progress> voters = new ArrayList<>();
+
+  /** Scratch space for {@link #byMajority}: one value for each voter, this node included. */
+  private long[] values = {};
+
+  Followers(RaftNode node) {
     this.node = node;
-    for (NodeId peer : node.peers()) {
-      followers.put(peer, new Progress(peer, nextIndex));
+    Membership committed = node.configuration().committed();
+    if (committed != null) {
+      // The previous leader may have left a removal uncommitted, and so untold.
+      addMissing(committed.allMembers());
     }
+    reconfigure();
+  }
+
+  /** Adopts the latest membership in the log (safety rule 13.2). */
+  void reconfigure() {
+    Configuration configuration = node.configuration();
+    addMissing(configuration.members());
+    voters.clear();
+    for (Progress progress : followers.values()) {
+      if (configuration.members().contains(progress.peer)) {
+        progress.listed(configuration.voters().contains(progress.peer));
+      } else if (!progress.isDeparting()) {
+        progress.departs(configuration.index(), node.now() + PATIENCE_NANOS);
+      }
+      if (progress.isVoter()) {
+        voters.add(progress);
+      }
+    }
+    values = new long[configuration.voters().size()];
+  }
+
+  private void addMissing(List<NodeId> members) {
+    for (NodeId member : members) {
+      if (!member.equals(node.self()) && !followers.containsKey(member)) {
+        Progress progress = new Progress(member, node.log().lastIndex() + 1);
+        progress.silentSince(node.now());
+        followers.put(member, progress);
+      }
+    }
+  }
+
+  /** Stops replicating to removed members that know of their removal, or had their time to. */
+  void dropDeparted() {
+    if (followers.size() > voters.size()) {
+      followers.values().removeIf(progress -> progress.hasDeparted(node.now()));
+    }
+  }
+
+  /** Whether this node is a majority by itself. */
+  boolean isSoleVoter() {
+    return voters.isEmpty();
   }
 
   @Nullable Progress of(NodeId peer) {
@@ -47,16 +105,52 @@ final class Followers {
   }
 
   boolean counts(Progress progress) {
-    return node.stable().votingRules().counts(progress.peer, progress.identity());
+    return votingRules().counts(progress.peer, progress.identity());
+  }
+
+  /** Whether the follower has echoed a round that was sent within the last election timeout. */
+  boolean responds(Progress progress) {
+    return progress.contactNanos() != Progress.NEVER
+        && node.now() - progress.contactNanos() < node.longestTimeoutNanos();
+  }
+
+  /** Which of the current voters respond. */
+  RollCall rollCall() {
+    return rollCall(votingRules().voters());
+  }
+
+  /** Which of the voters respond that there would be after admitting that member. */
+  RollCall rollCallWith(NodeId admitted) {
+    SortedSet<NodeId> resulting = new TreeSet<>(votingRules().voters());
+    resulting.add(admitted);
+    return rollCall(resulting);
+  }
+
+  /** Which of the voters respond that there would be after removing that one. */
+  RollCall rollCallWithout(NodeId removed) {
+    List<NodeId> resulting = new ArrayList<>(votingRules().voters());
+    resulting.remove(removed);
+    return rollCall(resulting);
+  }
+
+  /** A promoted learner would count at once, but a wiped voter not (safety rule 13.1). */
+  private RollCall rollCall(Collection<NodeId> resulting) {
+    List<NodeId> absent = new ArrayList<>();
+    for (Progress progress : followers.values()) {
+      boolean isWiped = progress.isVoter() && !counts(progress);
+      if (resulting.contains(progress.peer) && (isWiped || !responds(progress))) {
+        absent.add(progress.peer);
+      }
+    }
+    return new RollCall(resulting.size(), absent);
   }
 
   /**
    * The followers that may take over, best first. Those that lack only a few entries come before
-   * the others. Within each group the order is that of the ring of members after this node, in
-   * which clients look for a new leader.
+   * the others. Within each group the order is that of the ring of voters after this node, in which
+   * clients look for a new leader.
    */
   List<NodeId> successors(Predicate<Progress> mayTakeOver) {
-    RaftConfig config = node.config();
     long highest = 0;
     List<Progress> able = new ArrayList<>();
     for (Progress progress : followers.values()) {
@@ -68,7 +162,7 @@ final class Followers {
     long enough = highest - SMALL_LAG_ENTRIES;
     able.sort(
         Comparator.comparing((Progress one) -> one.matchIndex() < enough)
-            .thenComparingInt(one -> config.placesAfter(config.self(), one.peer)));
+            .thenComparingInt(one -> votingRules().votersBetween(node.self(), one.peer)));
     List<NodeId> successors = new ArrayList<>();
     able.forEach(progress -> successors.add(progress.peer));
     return successors;
@@ -99,32 +193,34 @@ final class Followers {
   }
 
   /**
-   * Whether enough members have free disk space for a majority. A member that does not count is no
+   * Whether enough voters have free disk space for a majority. A member that does not count is no
    * help. If no disk is full, the answer is yes: then disk space is not what is missing.
    */
   boolean hasSpaceOnMajority() {
     int able = node.abilities().mayAppend() ? 1 : 0;
     int full = 1 - able;
-    for (Progress progress : followers.values()) {
+    for (Progress progress : voters) {
       boolean hasRoom = progress.abilities().mayAppend();
       full += hasRoom ? 0 : 1;
       able += hasRoom && (progress.identity() == null || counts(progress)) ? 1 : 0;
     }
-    return full == 0 || able >= Quorum.majorityOf(node.stable().votingRules().members().size());
+    return full == 0 || able >= Quorum.majorityOf(values.length);
   }
 
   private long byMajority(long own, Figure figure) {
-    List<NodeId> members = node.stable().votingRules().members();
-    long[] values = new long[members.size()];
-    for (int i = 0; i < values.length; i++) {
-      NodeId member = members.get(i);
-      Progress progress = followers.get(member);
-      if (member.equals(node.self())) {
-        values[i] = node.stable().selfCounts() ? own : NOTHING;
-      } else {
-        values[i] = progress != null && counts(progress) ? figure.of(progress) : NOTHING;
+    Arrays.fill(values, NOTHING);
+    for (int i = 0; i < voters.size(); i++) {
+      if (counts(voters.get(i))) {
+        values[i] = figure.of(voters.get(i));
       }
     }
+    if (node.stable().selfCounts()) {
+      values[voters.size()] = own;
+    }
     return Quorum.reachedByMajority(values);
+  }
+
+  private VotingRules votingRules() {
+    return node.stable().votingRules();
   }
 }

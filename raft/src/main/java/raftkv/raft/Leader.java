@@ -3,13 +3,15 @@ package raftkv.raft;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Leads its term: replicates (Raft §5.3), commits (Raft §5.4.2), confirms reads (Raft §8), steps
- * down when no majority answers (thesis §6.2), and hands leadership over when asked to (thesis
- * §3.10).
+ * down when no majority answers (thesis §6.2), changes the members (thesis §4.1), and hands
+ * leadership over when asked to (thesis §3.10).
  *
  * <p>Its own disk counts as one more replica, with what is durable on it. So the leader's write and
  * the replication overlap (thesis §10.2.1).
@@ -58,8 +60,8 @@ final class Leader extends Role {
     this.sinceNanos = node.now();
     this.firstIndex = firstIndex;
     this.heartbeatNanos = sinceNanos + node.config().elections().heartbeatNanos();
-    this.followers = new Followers(node, firstIndex);
-    this.admissionRules = new AdmissionRules(node);
+    this.followers = new Followers(node);
+    this.admissionRules = new AdmissionRules(node, this, followers);
     this.freshness = new Freshness(node.log(), node.term());
   }
 
@@ -86,13 +88,27 @@ final class Leader extends Role {
     return followers;
   }
 
+  AdmissionRules admissions() {
+    return admissionRules;
+  }
+
+  /** The latest membership in the log. */
+  Membership membership() {
+    return Check.present(node.stable().votingRules().membership(), "a leader's log has members");
+  }
+
+  /** Whether this leader is less than an election timeout old, so silence proves nothing yet. */
+  boolean isNew() {
+    return node.now() - sinceNanos < node.longestTimeoutNanos();
+  }
+
   /**
    * Commits up to the highest index that is durable on a majority, if its entry is of this term.
    * Entries of earlier terms are never committed by counting, but only through an entry of this
    * term after them (Raft §5.4.2, Figure 8).
    *
-   * <p>A committed ADMIT is announced at once. Until the admitted node knows of it, the cluster
-   * tolerates one failure less (safety rule 5.4).
+   * <p>A committed change of members is announced at once. Until a readmitted node knows of it, the
+   * cluster tolerates one failure less (safety rule 5.4).
    */
   private void maybeCommit() {
     long before = node.log().commitIndex();
@@ -145,7 +161,7 @@ final class Leader extends Role {
    */
   List<MemberLevel> memberLevels() {
     List<MemberLevel> levels = new ArrayList<>();
-    for (NodeId member : node.stable().votingRules().members()) {
+    for (NodeId member : node.configuration().members()) {
       levels.add(member.equals(node.self()) ? ownLevel() : levelOf(member));
     }
     return levels;
@@ -183,6 +199,7 @@ final class Leader extends Role {
     }
     progress.heard(
         reply.identity(), reply.abilities(), reply.round(), reads.sentNanos(reply.round()));
+    progress.silentSince(node.now());
     progress.runsLate(reply.latenessNanos());
     progress.knowsLevel(reply.identity().newestLevel(), node.now());
     Check.that(
@@ -200,9 +217,7 @@ final class Leader extends Role {
     // Needed even if matchIndex did not rise: the peer may have begun to count (safety rule 5.4).
     maybeCommit();
     confirmReads();
-    if (transfer == null) {
-      admissionRules.onReply(progress, firstIndex);
-    }
+    admissionRules.onReply(progress);
   }
 
   /**
@@ -251,6 +266,38 @@ final class Leader extends Role {
       return new ProposeResult.Overloaded();
     }
     return new ProposeResult.Accepted(node.appendOwn(EntryKind.COMMAND, command));
+  }
+
+  /** See {@link RaftNode#changeMembers}. */
+  ChangeResult changeMembers(
+      MemberChange change, OptionalLong expectedIndex, Map<NodeId, String> startupAddresses) {
+    return mayChangeMembers()
+        ? new ChangeRules(node, this, startupAddresses).decide(change, expectedIndex)
+        : new ChangeResult.Wait();
+  }
+
+  /**
+   * Whether a CONFIG or ADMIT entry may be appended now (safety rule 13.3). The previous change
+   * must be committed, so that two never overlap. So must an entry of this term: that rules out any
+   * change that an earlier leader left uncommitted in other logs.
+   */
+  boolean mayChangeMembers() {
+    long commit = node.commitIndex();
+    return transfer == null
+        && commit >= firstIndex
+        && !node.stable().votingRules().changesBetween(commit, node.log().lastIndex());
+  }
+
+  /**
+   * Appends a CONFIG or ADMIT entry, which applies at once (safety rule 13.2). After a removal, the
+   * responses at hand may already be a majority for entries and reads that were waiting.
+   */
+  LogPosition appendChange(EntryKind kind, Bytes body) {
+    LogPosition position = node.appendOwn(kind, body);
+    followers.reconfigure();
+    maybeCommit();
+    confirmReads();
+    return position;
   }
 
   @Override
@@ -375,6 +422,7 @@ final class Leader extends Role {
     if (node.now() >= heartbeatNanos) {
       heartbeatNanos = node.now() + node.config().elections().heartbeatNanos();
       heartbeatDue = true;
+      followers.dropDeparted();
       followers.all().forEach(Progress::retryProbe);
       if (wantsToHandOver() && transfer == null) {
         transferTo(null);
@@ -405,10 +453,6 @@ final class Leader extends Role {
 
   @Override
   void emit(ReadyBuilder ready) {
-    if (node.peers().isEmpty()) {
-      confirmAlone();
-      return;
-    }
     long number = reads.upcomingRound();
     long age = node.now() - quorumContactNanos();
     Round round = new Round(number, age, heartbeatDue || reads.wantsRound());
@@ -418,9 +462,12 @@ final class Leader extends Role {
       transferSnapshot(progress);
       sent |= sendAppends(ready, progress, round);
     }
-    if (sent) {
+    if (sent || reads.wantsRound()) {
       reads.roundSent(node.now());
       reads.roundBuilt(number, readIndex());
+    }
+    if (followers.isSoleVoter()) {
+      confirmReads();
     }
     emitReadAnswers(ready);
     emitTimeoutNow(ready);
@@ -429,15 +476,18 @@ final class Leader extends Role {
   /**
    * Sends one append for what is new, several if the backlog is long, or an empty one to get an
    * answer. Returns whether anything was sent.
+   *
+   * <p>Only voters get uncommitted entries. A node that cannot campaign could otherwise have the
+   * longest log, and deny its vote to all that can (safety rule 13.4).
    */
   private boolean sendAppends(ReadyBuilder ready, Progress progress, Round round) {
     RaftLog log = node.log();
+    long lastToSend = progress.isVoter() ? log.lastIndex() : log.commitIndex();
     boolean sent = false;
-    while (progress.mayReplicate(node.config()) && progress.nextIndex() <= log.lastIndex()) {
+    while (progress.mayReplicate(node.config()) && progress.nextIndex() <= lastToSend) {
       int maxBytes = node.config().flow().maxAppendBytes();
-      List<LogEntry> batch =
-          progress.cursor.read(log, progress.nextIndex(), log.lastIndex(), maxBytes);
-      progress.cursor.readAhead(log, log.lastIndex());
+      List<LogEntry> batch = progress.cursor.read(log, progress.nextIndex(), lastToSend, maxBytes);
+      progress.cursor.readAhead(log, lastToSend);
       if (batch.isEmpty()) {
         break;
       }
@@ -477,13 +527,6 @@ final class Leader extends Role {
 
   private long readIndex() {
     return Math.max(node.log().commitIndex(), firstIndex);
-  }
-
-  private void confirmAlone() {
-    if (reads.wantsRound()) {
-      reads.roundBuilt(reads.roundSent(node.now()), readIndex());
-      confirmReads();
-    }
   }
 
   /**

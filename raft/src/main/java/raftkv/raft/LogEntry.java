@@ -17,7 +17,7 @@ public record LogEntry(long index, long term, EntryKind kind, Bytes encoded, int
     Check.that(term >= 1, "entry term is positive");
   }
 
-  /** The content: a command for the state machine, or a {@link Settings} or {@link Admission}. */
+  /** The content: a command for the state machine, or what {@link EntryKind} names. */
   public Bytes body() {
     return encoded.from(bodyOffset);
   }

@@ -5,7 +5,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Notices when a majority of the members has lost its data (safety rule 5.6). Then no leader can
+ * Notices when a majority of the voters has lost its data (safety rule 5.6). Then no leader can
  * ever be elected, and an operator has to be told.
  *
  * <p>The evidence is what this node has heard since there was a leader. A member does not count if
@@ -87,16 +87,18 @@ final class MajorityWatch {
 
   private boolean isMajorityLost() {
     VotingRules votingRules = node.stable().votingRules();
-    int members = votingRules.members().size();
+    int voters = votingRules.voters().size();
     boolean clusterExists = votingRules.membership() != null || clusterWasSeen;
-    return clusterExists && members - notCounting().size() < Quorum.majorityOf(members);
+    return clusterExists && voters > 0 && voters - notCounting().size() < Quorum.majorityOf(voters);
   }
 
+  /** The voters that do not count. */
   private SortedSet<NodeId> notCounting() {
     SortedSet<NodeId> all = new TreeSet<>(lost);
     if (!node.stable().selfCounts()) {
       all.add(node.self());
     }
+    all.retainAll(node.stable().votingRules().voters());
     return all;
   }
 }

@@ -27,7 +27,7 @@ final class MessageRules implements RaftMessage.Handler {
   public void onPreVote(NodeId from, long term, RaftMessage.PreVote message) {
     node.majority().onAsked(from, message.last());
     boolean isOpen = message.prospectiveTerm() > node.term() && !node.role().isSticky();
-    boolean granted = isOpen && wouldVoteFor(message.last());
+    boolean granted = isOpen && wouldVoteFor(from, message.last());
     node.owed()
         .preVote(
             from,
@@ -84,7 +84,7 @@ final class MessageRules implements RaftMessage.Handler {
       }
       node.adoptTerm(from, term);
     }
-    if (term != node.term() || !wouldVoteFor(message.last())) {
+    if (term != node.term() || !wouldVoteFor(from, message.last())) {
       return;
     }
     if (node.stable().hardState().votedFor() == null && node.role().leader() == null) {
@@ -111,13 +111,16 @@ final class MessageRules implements RaftMessage.Handler {
 
   /**
    * Whether the candidate's log is good enough for a vote (Raft §5.4.1). A candidate with an empty
-   * log forms a new cluster. A node that does not count and knows of no committed entry helps it,
-   * whatever its own log holds (safety rule 5.2).
+   * log forms a new cluster, which is a matter for founders (safety rule 13.6). One that does not
+   * count and knows of no committed entry helps, whatever its own log holds (safety rule 5.2).
    */
-  private boolean wouldVoteFor(LogPosition candidateLast) {
+  private boolean wouldVoteFor(NodeId candidate, LogPosition candidateLast) {
     RaftLog log = node.log();
-    boolean mayForm = log.commitIndex() == 0 && !node.stable().selfCounts();
-    return candidateLast.isAtLeastAsUpToDateAs(log.last()) || (candidateLast.isZero() && mayForm);
+    if (!candidateLast.isZero()) {
+      return candidateLast.isAtLeastAsUpToDateAs(log.last());
+    }
+    boolean areFounders = node.mayForm() && node.config().founders().contains(candidate);
+    return areFounders && log.commitIndex() == 0 && !node.stable().selfCounts();
   }
 
   @Override

@@ -27,8 +27,13 @@ import org.jspecify.annotations.Nullable;
  * @param latenessNanos how late this node's loop runs; 0 if on time
  * @param longestTimeoutNanos how long this node waits for a silent node at most: the longest
  *     election timeout, with the extra time for loops that run late
- * @param peers on a leader, one item for each other member in ascending order; else empty
+ * @param peers on a leader, one item for each other member, voter or not, in ascending order; else
+ *     empty
  * @param successors on a leader, the members that may take over from it, best first; else empty
+ * @param configuration the members by this node's log
+ * @param standing what this node is to its cluster
+ * @param spareVoters on a leader, how many more voters may fail before the majority is lost; else 0
+ * @param changeInProgress on a leader, whether a change of members would have to wait
  */
 public record NodeView(
     RoleName role,
@@ -49,7 +54,11 @@ public record NodeView(
     long latenessNanos,
     long longestTimeoutNanos,
     List<PeerView> peers,
-    List<NodeId> successors) {
+    List<NodeId> successors,
+    Configuration configuration,
+    Standing standing,
+    int spareVoters,
+    boolean changeInProgress) {
   private static final long NEVER = -1;
 
   /** The names of the roles. A candidate has one for each phase. */
@@ -66,23 +75,34 @@ public record NodeView(
    * @param matchIndex highest index known to be equal and durable there
    * @param counts whether its answers count
    * @param latenessNanos how late its loop runs, as it last reported
+   * @param standing a voter that has not responded in this term is assumed not to be wiped
+   * @param responds whether it has responded within the last election timeout
+   * @param silenceNanos the time since its last response, or since this leader began to send to it
+   * @param needsSnapshot whether it catches up by a snapshot, so that matchIndex stands still
+   * @param obstacle what keeps a learner, replica or wiped voter from being admitted, or null
    */
-  public record PeerView(NodeId node, long matchIndex, boolean counts, long latenessNanos) {}
+  public record PeerView(
+      NodeId node,
+      long matchIndex,
+      boolean counts,
+      long latenessNanos,
+      Standing standing,
+      boolean responds,
+      long silenceNanos,
+      boolean needsSnapshot,
+      @Nullable Obstacle obstacle) {}
 
-  /** Copies the state of that node. */
+  // Kept whole: one line for each component.
   static NodeView of(RaftNode node) {
     Role role = node.role();
     RaftLog log = node.log();
     Membership membership = node.stable().votingRules().membership();
+    Leader leader = role instanceof Leader leading ? leading : null;
     long contact = NEVER;
     long freshAsOf = NEVER;
-    List<PeerView> peers = List.of();
-    List<NodeId> successors = List.of();
-    if (role instanceof Leader leader) {
+    if (leader != null) {
       contact = leader.quorumContactNanos();
       freshAsOf = leader.freshAsOfNanos();
-      peers = peersOf(leader);
-      successors = leader.successors();
     } else if (role instanceof Follower follower) {
       contact = follower.leaderContactNanos();
       freshAsOf = follower.freshAsOfNanos();
@@ -100,24 +120,36 @@ public record NodeView(
         node.stable().durableIndex(),
         log.appliedIndex(),
         log.firstIndex(),
-        role instanceof Leader leading && leading.isHandingOver(),
+        leader != null && leader.isHandingOver(),
         contact,
         freshAsOf,
         node.lateness().ownNanos(),
         node.longestTimeoutNanos(),
-        peers,
-        successors);
+        leader == null ? List.of() : peersOf(leader, node.now()),
+        leader == null ? List.of() : leader.successors(),
+        node.configuration(),
+        node.standing(),
+        leader == null ? 0 : Math.max(0, leader.followers().rollCall().spare()),
+        leader != null && !leader.mayChangeMembers());
   }
 
-  private static List<PeerView> peersOf(Leader leader) {
+  private static List<PeerView> peersOf(Leader leader, long nowNanos) {
+    Followers followers = leader.followers();
     List<PeerView> peers = new ArrayList<>();
-    for (Progress progress : leader.followers().all()) {
-      peers.add(
-          new PeerView(
-              progress.peer,
-              progress.matchIndex(),
-              leader.followers().counts(progress),
-              progress.latenessNanos()));
+    for (Progress progress : followers.all()) {
+      if (!progress.isDeparting()) {
+        peers.add(
+            new PeerView(
+                progress.peer,
+                progress.matchIndex(),
+                followers.counts(progress),
+                progress.latenessNanos(),
+                Standing.ofMember(leader.membership(), progress.peer, progress.identity()),
+                followers.responds(progress),
+                progress.silenceNanos(nowNanos),
+                progress.state() == Progress.State.SNAPSHOT,
+                leader.admissions().obstacle(progress)));
+      }
     }
     return peers;
   }

@@ -46,9 +46,7 @@ public sealed interface Notice {
   /** A new cluster cannot form yet, because these members have not answered. */
   record WaitingForMembers(List<NodeId> missing) implements Notice {}
 
-  /**
-   * This node does not count, because the log names another incarnation of it, or none. It follows.
-   */
+  /** This node does not count, because the log names another incarnation of it. It follows. */
   record DoesNotCount(Incarnation own) implements Notice {}
 
   /** This node counts, because the log names its incarnation. */
@@ -59,6 +57,12 @@ public sealed interface Notice {
    * goes on under a new one (safety rule 5.1).
    */
   record Superseded(Incarnation old, Incarnation drawn) implements Notice {}
+
+  /**
+   * The committed entry at that index has removed this node, which gives up its incarnation (safety
+   * rule 13.10).
+   */
+  record Removed(long index) implements Notice {}
 
   /** This leader appends an entry that lets that incarnation of a node count (safety rule 5.4). */
   record Admitting(NodeId node, Incarnation incarnation) implements Notice {}

@@ -1,13 +1,12 @@
 package raftkv.raft;
 
-import org.jspecify.annotations.Nullable;
-
 /**
- * What the log says about this node itself, and what follows for its hard state. Either the node
- * has been admitted (safety rule 5.4), or this is an older volume of the node that was mounted
- * again (safety rule 5.1).
+ * What the log says about this node itself, and what follows for its hard state. The node may have
+ * been admitted (safety rule 5.4) or removed (safety rule 13.10), or this is an older volume of the
+ * node that was mounted again (safety rule 5.1).
  *
- * <p>Only committed entries decide. An ADMIT that is cut from the log changes nothing.
+ * <p>Only committed entries change the hard state. An ADMIT that is cut from the log changes
+ * nothing.
  */
 final class OwnIdentity {
   private final NodeId self;
@@ -16,6 +15,12 @@ final class OwnIdentity {
   /** Whether a committed entry has named this incarnation, as far as this run knows. */
   private boolean wasNamed;
 
+  /** Whether this run has given up an incarnation because it was removed. */
+  private boolean wasRemoved;
+
+  /** The highest index at which a peer has said that this id was removed, or 0. */
+  private long reportedRemoval;
+
   OwnIdentity(NodeId self, VotingRules votingRules) {
     this.self = self;
     this.votingRules = votingRules;
@@ -23,8 +28,7 @@ final class OwnIdentity {
 
   /** Checks the log again. Called whenever the commit index has risen. */
   void review(HardState own, long commitIndex) {
-    Membership.Named named = committedName(commitIndex);
-    wasNamed |= named != null && named.incarnation().equals(own.incarnation());
+    wasNamed = wasNamed || votingRules.namesUpTo(commitIndex, self, own.incarnation());
   }
 
   /**
@@ -42,28 +46,54 @@ final class OwnIdentity {
   }
 
   /**
-   * Whether the log names another incarnation in place of this one. The node that is named now may
-   * have promised things that this volume does not know, so this incarnation must never count
-   * again.
+   * Whether the log once named this incarnation and no longer does: it names another one, or has
+   * removed the node. Another holder of the id may have promised things that this volume does not
+   * know, so this incarnation must never count again.
    *
    * <p>The new incarnation of a blank disk was never named. It keeps its identity and waits for its
-   * ADMIT.
+   * ADMIT, even if it replays the removal of an earlier holder of its id.
    */
   boolean isSuperseded(HardState own, long commitIndex) {
-    Membership.Named named = committedName(commitIndex);
-    return named != null
-        && !named.incarnation().equals(own.incarnation())
+    Membership committed = votingRules.membershipAt(commitIndex);
+    return committed != null
+        && !committed.names(self, own.incarnation())
         && (wasNamed || own.admitted())
         && !votingRules.namesAfter(commitIndex, self, own.incarnation());
   }
 
-  /** Starts again for a new incarnation, which nothing has named yet. */
-  void forget() {
+  /**
+   * Starts again for a new incarnation, which nothing has named yet.
+   *
+   * @param removed whether a removal ended the old one
+   */
+  void forget(boolean removed) {
     wasNamed = false;
+    wasRemoved = removed;
   }
 
-  private Membership.@Nullable Named committedName(long commitIndex) {
-    Membership membership = votingRules.membershipAt(commitIndex);
-    return membership == null ? null : membership.named(self);
+  void onRemovalReported(long index) {
+    reportedRemoval = Math.max(reportedRemoval, index);
+  }
+
+  /**
+   * The index at which this id was removed, or 0. A peer's report holds only until the log has a
+   * CONFIG entry at or after that index: the peer may not know that the id was added again.
+   */
+  long removedAt() {
+    Membership membership = votingRules.membership();
+    if (membership == null || reportedRemoval > membership.configurationIndex()) {
+      return reportedRemoval;
+    }
+    return membership.removedAt(self);
+  }
+
+  Standing standing(VoterIdentity identity) {
+    if (removedAt() > 0) {
+      return wasRemoved || wasNamed ? Standing.REMOVED : Standing.SUSPENDED;
+    }
+    Membership membership = votingRules.membership();
+    return membership == null || !membership.isMember(self)
+        ? Standing.JOINING
+        : Standing.ofMember(membership, self, identity);
   }
 }

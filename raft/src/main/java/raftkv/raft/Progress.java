@@ -30,6 +30,7 @@ final class Progress {
 
   final NodeId peer;
   final LogCursor cursor = new LogCursor();
+  final CatchUp catchUp = new CatchUp();
   private State state = State.PROBE;
   private long nextIndex;
 
@@ -66,9 +67,56 @@ final class Progress {
   /** Since when the peer has said so; {@link #NEVER} if it did when the cluster formed. */
   private long levelSinceNanos = NEVER;
 
+  /** When the peer's last response arrived; before the first, when the leader began to send. */
+  private long heardNanos;
+
+  private boolean isVoter;
+
+  /** The index of the entry that removes the peer, or 0 while it is a member. */
+  private long removalIndex;
+
+  private long departureDeadlineNanos;
+
   Progress(NodeId peer, long nextIndex) {
     this.peer = peer;
     this.nextIndex = nextIndex;
+  }
+
+  /** Whether the latest membership has the peer as a voter, wiped or not. */
+  boolean isVoter() {
+    return isVoter;
+  }
+
+  boolean isDeparting() {
+    return removalIndex > 0;
+  }
+
+  /** Records that the latest membership lists the peer. */
+  void listed(boolean asVoter) {
+    isVoter = asVoter;
+    removalIndex = 0;
+  }
+
+  /** Records that the entry at that index removes the peer, and how long to keep telling it. */
+  void departs(long index, long deadlineNanos) {
+    isVoter = false;
+    removalIndex = index;
+    departureDeadlineNanos = deadlineNanos;
+    catchUp.reset();
+  }
+
+  /** Whether the peer has acknowledged its removal, or had its time to (safety rule 13.10). */
+  boolean hasDeparted(long nowNanos) {
+    return isDeparting() && (matchIndex >= removalIndex || nowNanos >= departureDeadlineNanos);
+  }
+
+  /** Begins to measure the peer's silence anew. */
+  void silentSince(long nowNanos) {
+    heardNanos = nowNanos;
+  }
+
+  long silenceNanos(long nowNanos) {
+    return nowNanos - heardNanos;
   }
 
   State state() {
@@ -295,6 +343,7 @@ final class Progress {
     matchIndex = 0;
     echoedRound = 0;
     contactNanos = NEVER;
+    catchUp.reset();
   }
 
   private void become(State newState) {

@@ -8,7 +8,9 @@ import java.util.List;
  * The configuration of one node. All times are in nanoseconds.
  *
  * @param self this node
- * @param members all members of the cluster, this node included, in ascending order
+ * @param founders the members with which a new cluster forms, in ascending order. A node that is
+ *     not among them can only join (safety rule 13.6). They matter only while the log is empty:
+ *     {@link Configuration} has the current members
  * @param format encodes entries
  * @param limits the limits that this node puts into {@link Settings} if it is the first leader of a
  *     new cluster
@@ -21,7 +23,7 @@ import java.util.List;
  */
 public record RaftConfig(
     NodeId self,
-    List<NodeId> members,
+    List<NodeId> founders,
     EntryFormat format,
     Bytes limits,
     Elections elections,
@@ -112,22 +114,22 @@ public record RaftConfig(
     }
   }
 
-  /** Checks the ranges and sorts the members. */
+  /** Checks the ranges and sorts the founders. */
   public RaftConfig {
-    List<NodeId> sorted = new ArrayList<>(members);
+    List<NodeId> sorted = new ArrayList<>(founders);
     Collections.sort(sorted);
-    members = List.copyOf(sorted);
-    Check.that(members.contains(self), "this node is a member");
+    founders = List.copyOf(sorted);
     Check.that(cachedLogBytes >= 0, "cached bytes are not negative");
     Check.that(snapshotRetryNanos > 0, "the pause after a failed snapshot is positive");
     Check.that(newestLevel >= 1, "levels are counted from 1");
   }
 
   /** A configuration with the documented defaults. */
-  public static RaftConfig of(NodeId self, List<NodeId> members, EntryFormat format, Bytes limits) {
+  public static RaftConfig of(
+      NodeId self, List<NodeId> founders, EntryFormat format, Bytes limits) {
     return new RaftConfig(
         self,
-        members,
+        founders,
         format,
         limits,
         Elections.DEFAULT,
@@ -138,12 +140,9 @@ public record RaftConfig(
         false);
   }
 
-  /**
-   * How many places {@code member} comes after {@code first} in the ring of all members, which is
-   * ordered by id. Members take over leadership in this order.
-   */
-  int placesAfter(NodeId first, NodeId member) {
-    return Math.floorMod(members.indexOf(member) - members.indexOf(first), members.size());
+  /** The founders, for callers that do not follow {@link Configuration} yet. */
+  public List<NodeId> members() {
+    return founders;
   }
 
   /** Returns a copy with other times, and without extra time for loops that run late. */
@@ -199,7 +198,7 @@ public record RaftConfig(
   public RaftConfig withNewestLevel(int level) {
     return new RaftConfig(
         self,
-        members,
+        founders,
         format,
         limits,
         elections,
@@ -213,7 +212,7 @@ public record RaftConfig(
   private RaftConfig with(Elections otherElections, long otherCachedLogBytes) {
     return new RaftConfig(
         self,
-        members,
+        founders,
         format,
         limits,
         otherElections,

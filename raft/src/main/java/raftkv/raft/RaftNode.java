@@ -1,9 +1,11 @@
 // One thing: the inputs and outputs of a node, and every change of its role.
 package raftkv.raft;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +24,7 @@ public final class RaftNode {
   private final RaftConfig config;
   private final RandomGenerator random;
   private final StableState stable;
-  private final List<NodeId> peers = new ArrayList<>();
+  private final SortedMap<NodeId, String> addressesReached = new TreeMap<>();
   private final OwedReplies owed = new OwedReplies();
   private final ReadQuestions questions;
   private final MessageRules rules = new MessageRules(this);
@@ -36,6 +38,7 @@ public final class RaftNode {
   private long now;
   private Role role;
   private Abilities abilities = Abilities.ALL;
+  private boolean formationAllowed = true;
 
   private @Nullable LeaderHint toldLeader;
   private boolean changed = true;
@@ -50,11 +53,6 @@ public final class RaftNode {
     ready.restore(durable.snapshot());
     this.lateness = new Lateness(config.elections());
     this.timer = new ElectionTimer(config, random, lateness, now);
-    for (NodeId member : config.members()) {
-      if (!member.equals(config.self())) {
-        peers.add(member);
-      }
-    }
     this.questions = new ReadQuestions(random);
     this.role = new Follower(this, null, timer, questions);
   }
@@ -69,7 +67,7 @@ public final class RaftNode {
       RaftConfig config, DurableState durable, RandomGenerator random, long nowNanos) {
     RaftNode node = new RaftNode(config, durable, random, nowNanos);
     node.stable.start();
-    if (node.peers.isEmpty()) {
+    if (node.configuration().voters().equals(List.of(config.self()))) {
       node.timer.hurry(nowNanos);
     }
     return node;
@@ -102,10 +100,13 @@ public final class RaftNode {
     }
   }
 
-  /** Handles a message from a peer. Messages from non-members are ignored. */
+  /**
+   * Handles a message from any other node of this cluster, even one that this node's log does not
+   * list: the log may be out of date (safety rule 13.5).
+   */
   public void step(Envelope envelope) {
     Check.that(envelope.to().equals(config.self()), "the message is for this node");
-    if (!peers.contains(envelope.from())) {
+    if (envelope.from().equals(config.self())) {
       return;
     }
     changed = true;
@@ -128,6 +129,25 @@ public final class RaftNode {
     }
     changed = true;
     return role.propose(command, space);
+  }
+
+  /**
+   * Proposes a CONFIG entry if this node leads and the change is safe. The caller first makes sure
+   * that the replicated state has a level that knows such entries (safety rule 13.14).
+   *
+   * @param expectedIndex the configuration index that the requester saw, if the change depends on
+   *     it (safety rule 13.12)
+   * @param startupAddresses the addresses of the current members, this node included; only the
+   *     first CONFIG entry uses them
+   */
+  public ChangeResult changeMembers(
+      MemberChange change, OptionalLong expectedIndex, Map<NodeId, String> startupAddresses) {
+    if (!(role instanceof Leader leader)) {
+      return new ChangeResult.NotLeader(leaderHint());
+    }
+    ChangeResult result = leader.changeMembers(change, expectedIndex, startupAddresses);
+    changed |= result instanceof ChangeResult.Proposed;
+    return result;
   }
 
   /**
@@ -227,6 +247,45 @@ public final class RaftNode {
     role.onLinkLost(peer);
   }
 
+  /**
+   * Reports where the link to that peer leads. Once a CONFIG entry exists, a leader admits a peer
+   * only if this equals its recorded address (safety rule 13.15). Cheap to repeat.
+   *
+   * @param address as it was dialed; null if there is no link
+   */
+  public void peerReachedAt(NodeId peer, @Nullable String address) {
+    if (address == null) {
+      addressesReached.remove(peer);
+    } else {
+      addressesReached.put(peer, address);
+    }
+  }
+
+  /**
+   * Reports that a peer knows of a committed entry at that index that removed this node's id. Until
+   * its log has caught up with that, the node does not campaign (safety rule 13.10).
+   */
+  public void removalReported(long index) {
+    stable.own().onRemovalReported(index);
+    retireIfIneligible();
+  }
+
+  /**
+   * Sets whether this node may take part in forming a new cluster, as a candidate or with its vote
+   * (safety rule 13.6). Initially it may. A node that is not a founder never does.
+   */
+  public void allowFormation(boolean allowed) {
+    formationAllowed = allowed;
+    retireIfIneligible();
+  }
+
+  private void retireIfIneligible() {
+    if (!(role instanceof Follower) && !isEligible()) {
+      changed = true;
+      becomeFollower(null);
+    }
+  }
+
   /** Hands leadership to that member, or to the best successor if null (thesis §3.10). */
   public TransferResult transferLeadership(@Nullable NodeId target) {
     changed = true;
@@ -271,7 +330,22 @@ public final class RaftNode {
     }
     List<LogEntry> committed =
         log().takeCommitted(config.flow().maxCommittedEntries(), config.flow().maxCommittedBytes());
-    return ready.take(write, committed, log().takeLoads());
+    return ready.take(configuration(), write, committed, log().takeLoads());
+  }
+
+  /** The members by this node's log as it is now. The next Ready publishes any change. Cheap. */
+  public Configuration configuration() {
+    return stable.votingRules().configuration(commitIndex());
+  }
+
+  /** What this node is to its cluster. */
+  public Standing standing() {
+    return stable.own().standing(stable.identity());
+  }
+
+  /** The index at which this node's id was removed; 0 unless {@link Standing#isExcluded}. */
+  public long removedAt() {
+    return stable.own().removedAt();
   }
 
   /** Whether this node leads its term. */
@@ -432,8 +506,19 @@ public final class RaftNode {
     return config.self();
   }
 
-  List<NodeId> peers() {
-    return peers;
+  /** Whether this node may take part in forming a new cluster (safety rule 13.6). */
+  boolean mayForm() {
+    return formationAllowed && config.founders().contains(self()) && removedAt() == 0;
+  }
+
+  /** Whether this node could be leader: of a new cluster, or as a voter that counts. */
+  boolean isEligible() {
+    return log().last().isZero() ? mayForm() : stable.selfCounts() && removedAt() == 0;
+  }
+
+  /** The address at which the link reached that peer, or null. */
+  @Nullable String addressReached(NodeId peer) {
+    return addressesReached.get(peer);
   }
 
   long now() {

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 final class ReadyBuilder {
   private final NodeId self;
   private long term;
+  private @Nullable Configuration published;
   private List<Envelope> messages = new ArrayList<>();
   private @Nullable SnapshotMeta restore;
   private List<ReadOutcome> reads = new ArrayList<>();
@@ -50,8 +51,12 @@ final class ReadyBuilder {
   }
 
   /** Builds the Ready and forgets what it contains. */
-  Ready take(@Nullable Write write, List<LogEntry> committed, List<LogSpan> loads) {
-    Ready ready = new Ready(write, messages, restore, committed, loads, reads, transfers, notices);
+  Ready take(
+      Configuration current, @Nullable Write write, List<LogEntry> committed, List<LogSpan> loads) {
+    Configuration changed = current.equals(published) ? null : current;
+    published = current;
+    Ready ready =
+        new Ready(changed, write, messages, restore, committed, loads, reads, transfers, notices);
     messages = new ArrayList<>();
     restore = null;
     reads = new ArrayList<>();

@@ -32,7 +32,7 @@ final class StableState {
     newestLevel = config.newestLevel();
     hardState = durable.hardState();
     log = new RaftLog(durable.entries(), durable.commitIndex(), config.cachedLogBytes());
-    votingRules = new VotingRules(config.members());
+    votingRules = new VotingRules(config.founders());
     own = new OwnIdentity(self, votingRules);
     SnapshotMeta snapshot = durable.snapshot();
     if (snapshot != null) {
@@ -78,6 +78,10 @@ final class StableState {
 
   VotingRules votingRules() {
     return votingRules;
+  }
+
+  OwnIdentity own() {
+    return own;
   }
 
   HardState hardState() {
@@ -205,7 +209,7 @@ final class StableState {
   }
 
   /**
-   * Checks whether this node has been admitted, or another incarnation has replaced its own. Either
+   * Checks whether this node has been admitted, or its incarnation was replaced or removed. Either
    * changes the hard state, which is written after the entries that it follows from. A node that
    * gives up its incarnation sends nothing until the new one is durable ({@link #isTermDurable}).
    */
@@ -213,21 +217,31 @@ final class StableState {
     long commit = log.commitIndex();
     own.review(hardState, commit);
     if (own.isSuperseded(hardState, commit)) {
-      Incarnation drawn = Incarnation.draw(random);
-      ready.notice(new Notice.Superseded(hardState.incarnation(), drawn));
-      change(hardState.withIncarnation(drawn));
-      own.forget();
+      giveUpIncarnation();
     } else if (own.isAdmittedNow(hardState, commit, writes.durableIndex())) {
       change(hardState.withAdmission());
     }
     noticeWhetherCounted();
   }
 
-  /** Gives a notice when this node begins or ceases to count (safety rule 5.3). */
+  private void giveUpIncarnation() {
+    Membership committed = votingRules.membershipAt(log.commitIndex());
+    long removedAt = committed == null ? 0 : committed.removedAt(self);
+    Incarnation drawn = Incarnation.draw(random);
+    ready.notice(
+        removedAt > 0
+            ? new Notice.Removed(removedAt)
+            : new Notice.Superseded(hardState.incarnation(), drawn));
+    change(hardState.withIncarnation(drawn));
+    own.forget(removedAt > 0);
+  }
+
+  /** Gives a notice when this node, as a voter, begins or ceases to count (safety rule 5.3). */
   private void noticeWhetherCounted() {
     Boolean counts = selfCounts();
     Incarnation now = hardState.incarnation();
-    if (votingRules.membership() != null && !counts.equals(lastNoticed)) {
+    Membership membership = votingRules.membership();
+    if (membership != null && !counts.equals(lastNoticed) && membership.isVoter(self)) {
       ready.notice(counts ? new Notice.Counts(now) : new Notice.DoesNotCount(now));
       lastNoticed = counts;
     }

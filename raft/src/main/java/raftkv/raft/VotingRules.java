@@ -3,75 +3,96 @@ package raftkv.raft;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whose answers count (safety rule 5.3). Elections, commits, read rounds and check-quorum
- * all ask this class.
+ * Follows the membership through the log, and decides whose answers count (safety rule 5.3).
+ * Elections, commits, read rounds and check-quorum all ask this class.
  *
- * <p>A member counts under the incarnation that this node's log or snapshot names last, whether
- * that entry is committed or not. Cutting the log undoes what the cut entries named.
+ * <p>The latest membership in this node's log or snapshot applies, whether its entry is committed
+ * or not. Cutting the log undoes what the cut entries changed (safety rule 13.2).
  */
 final class VotingRules {
   /**
-   * A membership, and the index of the entry that made it. The entry named that node, or all
-   * members if null.
+   * A membership, and the entry that made it.
+   *
+   * @param admitted the node that an ADMIT entry named; null for other kinds
    */
-  private record Naming(long index, @Nullable NodeId node, Membership membership) {}
+  private record Version(
+      long index, EntryKind kind, @Nullable NodeId admitted, Membership membership) {}
 
-  private final List<NodeId> configured;
+  private final List<NodeId> founders;
   private @Nullable Membership base;
-  private final ArrayList<Naming> namings = new ArrayList<>();
+  private final ArrayList<Version> versions = new ArrayList<>();
 
-  VotingRules(List<NodeId> configured) {
-    this.configured = configured;
+  /** The voters of the latest membership. */
+  private List<NodeId> voters;
+
+  private Configuration configuration;
+
+  VotingRules(List<NodeId> founders) {
+    this.founders = founders;
+    this.voters = founders;
+    this.configuration = Configuration.of(founders, null, null);
   }
 
-  /** All members: those that the log names, or the configured ones while it names none. */
-  List<NodeId> members() {
-    Membership membership = membership();
-    if (membership == null) {
-      return configured;
-    }
-    List<NodeId> members = new ArrayList<>(membership.members().size());
-    for (Membership.Named named : membership.members()) {
-      members.add(named.node());
-    }
-    return members;
+  /** The voters in ascending order: those that the log names, or the founders while it is empty. */
+  List<NodeId> voters() {
+    return voters;
   }
 
   /** The membership by the whole log, or null before the cluster's first entry is known. */
   @Nullable Membership membership() {
-    return namings.isEmpty() ? base : namings.get(namings.size() - 1).membership();
+    return membershipAt(Long.MAX_VALUE);
   }
 
   /** The membership by the log up to that index, but never older than that of the snapshot. */
   @Nullable Membership membershipAt(long index) {
-    Membership membership = base;
-    for (Naming naming : namings) {
-      if (naming.index() <= index) {
-        membership = naming.membership();
+    for (int i = versions.size() - 1; i >= 0; i--) {
+      if (versions.get(i).index() <= index) {
+        return versions.get(i).membership();
       }
     }
-    return membership;
+    return base;
+  }
+
+  /** The configuration for that commit index. It is built again only when it has changed. */
+  Configuration configuration(long commitIndex) {
+    Membership latest = membership();
+    Membership committed = membershipAt(commitIndex);
+    if (!Objects.equals(latest, configuration.latest())
+        || !Objects.equals(committed, configuration.committed())) {
+      configuration = Configuration.of(founders, latest, committed);
+    }
+    return configuration;
+  }
+
+  /** Whether the snapshot or an entry up to that index names that incarnation of the node. */
+  boolean namesUpTo(long index, NodeId node, Incarnation incarnation) {
+    for (Version version : versions) {
+      if (version.index() <= index && version.membership().names(node, incarnation)) {
+        return true;
+      }
+    }
+    return base != null && base.names(node, incarnation);
   }
 
   /** Whether an entry after that index names that incarnation of the node. */
   boolean namesAfter(long index, NodeId node, Incarnation incarnation) {
-    for (Naming naming : namings) {
-      Membership.Named named = naming.membership().named(node);
-      if (naming.index() > index && named != null && named.incarnation().equals(incarnation)) {
+    for (Version version : versions) {
+      if (version.index() > index && version.membership().names(node, incarnation)) {
         return true;
       }
     }
     return false;
   }
 
-  /** Whether the log has an ADMIT after the first index, up to the second. */
+  /** Whether the log has a CONFIG or ADMIT after the first index, up to the second. */
   boolean changesBetween(long index, long toIndex) {
-    for (Naming naming : namings) {
-      if (naming.index() > index && naming.index() <= toIndex && naming.node() != null) {
+    for (int i = versions.size() - 1; i >= 0 && versions.get(i).index() > index; i--) {
+      if (versions.get(i).index() <= toIndex && versions.get(i).kind() != EntryKind.SETTINGS) {
         return true;
       }
     }
@@ -81,8 +102,10 @@ final class VotingRules {
   /** The index of the last entry that names the node; 0 if only a snapshot names it, or nothing. */
   long lastNaming(NodeId node) {
     long index = 0;
-    for (Naming naming : namings) {
-      index = naming.node() == null || naming.node().equals(node) ? naming.index() : index;
+    for (Version version : versions) {
+      if (version.kind() == EntryKind.SETTINGS || node.equals(version.admitted())) {
+        index = version.index();
+      }
     }
     return index;
   }
@@ -95,12 +118,11 @@ final class VotingRules {
 
   /**
    * Whether these grants elect a candidate whose log ends there. A candidate with an empty log
-   * forms a new cluster, and needs all configured members, whatever their incarnation (safety rule
-   * 5.2).
+   * forms a new cluster, and needs all founders, whatever their incarnation (safety rule 5.2).
    */
   boolean elects(SortedMap<NodeId, VoterIdentity> grants, LogPosition candidateLast) {
     if (candidateLast.isZero()) {
-      return grants.keySet().containsAll(configured);
+      return !founders.isEmpty() && grants.keySet().containsAll(founders);
     }
     int counting = 0;
     for (Map.Entry<NodeId, VoterIdentity> grant : grants.entrySet()) {
@@ -108,32 +130,66 @@ final class VotingRules {
         counting++;
       }
     }
-    return counting >= Quorum.majorityOf(members().size());
+    return counting >= Quorum.majorityOf(voters.size());
+  }
+
+  /**
+   * How many voters come between these two nodes in the ring that is ordered by id. Voters take
+   * over leadership in this order.
+   */
+  int votersBetween(NodeId first, NodeId second) {
+    int between = 0;
+    for (NodeId voter : voters) {
+      int distance = ringDistance(first, voter);
+      between += distance > 0 && distance < ringDistance(first, second) ? 1 : 0;
+    }
+    return between;
+  }
+
+  private static int ringDistance(NodeId from, NodeId to) {
+    return Math.floorMod(to.value() - from.value(), NodeId.MAX);
   }
 
   void onAppend(LogEntry entry) {
     if (entry.kind() == EntryKind.SETTINGS) {
-      namings.add(new Naming(entry.index(), null, Membership.of(Settings.decode(entry.body()))));
+      add(entry, null, Membership.of(Settings.decode(entry.body())));
     } else if (entry.kind() == EntryKind.ADMIT) {
-      Membership membership = Check.present(membership(), "ADMIT comes after SETTINGS");
       Admission admission = Admission.decode(entry.body());
-      namings.add(new Naming(entry.index(), admission.node(), membership.with(admission)));
+      add(entry, admission.node(), formed().with(admission));
+    } else if (entry.kind() == EntryKind.CONFIG) {
+      add(entry, null, formed().with(Roster.decode(entry.body())));
     }
   }
 
+  private Membership formed() {
+    return Check.present(membership(), "ADMIT and CONFIG come after SETTINGS");
+  }
+
+  private void add(LogEntry entry, @Nullable NodeId admitted, Membership membership) {
+    versions.add(new Version(entry.index(), entry.kind(), admitted, membership));
+    updateVoters();
+  }
+
   void onTruncate(long fromIndex) {
-    namings.removeIf(naming -> naming.index() >= fromIndex);
+    versions.removeIf(version -> version.index() >= fromIndex);
+    updateVoters();
   }
 
   void onReset(Membership membership) {
-    namings.clear();
+    versions.clear();
     base = membership;
+    updateVoters();
   }
 
   /** Forgets entries up to that index, which a snapshot covers from now on. */
   void onCompact(long toIndex) {
-    while (!namings.isEmpty() && namings.get(0).index() <= toIndex) {
-      base = namings.remove(0).membership();
+    while (!versions.isEmpty() && versions.get(0).index() <= toIndex) {
+      base = versions.remove(0).membership();
     }
+  }
+
+  private void updateVoters() {
+    Membership membership = membership();
+    voters = membership == null ? founders : membership.voters();
   }
 }

@@ -13,7 +13,7 @@
  *        v
  *   RaftNode -- Role (Follower | Candidate | Leader)
  *        |----- StableState    log and hard state, and how much of them is durable
- *        |----- VotingRules    whose answers count
+ *        |----- VotingRules    who the members are, and whose answers count
  *        v
  *   Ready: one write, messages, committed entries, confirmed reads, notices
  * </pre>
@@ -25,7 +25,7 @@
  *   RaftNode          takes every input, and makes every change of role
  *   Ready             what the caller has to do after a turn
  *   ReadyBuilder      collects the next Ready
- *   RaftConfig        members, times and limits of a node
+ *   RaftConfig        founders, times and limits of a node
  *   NodeView          a copy of a node's state, for status
  *   Notice            what an operator may want to read in the log
  *   RaftMessage       the messages between nodes
@@ -65,7 +65,7 @@
  *   SnapshotMeta      which entries a snapshot covers
  *
  * Replication
- *   Followers         what a majority of the members has reached
+ *   Followers         what a majority of the voters has reached
  *   Progress          what the leader knows about one follower
  *   ProposeResult     result of a proposal
  *   DiskSpace         which disk space a proposal may use
@@ -82,16 +82,27 @@
  * Who votes
  *   VotingRules       decides whose answers count
  *   Quorum            computes majorities
- *   Membership        the members, and the incarnation that counts for each
+ *   Membership        the members, and the incarnation that counts for each voter
  *   VoterIdentity     what a node says about itself in each answer
  *   OwnIdentity       what the log says about this node itself
- *   AdmissionRules    how a leader admits a node whose data is new
  *   MajorityWatch     notices that a majority has lost its data
  *   Settings          body of the first entry: cluster id, members, limits
  *   Admission         body of an ADMIT entry
  *   NodeId            the number of a node
  *   ClusterId         the identity of a cluster
  *   Incarnation       the identity of a node's data
+ *
+ * Changing the members
+ *   Configuration     the members as this node's log has them, for the caller
+ *   Standing          what a node is to its cluster
+ *   MemberChange      a request to add, remove, replace, update or promote a member
+ *   ChangeResult      result of such a request
+ *   ChangeRules       decides a request
+ *   Roster            body of a CONFIG entry: all members, addresses, removed ids
+ *   AdmissionRules    how a leader promotes a learner or readmits a wiped voter
+ *   Obstacle          what keeps it from doing so
+ *   CatchUp           measures whether a peer has caught up
+ *   RollCall          which voters respond
  *
  * Tools
  *   Bytes             an immutable range of bytes

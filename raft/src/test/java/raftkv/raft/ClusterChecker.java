@@ -68,7 +68,8 @@ final class ClusterChecker {
       checkLogMatching(node, write);
     }
     checkElectionSafety(node);
-    checkCommit(node);
+    checkCommit(node, ready);
+    new MemberCheck(node.core(), ready, committed).check();
     ready.notices().forEach(notice -> checkGivenUp(node, notice));
     ready.committed().forEach(entry -> checkCommitted(entry));
     ready.messages().forEach(envelope -> new WireCheck(node, envelope).check());
@@ -137,7 +138,7 @@ final class ClusterChecker {
   /**
    * The commit index never falls in a run, and a newly committed entry is on a majority of disks.
    */
-  private void checkCommit(TestNode node) {
+  private void checkCommit(TestNode node, Ready ready) {
     RaftLog log = node.core().log();
     long before = commits.getOrDefault(node.id, 0L);
     Check.that(log.commitIndex() >= before, "commit never falls in a run");
@@ -145,7 +146,7 @@ final class ClusterChecker {
         index <= log.commitIndex();
         index++) {
       if (!disksAreTrusted && !committed.containsKey(index)) {
-        checkOnMajority(node, log.entry(index));
+        checkOnMajority(node, ready, log.entry(index));
       }
       checkCommitted(log.entry(index));
       committedIn.putIfAbsent(index, node.core().term());
@@ -153,13 +154,27 @@ final class ClusterChecker {
     commits.put(node.id, log.commitIndex());
   }
 
-  private void checkOnMajority(TestNode node, LogEntry entry) {
-    Membership membership = node.core().stable().votingRules().membership();
-    int holding = 0;
-    for (TestNode other : nodes.values()) {
-      holding += membership != null && other.hasHeld(entry.position(), membership) ? 1 : 0;
+  /**
+   * Safety rule 13.2: the majority is one of the latest membership. A change that the leader
+   * appended in this very turn may have come after the commit.
+   */
+  private void checkOnMajority(TestNode node, Ready ready, LogEntry entry) {
+    VotingRules log = node.core().stable().votingRules();
+    boolean isHeld = isOnMajority(entry, log.membershipAt(node.core().log().lastIndex()));
+    for (LogEntry change : MemberCheck.changesIn(ready)) {
+      isHeld |=
+          entry.index() < change.index()
+              && isOnMajority(entry, log.membershipAt(change.index() - 1));
     }
-    Check.that(holding >= Quorum.majorityOf(nodes.size()), "a majority holds committed " + entry);
+    Check.that(isHeld, "a majority holds committed " + entry);
+  }
+
+  private boolean isOnMajority(LogEntry entry, @Nullable Membership membership) {
+    return membership != null
+        && nodes.values().stream()
+                .filter(node -> node.hasHeld(entry.position(), membership))
+                .count()
+            > membership.members().size() / 2;
   }
 
   /** The membership by the committed entries, or null before the first one. */
@@ -170,6 +185,8 @@ final class ClusterChecker {
         membership = Membership.of(Settings.decode(entry.body()));
       } else if (entry.kind() == EntryKind.ADMIT && membership != null) {
         membership = membership.with(Admission.decode(entry.body()));
+      } else if (entry.kind() == EntryKind.CONFIG && membership != null) {
+        membership = membership.with(Roster.decode(entry.body()));
       }
     }
     return membership;
@@ -205,14 +222,15 @@ final class ClusterChecker {
         "terms on the wire never fall");
   }
 
-  /** Safety rule 5.1: a node gives up its incarnation only if a committed entry names another. */
+  /**
+   * Safety rule 5.1: a node gives up its incarnation only if the committed log no longer names it.
+   */
   private void checkGivenUp(TestNode node, Notice notice) {
     if (notice instanceof Notice.Superseded superseded) {
       Membership membership =
           node.core().stable().votingRules().membershipAt(node.core().commitIndex());
-      Membership.Named named = membership == null ? null : membership.named(node.id);
       Check.that(
-          named != null && !named.incarnation().equals(superseded.old()),
+          membership != null && !membership.names(node.id, superseded.old()),
           "what is given up is not named any more");
     }
   }

@@ -2,6 +2,8 @@ package raftkv.raft;
 
 import java.util.ArrayDeque;
 import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Visits every state that can be reached from a first one within bounds, each once, depth first. If
@@ -10,11 +12,12 @@ import java.util.Locale;
 final class Exploration {
   private final long maxStates;
   private final LongSet visited = new LongSet();
-  private final ArrayDeque<ExploreState.Step> path = new ArrayDeque<>();
+  private final ArrayDeque<ExploreStep> path = new ArrayDeque<>();
   private long steps;
   private int deepest;
   private long highestCommit;
   private long admitted;
+  private final Set<Integer> voterCounts = new TreeSet<>();
 
   /** Fails if there are more states than that. */
   Exploration(long maxStates) {
@@ -31,7 +34,8 @@ final class Exploration {
     deepest = Math.max(deepest, path.size());
     highestCommit = Math.max(highestCommit, state.highestCommit());
     admitted += state.hasAdmitted() ? 1 : 0;
-    for (ExploreState.Step step : state.steps()) {
+    voterCounts.add(state.committedVoters().size());
+    for (ExploreStep step : state.steps()) {
       path.addLast(step);
       ExploreState next = take(state, step);
       steps++;
@@ -45,7 +49,7 @@ final class Exploration {
     }
   }
 
-  private ExploreState take(ExploreState state, ExploreState.Step step) {
+  private ExploreState take(ExploreState state, ExploreStep step) {
     try {
       return state.after(step);
     } catch (RuntimeException broken) {
@@ -53,9 +57,9 @@ final class Exploration {
     }
   }
 
-  private static String story(Iterable<ExploreState.Step> path) {
+  private static String story(Iterable<ExploreStep> path) {
     StringBuilder text = new StringBuilder();
-    for (ExploreState.Step step : path) {
+    for (ExploreStep step : path) {
       text.append("  ").append(step).append('\n');
     }
     return text.toString();
@@ -83,16 +87,22 @@ final class Exploration {
     return admitted;
   }
 
+  /** The numbers of voters that the committed entries had in any state. */
+  Set<Integer> voterCounts() {
+    return voterCounts;
+  }
+
   /** A line with the numbers of this exploration. */
   String summary() {
     return String.format(
         Locale.ROOT,
-        "%,d states, %,d steps, depth %d, committed up to %d, admitted in %,d states",
+        "%,d states, %,d steps, depth %d, committed up to %d, admitted in %,d states, voters %s",
         states(),
         steps,
         deepest,
         highestCommit,
-        admitted);
+        admitted,
+        voterCounts);
   }
 
   /** A set of numbers that takes little more than eight bytes for each. */

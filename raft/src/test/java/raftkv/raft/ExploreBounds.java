@@ -25,7 +25,11 @@ final class ExploreBounds {
     /** A node restarts with a disk that it had before. */
     REMOUNT,
     /** A message arrives a second time, later. */
-    DUPLICATE
+    DUPLICATE,
+    /** A leader adds a node, and promotes it once it has caught up. */
+    ADD,
+    /** A leader removes a member. */
+    REMOVE
   }
 
   private final int[] left;

@@ -2,7 +2,9 @@ package raftkv.raft;
 
 import java.util.List;
 
-/** The states in which explorations begin: clusters of three nodes. The named disks are slow. */
+/**
+ * The states in which explorations begin, with three nodes unless stated. The named disks are slow.
+ */
 final class ExploreScenes {
   private static final long TIMEOUT_NANOS = 150_000_000;
   private static final long HEARTBEAT_NANOS = 50_000_000;
@@ -22,10 +24,10 @@ final class ExploreScenes {
     }
   }
 
-  private static TestCluster blankCluster() {
+  private static TestCluster blankCluster(int founders) {
     TestCluster cluster =
         new TestCluster(
-            3,
+            founders,
             1,
             new Silence(),
             config -> config.withTimes(TIMEOUT_NANOS, TIMEOUT_NANOS, HEARTBEAT_NANOS));
@@ -34,8 +36,8 @@ final class ExploreScenes {
   }
 
   /** A formed cluster, led by node 1 in term 1, with no message under way. */
-  private static TestCluster ledCluster() {
-    TestCluster cluster = blankCluster();
+  private static TestCluster ledCluster(int founders) {
+    TestCluster cluster = blankCluster(founders);
     TestNode leader = cluster.node(1);
     while (!leader.core().isLeader()) {
       cluster.advance(leader, leader.core().nextDeadlineNanos());
@@ -59,25 +61,33 @@ final class ExploreScenes {
 
   /** Nodes with blank disks. */
   static ExploreState blank(List<Integer> slow) {
-    return withDisks(blankCluster(), slow);
+    return withDisks(blankCluster(3), slow);
   }
 
   /** A formed cluster, led by node 1 in term 1, with no message under way. */
   static ExploreState led(List<Integer> slow) {
-    return withDisks(ledCluster(), slow);
+    return withDisks(ledCluster(3), slow);
+  }
+
+  /** The same with that many voters, and blank nodes beside them that can be added. */
+  static ExploreState ledWithSpares(int voters, int spares) {
+    TestCluster cluster = ledCluster(voters);
+    for (int id = voters + 1; id <= voters + spares; id++) {
+      cluster.join(id);
+    }
+    return withDisks(cluster, List.of());
   }
 
   /**
    * A formed cluster without a leader, in which node 1 campaigns. Only the ids of the nodes differ.
    */
   static ExploreState campaigned(List<Integer> slow) {
-    TestCluster cluster = ledCluster();
+    TestCluster cluster = ledCluster(3);
     cluster.nodes().forEach(cluster::crash);
     cluster.nodes().forEach(cluster::start);
     return withDisks(cluster, slow)
         .within(ExploreBounds.none().with(ExploreBounds.Kind.CAMPAIGN, 1))
         .after(
-            ExploreState.Step.of(
-                ExploreState.Step.What.CAMPAIGN, new NodeId(1), ExploreBounds.Kind.CAMPAIGN));
+            ExploreStep.of(ExploreStep.What.CAMPAIGN, new NodeId(1), ExploreBounds.Kind.CAMPAIGN));
   }
 }

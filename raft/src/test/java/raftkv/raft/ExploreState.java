@@ -6,8 +6,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One state of a cluster, and every event that may follow. The nodes run the production code.
@@ -62,63 +62,82 @@ final class ExploreState {
   }
 
   /** Every event that may happen next. */
-  List<Step> steps() {
-    List<Step> steps = new ArrayList<>();
+  List<ExploreStep> steps() {
+    List<ExploreStep> steps = new ArrayList<>();
     addDeliveries(steps);
     for (TestNode node : cluster.nodes()) {
       if (node.disk().hasQueued()) {
-        steps.add(new Step(Step.What.PERSIST, node.id, null, null));
+        steps.add(ExploreStep.of(ExploreStep.What.PERSIST, node.id, null));
       }
       addInputs(steps, node);
+      addChanges(steps, node);
       addFaults(steps, node);
     }
     return steps;
   }
 
-  private void addDeliveries(List<Step> steps) {
+  private void addDeliveries(List<ExploreStep> steps) {
     Set<Envelope> known = new LinkedHashSet<>(older);
     for (int i = 0; i < cluster.network.size(); i++) {
       known.add(cluster.network.get(i));
     }
     for (Envelope envelope : known) {
-      steps.add(new Step(Step.What.DELIVER, envelope.to(), envelope, null));
+      steps.add(new ExploreStep(ExploreStep.What.DELIVER, envelope.to(), envelope, null, null));
       if (bounds.allows(ExploreBounds.Kind.DUPLICATE)) {
         steps.add(
-            new Step(
-                Step.What.DELIVER_AND_KEEP, envelope.to(), envelope, ExploreBounds.Kind.DUPLICATE));
+            new ExploreStep(
+                ExploreStep.What.DELIVER_AND_KEEP,
+                envelope.to(),
+                envelope,
+                null,
+                ExploreBounds.Kind.DUPLICATE));
       }
     }
   }
 
-  private void addInputs(List<Step> steps, TestNode node) {
+  private void addInputs(List<ExploreStep> steps, TestNode node) {
     boolean leads = node.core().isLeader();
-    if (!leads && bounds.allows(ExploreBounds.Kind.CAMPAIGN) && mayCampaign(node)) {
-      steps.add(Step.of(Step.What.CAMPAIGN, node.id, ExploreBounds.Kind.CAMPAIGN));
+    if (!leads && bounds.allows(ExploreBounds.Kind.CAMPAIGN) && node.core().isEligible()) {
+      steps.add(ExploreStep.of(ExploreStep.What.CAMPAIGN, node.id, ExploreBounds.Kind.CAMPAIGN));
     }
     if (leads && bounds.allows(ExploreBounds.Kind.PROPOSE)) {
-      steps.add(Step.of(Step.What.PROPOSE, node.id, ExploreBounds.Kind.PROPOSE));
+      steps.add(ExploreStep.of(ExploreStep.What.PROPOSE, node.id, ExploreBounds.Kind.PROPOSE));
     }
     if (leads && bounds.allows(ExploreBounds.Kind.HEARTBEAT)) {
-      steps.add(Step.of(Step.What.HEARTBEAT, node.id, ExploreBounds.Kind.HEARTBEAT));
+      steps.add(ExploreStep.of(ExploreStep.What.HEARTBEAT, node.id, ExploreBounds.Kind.HEARTBEAT));
     }
     if (node.core().leader() != null && bounds.allows(ExploreBounds.Kind.READ)) {
-      steps.add(Step.of(Step.What.READ, node.id, ExploreBounds.Kind.READ));
+      steps.add(ExploreStep.of(ExploreStep.What.READ, node.id, ExploreBounds.Kind.READ));
     }
   }
 
-  private static boolean mayCampaign(TestNode node) {
-    return node.core().log().last().isZero() || node.core().stable().selfCounts();
+  /** A leader may add any node that is not a member, and remove any that is, itself included. */
+  private void addChanges(List<ExploreStep> steps, TestNode node) {
+    if (!node.core().isLeader()) {
+      return;
+    }
+    for (NodeId id : cluster.ids()) {
+      boolean isMember = node.core().configuration().members().contains(id);
+      ExploreBounds.Kind kind = isMember ? ExploreBounds.Kind.REMOVE : ExploreBounds.Kind.ADD;
+      if (bounds.allows(kind)) {
+        MemberChange change =
+            isMember
+                ? new MemberChange.Remove(id)
+                : new MemberChange.Add(id, TestNode.addressOf(id), false);
+        steps.add(new ExploreStep(ExploreStep.What.CHANGE, node.id, null, change, kind));
+      }
+    }
   }
 
-  private void addFaults(List<Step> steps, TestNode node) {
+  private void addFaults(List<ExploreStep> steps, TestNode node) {
     if (bounds.allows(ExploreBounds.Kind.CRASH)) {
-      steps.add(Step.of(Step.What.CRASH, node.id, ExploreBounds.Kind.CRASH));
+      steps.add(ExploreStep.of(ExploreStep.What.CRASH, node.id, ExploreBounds.Kind.CRASH));
     }
     if (bounds.allows(ExploreBounds.Kind.WIPE) && mayLoseDisk(node)) {
-      steps.add(Step.of(Step.What.WIPE, node.id, ExploreBounds.Kind.WIPE));
+      steps.add(ExploreStep.of(ExploreStep.What.WIPE, node.id, ExploreBounds.Kind.WIPE));
     }
     if (bounds.allows(ExploreBounds.Kind.REMOUNT) && node.shelved() > 0 && mayLoseDisk(node)) {
-      steps.add(Step.of(Step.What.REMOUNT, node.id, ExploreBounds.Kind.REMOUNT));
+      steps.add(ExploreStep.of(ExploreStep.What.REMOUNT, node.id, ExploreBounds.Kind.REMOUNT));
     }
   }
 
@@ -142,7 +161,7 @@ final class ExploreState {
   }
 
   /** Returns the state after that step. */
-  ExploreState after(Step step) {
+  ExploreState after(ExploreStep step) {
     GraphCopier copier = new GraphCopier();
     for (TestNode node : cluster.nodes()) {
       if (!node.id.equals(step.node())) {
@@ -150,7 +169,7 @@ final class ExploreState {
       }
     }
     ExploreBounds.Kind spends = step.spends();
-    boolean asks = step.what() == Step.What.PROPOSE || step.what() == Step.What.READ;
+    boolean asks = step.what() == ExploreStep.What.PROPOSE || step.what() == ExploreStep.What.READ;
     ExploreState next =
         new ExploreState(
             copier.copy(cluster),
@@ -160,12 +179,20 @@ final class ExploreState {
             new ArrayList<>(older));
     TestNode node = next.cluster.node(step.node().value());
     next.take(step, node);
+    if (step.change() != null && node.core().log().lastIndex() == lastIndexOf(node.id)) {
+      // A request that is refused changes nothing, and spends nothing.
+      return this;
+    }
     next.digestAgain(node);
     next.dropDead();
     return next;
   }
 
-  private void take(Step step, TestNode node) {
+  private long lastIndexOf(NodeId node) {
+    return cluster.node(node.value()).core().log().lastIndex();
+  }
+
+  private void take(ExploreStep step, TestNode node) {
     switch (step.what()) {
       case DELIVER -> {
         Envelope envelope = Objects.requireNonNull(step.envelope());
@@ -182,6 +209,7 @@ final class ExploreState {
       case PROPOSE -> cluster.turn(node, core -> core.propose(TestFormat.bytes("c" + requests)));
       case HEARTBEAT -> cluster.advance(node, node.core().nextDeadlineNanos());
       case READ -> cluster.read(node, List.of(requests));
+      case CHANGE -> change(node, Objects.requireNonNull(step.change()));
       case CRASH -> {
         endRun(node);
         cluster.crash(node);
@@ -198,6 +226,11 @@ final class ExploreState {
         cluster.start(node);
       }
     }
+  }
+
+  private void change(TestNode node, MemberChange change) {
+    Map<NodeId, String> addresses = cluster.startupAddresses();
+    cluster.turn(node, core -> core.changeMembers(change, OptionalLong.empty(), addresses));
   }
 
   private void endRun(TestNode node) {
@@ -226,7 +259,7 @@ final class ExploreState {
     }
     cluster.network.forgetFrom(sent);
     long term = core.term() + 1;
-    for (NodeId peer : core.peers()) {
+    for (NodeId peer : core.configuration().voters()) {
       if (core.role().name() == NodeView.RoleName.PRE_CANDIDATE) {
         RaftMessage yes = new RaftMessage.PreVoteReply(term, true, null, identityOf(core, peer));
         cluster.deliver(new Envelope(peer, node.id, core.term(), yes));
@@ -330,35 +363,9 @@ final class ExploreState {
     return false;
   }
 
-  /**
-   * One event that may happen next, at one node.
-   *
-   * @param envelope the message that arrives, or null
-   * @param spends the bound that the event uses up, or null
-   */
-  record Step(
-      What what, NodeId node, @Nullable Envelope envelope, ExploreBounds.@Nullable Kind spends) {
-    enum What {
-      DELIVER,
-      DELIVER_AND_KEEP,
-      PERSIST,
-      CAMPAIGN,
-      PROPOSE,
-      HEARTBEAT,
-      READ,
-      CRASH,
-      WIPE,
-      REMOUNT
-    }
-
-    static Step of(What what, NodeId node, ExploreBounds.Kind spends) {
-      return new Step(what, node, null, spends);
-    }
-
-    @Override
-    public String toString() {
-      Envelope message = envelope;
-      return message == null ? what + " " + node : what + " " + Notation.message(message);
-    }
+  /** The voters by the committed entries; none before the cluster has formed. */
+  List<NodeId> committedVoters() {
+    Membership membership = cluster.committedMembership();
+    return membership == null ? List.of() : membership.voters();
   }
 }

@@ -15,6 +15,11 @@ final class Notation {
       what = TestFormat.text(entry.body());
     } else if (entry.kind() == EntryKind.ADMIT) {
       what += " " + Admission.decode(entry.body()).node();
+    } else if (entry.kind() == EntryKind.CONFIG) {
+      what +=
+          Roster.decode(entry.body()).members().stream()
+              .map(member -> member.node() + (member.replica() ? "r" : ""))
+              .collect(Collectors.joining(" ", " {", "}"));
     }
     return entry.position() + " " + what;
   }

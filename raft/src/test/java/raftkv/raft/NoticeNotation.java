@@ -41,6 +41,8 @@ final class NoticeNotation {
     words(Notice.DoesNotCount.class, n -> "does not count");
     words(Notice.Counts.class, n -> "counts");
     words(Notice.Superseded.class, n -> "finds itself superseded, and draws a new incarnation");
+    words(
+        Notice.Removed.class, n -> "was removed at " + n.index() + ", and draws a new incarnation");
     words(Notice.Admitting.class, n -> "proposes to admit " + n.node());
     words(
         Notice.MajorityLost.class,

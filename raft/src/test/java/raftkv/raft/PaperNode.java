@@ -188,7 +188,7 @@ final class PaperNode {
       expire();
     }
     long term = core().term();
-    for (NodeId peer : core().peers()) {
+    for (NodeId peer : core().configuration().peersOf(core().self())) {
       if (role() == NodeView.RoleName.PRE_CANDIDATE) {
         RaftMessage yes =
             new RaftMessage.PreVoteReply(term + 1, true, null, identity(peer.value()));
@@ -200,7 +200,7 @@ final class PaperNode {
   /** Lets the node campaign and get all votes. */
   void lead() {
     campaign();
-    for (NodeId peer : core().peers()) {
+    for (NodeId peer : core().configuration().peersOf(core().self())) {
       hearVote(peer.value());
     }
     said();

@@ -29,6 +29,24 @@ class RandomClusterTest {
     assertThat(lostDisks).as("runs lose disks").isGreaterThan(runs / 2);
   }
 
+  @Test
+  void isSafeAndLiveWhileTheMembersChange() {
+    long first = Long.getLong("random.seed", 1);
+    int runs = Integer.getInteger("random.runs", 100);
+
+    long voterSets = 0;
+    long lostDisks = 0;
+    for (long seed = first; seed < first + runs; seed++) {
+      RandomRun run = completed(new RandomRun(seed, true), seed);
+      voterSets += run.voterSets();
+      lostDisks += run.lostDisks();
+    }
+
+    System.out.println(runs + " runs: " + voterSets + " sets of voters, " + lostDisks + " wipes");
+    assertThat(voterSets).as("runs change the voters").isGreaterThan(3L * runs);
+    assertThat(lostDisks).as("runs lose disks").isGreaterThan(runs / 4);
+  }
+
   /** Seeds that found a bug stay in this list. */
   @ParameterizedTest
   @ValueSource(longs = {33, 120})
@@ -48,7 +66,10 @@ class RandomClusterTest {
   }
 
   private static RandomRun runOf(long seed) {
-    RandomRun run = new RandomRun(seed);
+    return completed(new RandomRun(seed), seed);
+  }
+
+  private static RandomRun completed(RandomRun run, long seed) {
     try {
       run.run();
     } catch (RuntimeException broken) {

@@ -1,8 +1,10 @@
 package raftkv.raft;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -11,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * reordered. Links are cut, disks are slow, nodes crash and compact their logs. Disks are wiped or
  * replaced by older ones, and state machines have to be restored.
  *
- * <p>Then all faults end. Within bounded time a leader has to commit, and every member has to count
- * again. The clock is simulated.
+ * <p>Then all faults end. Within bounded time a leader has to commit, and every member but the
+ * replicas has to count. The clock is simulated.
  */
 final class RandomRun implements TestCluster.Trace {
   private static final long MILLISECOND = 1_000_000;
@@ -23,6 +25,8 @@ final class RandomRun implements TestCluster.Trace {
   private final Xoshiro256 random;
   private final int size;
   private final TestCluster cluster;
+  private final @Nullable RandomChanges changes;
+  private final Set<List<NodeId>> voterSets = new HashSet<>();
   private final List<SnapshotTransfer> transfers = new ArrayList<>();
   private long now;
   private long requests;
@@ -30,15 +34,23 @@ final class RandomRun implements TestCluster.Trace {
   private int lostDisks;
   private long hash;
 
+  /** A run whose members never change. */
   RandomRun(long seed) {
+    this(seed, false);
+  }
+
+  /** A run that may also change the members: then one to four of five nodes are the founders. */
+  RandomRun(long seed, boolean changesMembers) {
     random = new Xoshiro256(seed);
-    size = random.nextLong() % 2 == 0 ? 3 : 5;
+    int founders = changesMembers ? (int) between(1, 4) : random.nextLong() % 2 == 0 ? 3 : 5;
+    size = changesMembers ? 5 : founders;
     int window = (int) between(1, 4);
     int append = (int) between(1, 12);
     long retained = between(0, 40);
     UnaryOperator<RaftConfig> adjust = config -> TestConfigs.copy(config, append, window, 200);
-    cluster = new TestCluster(size, seed, this, adjust);
+    cluster = new TestCluster(founders, seed, this, adjust);
     cluster.retainedBytes = retained;
+    changes = changesMembers ? new RandomChanges(cluster, random) : null;
   }
 
   /** A hash of everything that happened. The same seed gives the same hash. */
@@ -56,12 +68,20 @@ final class RandomRun implements TestCluster.Trace {
     return lostDisks;
   }
 
+  /** The number of different sets of voters that were committed. */
+  int voterSets() {
+    return voterSets.size();
+  }
+
   void run() {
     for (TestNode node : cluster.nodes()) {
       node.slowDisk(true);
       cluster.start(node);
     }
-    for (int step = 0; step < STEPS; step++) {
+    for (int id = cluster.ids().size() + 1; id <= size; id++) {
+      cluster.join(id).slowDisk(true);
+    }
+    for (int step = 0; step < (changes == null ? STEPS : 2 * STEPS); step++) {
       passTime(between(1, 5 * MILLISECOND));
       for (long i = between(0, 8); i > 0; i--) {
         deliverSome();
@@ -138,6 +158,9 @@ final class RandomRun implements TestCluster.Trace {
     } else if (chance(10)) {
       NodeId peer = anyNode().id;
       cluster.turn(node, core -> core.linkLost(peer));
+    } else if (changes != null && chance(250)) {
+      changes.followAddresses();
+      changes.request(node, anyNode());
     } else {
       request(node);
     }
@@ -149,6 +172,10 @@ final class RandomRun implements TestCluster.Trace {
    * majority that counts.
    */
   private void loseDisk(TestNode node) {
+    if (changes != null) {
+      lostDisks += changes.wipe(node) ? 1 : 0;
+      return;
+    }
     int counting = 0;
     for (TestNode other : cluster.nodes()) {
       counting += other != node && countsForAll(other) ? 1 : 0;
@@ -262,7 +289,7 @@ final class RandomRun implements TestCluster.Trace {
     return null;
   }
 
-  /** Ends all faults. Every node has to apply a new proposal in bounded time. */
+  /** Ends all faults. Every member has to apply a new proposal in bounded time. */
   private void heal() {
     cluster.network.heal();
     for (TestNode node : cluster.nodes()) {
@@ -276,9 +303,12 @@ final class RandomRun implements TestCluster.Trace {
     }
     long end = now + HEALED_WITHIN_NANOS;
     String last = "last";
-    while (!isAppliedEverywhere(last) || !doAllCount()) {
+    while (!isHealed(last)) {
       Check.that(now < end, "after healing, all apply a proposal and count, in time");
       passTime(5 * MILLISECOND);
+      if (changes != null) {
+        changes.followAddresses();
+      }
       while (cluster.network.size() > 0) {
         cluster.deliver(cluster.network.take(0));
         sendSnapshot();
@@ -291,18 +321,15 @@ final class RandomRun implements TestCluster.Trace {
     }
   }
 
-  private boolean doAllCount() {
-    for (TestNode node : cluster.nodes()) {
-      if (!node.core().view().counts()) {
-        return false;
-      }
+  private boolean isHealed(String lastCommand) {
+    Membership membership = cluster.committedMembership();
+    if (membership == null) {
+      return false;
     }
-    return true;
-  }
-
-  private boolean isAppliedEverywhere(String command) {
-    for (TestNode node : cluster.nodes()) {
-      if (!node.applied.contains(command)) {
+    for (NodeId member : membership.allMembers()) {
+      TestNode node = cluster.node(member.value());
+      Standing wanted = membership.isReplica(member) ? Standing.REPLICA : Standing.VOTER;
+      if (!node.applied.contains(lastCommand) || node.core().standing() != wanted) {
         return false;
       }
     }
@@ -313,6 +340,10 @@ final class RandomRun implements TestCluster.Trace {
   public void ready(TestNode node, Ready ready) {
     transfers.addAll(ready.transfers());
     committed += ready.committed().size();
+    Configuration configuration = ready.configuration();
+    if (configuration != null && configuration.committed() != null) {
+      voterSets.add(configuration.committed().voters());
+    }
     for (Envelope envelope : ready.messages()) {
       hash = hash * 31 + envelope.hashCode();
     }

@@ -31,6 +31,7 @@ final class Script {
     setting.addTo(commands);
     new ScriptTraffic(setting, trace).addTo(commands);
     new ScriptInputs(setting, trace).addTo(commands);
+    new ScriptMembers(setting, trace).addTo(commands);
     new ScriptSights(setting, trace).addTo(commands);
   }
 

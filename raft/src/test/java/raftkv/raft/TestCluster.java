@@ -2,10 +2,12 @@ package raftkv.raft;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,7 @@ final class TestCluster {
 
   private final SortedMap<NodeId, TestNode> nodes = new TreeMap<>();
   private final ClusterChecker checker = new ClusterChecker(nodes);
+  private final List<NodeId> founders;
   private final long seed;
   private final Trace trace;
   private final UnaryOperator<RaftConfig> adjust;
@@ -38,6 +41,20 @@ final class TestCluster {
     for (int i = 1; i <= size; i++) {
       nodes.put(new NodeId(i), new TestNode(new NodeId(i)));
     }
+    founders = List.copyOf(nodes.keySet());
+  }
+
+  /** Starts a node with that id and a blank disk, which knows no founders. */
+  TestNode join(int id) {
+    TestNode node = nodes.computeIfAbsent(new NodeId(id), TestNode::new);
+    node.joins = true;
+    start(node);
+    return node;
+  }
+
+  /** The addresses with which the founders were started. */
+  Map<NodeId, String> startupAddresses() {
+    return founders.stream().collect(Collectors.toMap(id -> id, TestNode::addressOf));
   }
 
   /** The facts that must stay true, to tell states apart. */
@@ -67,7 +84,8 @@ final class TestCluster {
   }
 
   void start(TestNode node) {
-    RaftConfig config = RaftConfig.of(node.id, ids(), new TestFormat(), Bytes.EMPTY);
+    List<NodeId> known = node.joins ? List.of() : founders;
+    RaftConfig config = RaftConfig.of(node.id, known, new TestFormat(), Bytes.EMPTY);
     RaftConfig adjusted = adjust.apply(TestConfigs.checked(config));
     node.start(adjusted.withNewestLevel(node.newestLevel), seed);
     RaftLog log = node.core().log();
@@ -131,8 +149,10 @@ final class TestCluster {
 
   /** Delivers the message if its receiver runs. */
   void deliver(Envelope envelope) {
-    TestNode receiver = node(envelope.to().value());
-    if (receiver.isUp()) {
+    TestNode receiver = nodes.get(envelope.to());
+    TestNode sender = nodes.get(envelope.from());
+    if (receiver != null && receiver.isUp()) {
+      receiver.core().peerReachedAt(envelope.from(), sender == null ? null : sender.address);
       turn(receiver, core -> core.step(envelope));
     }
   }
@@ -160,6 +180,11 @@ final class TestCluster {
   }
 
   private void perform(TestNode node, Ready ready) {
+    if (ready.configuration() != null) {
+      Check.that(!ready.configuration().equals(node.published), "only changes are published");
+      node.published = ready.configuration();
+    }
+    Check.that(node.core().configuration().equals(node.published), "every change is published");
     for (Envelope envelope : ready.messages()) {
       if (!network.send(envelope)) {
         trace.lost(envelope);

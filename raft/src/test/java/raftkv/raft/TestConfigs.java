@@ -28,7 +28,7 @@ final class TestConfigs {
   private static RaftConfig withFlow(RaftConfig c, RaftConfig.Flow flow) {
     return new RaftConfig(
         c.self(),
-        c.members(),
+        c.founders(),
         c.format(),
         c.limits(),
         c.elections(),

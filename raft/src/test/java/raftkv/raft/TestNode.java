@@ -16,6 +16,15 @@ final class TestNode {
   /** The newest level that the program knows which the next start runs. */
   int newestLevel = 1;
 
+  /** Whether the next start names no founders, as with {@code --join}. */
+  boolean joins;
+
+  /** The address at which the others reach this node. */
+  String address;
+
+  /** The configuration that a Ready published last in this run. */
+  @Nullable Configuration published;
+
   private final List<Incarnation> incarnations = new ArrayList<>();
   private TestDisk disk = new TestDisk();
 
@@ -30,6 +39,12 @@ final class TestNode {
 
   TestNode(NodeId id) {
     this.id = id;
+    this.address = addressOf(id);
+  }
+
+  /** The address that a node has until it moves. */
+  static String addressOf(NodeId id) {
+    return "kv" + id + ":1";
   }
 
   boolean isUp() {
@@ -68,6 +83,7 @@ final class TestNode {
   void start(RaftConfig config, long seed) {
     Check.that(core == null, "a node is started once");
     appliedIndex = 0;
+    published = null;
     starts++;
     Xoshiro256 random = new Xoshiro256(seed * 1_000_003 + id.value() * 1_009L + starts);
     core = RaftNode.restore(config, disk.durableState(), random, clockNanos);

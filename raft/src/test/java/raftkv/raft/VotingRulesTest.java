@@ -54,7 +54,7 @@ class VotingRulesTest {
   @Test
   void countsNobodyBeforeTheFirstEntry() {
     assertThat(votingRules.counts(ONE, identity(1, true))).isFalse();
-    assertThat(votingRules.members()).isEqualTo(MEMBERS);
+    assertThat(votingRules.voters()).isEqualTo(MEMBERS);
   }
 
   @Test

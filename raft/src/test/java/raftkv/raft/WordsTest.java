@@ -44,7 +44,7 @@ class WordsTest {
       assertThat(EntryKind.ofCode(kind.code())).isSameAs(kind);
     }
     assertThat(EntryKind.ofCode((byte) 0)).isNull();
-    assertThat(EntryKind.ofCode((byte) 6)).isNull();
+    assertThat(EntryKind.ofCode((byte) 7)).isNull();
     assertThat(EntryKind.ofCode((byte) -1)).isNull();
   }
 }

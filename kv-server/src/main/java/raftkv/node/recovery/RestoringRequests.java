@@ -30,8 +30,10 @@ import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateHash;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
+import raftkv.raft.Configuration;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
+import raftkv.raft.Standing;
 
 /**
  * Refuses requests while the node's log is being repaired, and reports the progress in its status.
@@ -129,7 +131,7 @@ final class RestoringRequests implements Requests {
 
   private NodeStatus status() {
     List<NodeStatus.MemberStatus> members = new ArrayList<>();
-    for (NodeId member : config.raft().members()) {
+    for (NodeId member : config.raft().founders()) {
       boolean self = member.equals(config.raft().self());
       String link = self ? "" : transport.linkState(member);
       members.add(new NodeStatus.MemberStatus(member, false, link, 0, 0, false));
@@ -173,7 +175,11 @@ final class RestoringRequests implements Requests {
         0,
         config.raft().elections().timeoutMaxNanos(),
         List.of(),
-        List.of());
+        List.of(),
+        Configuration.of(config.raft().founders(), null, null),
+        Standing.JOINING,
+        0,
+        false);
   }
 
   /** There are no turns here. */

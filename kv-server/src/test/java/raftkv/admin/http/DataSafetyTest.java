@@ -9,9 +9,11 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.ports.StateHash;
 import raftkv.ports.Transport;
+import raftkv.raft.Configuration;
 import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
+import raftkv.raft.Standing;
 
 class DataSafetyTest {
   private static final long COMMITTED = 100;
@@ -68,28 +70,35 @@ class DataSafetyTest {
     return status(new NodeId(1), condition, members);
   }
 
+  private static NodeView view(NodeId leader) {
+    return new NodeView(
+        leader == null ? NodeView.RoleName.FOLLOWER : NodeView.RoleName.LEADER,
+        5,
+        leader,
+        null,
+        Incarnation.NONE,
+        true,
+        null,
+        COMMITTED,
+        COMMITTED,
+        COMMITTED,
+        COMMITTED,
+        1,
+        false,
+        0,
+        0,
+        0,
+        0,
+        List.of(),
+        List.of(),
+        Configuration.of(List.of(), null, null),
+        Standing.VOTER,
+        0,
+        false);
+  }
+
   private static NodeStatus status(NodeId leader, String condition, MemberStatus... members) {
-    NodeView raft =
-        new NodeView(
-            leader == null ? NodeView.RoleName.FOLLOWER : NodeView.RoleName.LEADER,
-            5,
-            leader,
-            null,
-            Incarnation.NONE,
-            true,
-            null,
-            COMMITTED,
-            COMMITTED,
-            COMMITTED,
-            COMMITTED,
-            1,
-            false,
-            0,
-            0,
-            0,
-            0,
-            List.of(),
-            List.of());
+    NodeView raft = view(leader);
     return new NodeStatus(
         new NodeId(1),
         raft,

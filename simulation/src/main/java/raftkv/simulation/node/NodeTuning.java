@@ -59,7 +59,7 @@ public record NodeTuning(
     return NodeConfig.of(
             new RaftConfig(
                 raft.self(),
-                raft.members(),
+                raft.founders(),
                 raft.format(),
                 raft.limits(),
                 raft.elections(),

@@ -1,0 +1,212 @@
+package raftkv.raft;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import raftkv.raft.ChangeResult.Reason;
+import raftkv.raft.ChangeResult.Refused;
+
+/**
+ * Decides one request to change the members, on a leader that may propose a change now (safety
+ * rules 13.7 to 13.12). If the change is accepted, it appends the CONFIG entry.
+ */
+final class ChangeRules {
+  private static final Pattern LOOPBACK =
+      Pattern.compile("(?i)(localhost|127(\\.\\d+){3}|\\[(::1|0(:0){6}:1)]):\\d+");
+
+  private final RaftNode node;
+  private final Leader leader;
+  private final Followers followers;
+  private final Membership membership;
+
+  /** The current roster. Before the first CONFIG entry, the voters whose addresses are known. */
+  private final Roster roster;
+
+  ChangeRules(RaftNode node, Leader leader, Map<NodeId, String> startupAddresses) {
+    this.node = node;
+    this.leader = leader;
+    this.followers = leader.followers();
+    this.membership = leader.membership();
+    Roster recorded = membership.roster();
+    this.roster = recorded != null ? recorded : firstRoster(membership, startupAddresses);
+  }
+
+  private static Roster firstRoster(Membership membership, Map<NodeId, String> addresses) {
+    List<Roster.Member> members = new ArrayList<>();
+    for (NodeId voter : membership.voters()) {
+      String address = addresses.get(voter);
+      if (address != null && Roster.fits(address)) {
+        members.add(new Roster.Member(voter, address, false));
+      }
+    }
+    return new Roster(0, members, List.of());
+  }
+
+  ChangeResult decide(MemberChange change, OptionalLong expectedIndex) {
+    if (isSatisfied(change)) {
+      return new ChangeResult.AlreadySo();
+    }
+    if (expectedIndex.isPresent() && expectedIndex.getAsLong() != roster.index()) {
+      return new ChangeResult.Stale(membership);
+    }
+    NodeId id = change.node();
+    if (change instanceof MemberChange.Add add) {
+      return add(add);
+    } else if (!membership.isMember(id)) {
+      return new Refused(Reason.NOT_A_MEMBER);
+    } else if (change instanceof MemberChange.Replace replace) {
+      return replace(id, replace.address());
+    } else if (change instanceof MemberChange.Update update) {
+      return list(id, update.address(), membership.isReplica(id));
+    }
+    return change instanceof MemberChange.Remove ? remove(id) : promote(id);
+  }
+
+  /** Whether the request asks for what is already so. That makes it safe to repeat. */
+  private boolean isSatisfied(MemberChange change) {
+    NodeId id = change.node();
+    if (change instanceof MemberChange.Add add) {
+      boolean roleFits = !add.byOperator() || add.replica() == membership.isReplica(id);
+      return isAt(id, add.address()) && roleFits;
+    } else if (change instanceof MemberChange.Replace replace) {
+      return isAt(id, replace.address());
+    } else if (change instanceof MemberChange.Update update) {
+      return isAt(id, update.address());
+    } else if (change instanceof MemberChange.Remove) {
+      return membership.removedAt(id) > 0;
+    }
+    return membership.isMember(id) && !membership.isReplica(id);
+  }
+
+  private ChangeResult add(MemberChange.Add add) {
+    NodeId id = add.node();
+    if (membership.isMember(id)) {
+      return new Refused(isAt(id, add.address()) ? Reason.ROLE_DIFFERS : Reason.ID_IN_USE);
+    }
+    if (!add.byOperator() && membership.removedAt(id) > 0) {
+      return new Refused(Reason.ID_REMOVED);
+    }
+    return listNewMachine(id, add.address(), add.replica());
+  }
+
+  private ChangeResult replace(NodeId id, String address) {
+    Progress progress = followers.of(id);
+    if (progress == null || respondsAtOldAddress(progress)) {
+      return new Refused(Reason.MEMBER_ALIVE);
+    }
+    if (leader.isNew() && progress.identity() == null) {
+      return new ChangeResult.Wait();
+    }
+    return listNewMachine(id, address, membership.isReplica(id));
+  }
+
+  /** A member that responds from elsewhere has moved with its disk (safety rule 13.8). */
+  private boolean respondsAtOldAddress(Progress progress) {
+    String reached = node.addressReached(progress.peer);
+    return followers.responds(progress) && (reached == null || isAt(progress.peer, reached));
+  }
+
+  private ChangeResult remove(NodeId id) {
+    if (membership.isVoter(id)) {
+      if (membership.members().size() == 1) {
+        return new Refused(Reason.LAST_VOTER);
+      }
+      RollCall remaining = followers.rollCallWithout(id);
+      if (!remaining.hasMajority()) {
+        return refuseOrWait(Reason.NO_QUORUM, remaining.absent());
+      }
+    }
+    if (id.equals(node.self())) {
+      List<NodeId> successors = leader.successors();
+      return successors.isEmpty()
+          ? refuseOrWait(Reason.NO_SUCCESSOR, List.of())
+          : new ChangeResult.TransferFirst(successors.get(0));
+    }
+    return propose(roster.without(nextIndex(), id));
+  }
+
+  private ChangeResult promote(NodeId id) {
+    Progress replica = Check.present(followers.of(id), "a replica is a follower");
+    if (leader.admissions().obstacleAt(replica) != null) {
+      return refuseOrWait(Reason.NOT_CAUGHT_UP, List.of());
+    }
+    RollCall resulting = followers.rollCallWith(id);
+    if (!resulting.hasMajority()) {
+      return refuseOrWait(Reason.NO_QUORUM, resulting.absent());
+    }
+    return list(id, Check.present(addressOf(id), "a replica has an address"), false);
+  }
+
+  /**
+   * A refusal that rests on who has responded. It is premature while a new leader may not have
+   * heard everybody, or a readmitted voter is about to report that it counts.
+   */
+  private ChangeResult refuseOrWait(Reason reason, List<NodeId> nodes) {
+    boolean isPremature = leader.isNew() || nodes.stream().anyMatch(this::isAboutToCount);
+    return isPremature ? new ChangeResult.Wait() : new Refused(reason, nodes);
+  }
+
+  private boolean isAboutToCount(NodeId voter) {
+    Progress progress = followers.of(voter);
+    if (progress == null || !followers.responds(progress)) {
+      return false;
+    }
+    VoterIdentity identity = progress.identity();
+    return identity != null && membership.names(voter, identity.incarnation());
+  }
+
+  /** A remote machine could never dial members at loopback addresses (safety rule 13.11). */
+  private ChangeResult listNewMachine(NodeId id, String address, boolean replica) {
+    List<NodeId> local = new ArrayList<>();
+    for (Roster.Member member : roster.members()) {
+      if (!member.node().equals(id) && isLoopback(member.address())) {
+        local.add(member.node());
+      }
+    }
+    return local.isEmpty() || isLoopback(address)
+        ? list(id, address, replica)
+        : new Refused(Reason.LOOPBACK_MEMBERS, local);
+  }
+
+  /** Proposes the roster that has this member at that address. */
+  private ChangeResult list(NodeId id, String address, boolean replica) {
+    if (!Roster.fits(address)) {
+      return new Refused(Reason.ADDRESS_INVALID);
+    }
+    for (Roster.Member other : roster.members()) {
+      if (!other.node().equals(id) && other.address().equalsIgnoreCase(address)) {
+        return new Refused(Reason.ADDRESS_IN_USE, List.of(other.node()));
+      }
+    }
+    return propose(roster.with(nextIndex(), new Roster.Member(id, address, replica)));
+  }
+
+  private ChangeResult propose(Roster next) {
+    List<NodeId> unknown = new ArrayList<>(membership.voters());
+    unknown.removeIf(voter -> next.member(voter) != null || next.removedAt(voter) > 0);
+    if (!unknown.isEmpty()) {
+      return new Refused(Reason.ADDRESS_UNKNOWN, unknown);
+    }
+    return new ChangeResult.Proposed(leader.appendChange(EntryKind.CONFIG, next.encode()));
+  }
+
+  private long nextIndex() {
+    return node.log().lastIndex() + 1;
+  }
+
+  private boolean isAt(NodeId id, String address) {
+    return address.equalsIgnoreCase(addressOf(id));
+  }
+
+  private @Nullable String addressOf(NodeId id) {
+    Roster.Member member = roster.member(id);
+    return member == null ? null : member.address();
+  }
+
+  private static boolean isLoopback(String address) {
+    return LOOPBACK.matcher(address).matches();
+  }
+}
