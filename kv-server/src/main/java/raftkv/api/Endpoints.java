@@ -10,20 +10,23 @@ import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.raft.NodeId;
 
 /**
- * The addresses of the members, as clients reach them.
+ * Tells clients where the leader is.
  *
- * @param addresses host and port of every member, including this node
+ * @param startupAddresses from this node's options, its own included. They apply until the first
+ *     membership change; from then on the replicated configuration has the addresses
  * @param requireTls whether clients must connect with TLS
  */
-public record Endpoints(SortedMap<NodeId, String> addresses, boolean requireTls) {
+public record Endpoints(SortedMap<NodeId, String> startupAddresses, boolean requireTls) {
   /** Copies the addresses. */
   public Endpoints {
-    addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
+    startupAddresses = Collections.unmodifiableSortedMap(new TreeMap<>(startupAddresses));
   }
 
-  /** Returns the member's address, or an empty string if it is unknown. */
-  public String of(@Nullable NodeId node) {
-    return node == null ? "" : addresses.getOrDefault(node, "");
+  /** Returns the leader's address, or an empty string if it is unknown. */
+  public String ofLeader(NodeHeader header) {
+    return header.leader() == null || !header.leaderAddress().isEmpty()
+        ? header.leaderAddress()
+        : startupAddresses.getOrDefault(header.leader(), "");
   }
 
   /**
@@ -35,14 +38,15 @@ public record Endpoints(SortedMap<NodeId, String> addresses, boolean requireTls)
         ResponseHeader.newBuilder()
             .setNodeId(header.node().value())
             .setTerm(header.term())
-            .setAppliedIndex(header.appliedIndex());
+            .setAppliedIndex(header.appliedIndex())
+.setConfigurationIndex(header.configurationIndex());
     if (header.clusterId() != null) {
       builder.setClusterIdBytes(ByteString.copyFromUtf8(header.clusterId().toString()));
     }
     if (header.leader() != null) {
       builder
           .setLeaderId(header.leader().value())
-          .setLeaderEndpointBytes(ByteString.copyFromUtf8(of(header.leader())));
+          .setLeaderEndpointBytes(ByteString.copyFromUtf8(ofLeader(header)));
     }
     return builder;
   }

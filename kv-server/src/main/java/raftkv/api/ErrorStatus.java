@@ -23,7 +23,12 @@ public final class ErrorStatus {
   static final Metadata.Key<String> PUSHBACK =
       Metadata.Key.of("grpc-retry-pushback-ms", Metadata.ASCII_STRING_MARSHALLER);
 
-  private static final int MAX_SENTENCE = 200;
+  private static final String CONFIGURATION_INDEX = "configuration_index";
+
+  /** Enough for the reason and the next step of a refused membership change. */
+  private static final int MAX_SENTENCE = 400;
+
+  private static final int MAX_DETAIL = 200;
   private static final long SECOND = 1_000_000_000L;
 
   private final int code;
@@ -35,12 +40,12 @@ public final class ErrorStatus {
 
   public ErrorStatus(io.grpc.Status.Code code, String reason, String sentence) {
     this.code = code.value();
-    this.sentence = cut(sentence);
+    this.sentence = cut(sentence, MAX_SENTENCE);
     this.info = ErrorInfo.newBuilder().setDomain(DOMAIN).setReason(reason);
   }
 
   public ErrorStatus with(String key, String value) {
-    info.putMetadata(key, cut(value));
+    info.putMetadata(key, cut(value, MAX_DETAIL));
     return this;
   }
 
@@ -55,9 +60,13 @@ public final class ErrorStatus {
     }
     with("node_id", header.node().value());
     with("term", header.term());
+    // A refusal from the leader may name a newer configuration than this node knows.
+    if (header.configurationIndex() > 0 && !info.containsMetadata(CONFIGURATION_INDEX)) {
+      with(CONFIGURATION_INDEX, header.configurationIndex());
+    }
     if (header.leader() != null) {
       with("leader_id", header.leader().value());
-      String endpoint = endpoints.of(header.leader());
+      String endpoint = endpoints.ofLeader(header);
       with("leader_endpoint", endpoint);
       trailers.put(LEADER, endpoint);
     }
@@ -83,7 +92,7 @@ public final class ErrorStatus {
     badRequest =
         BadRequest.newBuilder()
             .addFieldViolations(
-                BadRequest.FieldViolation.newBuilder().setField(field).setDescription(sentence))
+                BadRequest.FieldViolation.newBuilder().setField(field).setDescription(cut(sentence, MAX_DETAIL)))
             .build();
     return this;
   }
@@ -100,7 +109,7 @@ public final class ErrorStatus {
     return StatusProto.toStatusRuntimeException(status.build(), trailers);
   }
 
-  private static String cut(String text) {
-    return text.length() <= MAX_SENTENCE ? text : text.substring(0, MAX_SENTENCE) + "…";
+  private static String cut(String text, int max) {
+    return text.length() <= max ? text : text.substring(0, max) + "…";
   }
 }

@@ -1,5 +1,7 @@
 package raftkv.api;
 
+import java.util.function.Function;
+import raftkv.ports.Outcome;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -54,6 +56,22 @@ public final class Errors {
     } catch (RuntimeException thrown) {
       failure.accept(ofFailure(thrown));
     }
+  }
+
+  /** Returns a callback that responds with the result of a request, or with its refusal. */
+  public <T, A> Consumer<Outcome<T>> responding(
+      Caller<A> caller, Function<Refusal, StatusRuntimeException> refusals, Function<T, A> response) {
+    return outcome ->
+        answer(
+            caller::fail,
+            () -> {
+              Refusal refusal = outcome.refusal();
+              if (refusal == null) {
+                caller.succeed(response.apply(outcome.get()));
+              } else {
+                caller.fail(refusals.apply(refusal));
+              }
+            });
   }
 
   /** The error of a call whose handler has thrown. */

@@ -133,7 +133,7 @@ class BadCallsTest {
             call(
                 s ->
                     s.cluster.transferLeadership(
-                        TransferLeadershipRequest.newBuilder().setTargetId(9).build()))));
+                        TransferLeadershipRequest.newBuilder().setTargetId(256).build()))));
   }
 
   @ParameterizedTest

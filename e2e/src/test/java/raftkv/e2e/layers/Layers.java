@@ -109,6 +109,7 @@ final class Layers {
         "raftkv.state..",
         "raftkv.ports..",
         "raftkv.raft..",
+        "raftkv.address..",
         "raftkv.proto..");
   }
 

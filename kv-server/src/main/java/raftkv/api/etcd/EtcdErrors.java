@@ -1,5 +1,6 @@
 package raftkv.api.etcd;
 
+import raftkv.node.contract.NodeStatus;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import raftkv.api.ErrorStatus;
@@ -30,7 +31,17 @@ enum EtcdErrors {
   NOT_CAPABLE(Code.UNAVAILABLE, "not capable"),
   AUTH_NOT_ENABLED(Code.FAILED_PRECONDITION, "authentication is not enabled"),
   NOT_LEADER(Code.FAILED_PRECONDITION, "not leader"),
-  BAD_LEADER_TRANSFEREE(Code.FAILED_PRECONDITION, "bad leader transferee");
+  BAD_LEADER_TRANSFEREE(Code.FAILED_PRECONDITION, "bad leader transferee"),
+  MEMBER_EXISTS(Code.FAILED_PRECONDITION, "member ID already exist"),
+  PEER_URL_EXISTS(Code.FAILED_PRECONDITION, "Peer URLs already exists"),
+  BAD_MEMBER_URLS(Code.INVALID_ARGUMENT, "given member URLs are invalid"),
+  MEMBER_NOT_FOUND(Code.NOT_FOUND, "member not found"),
+  NOT_LEARNER(Code.FAILED_PRECONDITION, "can only promote a learner member"),
+  LEARNER_NOT_READY(
+      Code.FAILED_PRECONDITION, "can only promote a learner member which is in sync with leader"),
+  NOT_ENOUGH_STARTED(
+      Code.FAILED_PRECONDITION, "re-configuration failed due to not enough started members"),
+  UNHEALTHY(Code.UNAVAILABLE, "unhealthy cluster");
 
   private final Code code;
   private final String text;
@@ -57,11 +68,12 @@ enum EtcdErrors {
         .build();
   }
 
-  // Kept whole: one table, in which a missing reason fails to compile.
   /** Translates a refusal. */
+  // Kept whole: one table, in which a missing reason fails to compile.
   static StatusRuntimeException of(Refusal refusal) {
     return switch (refusal.reason()) {
-      case NOT_LEADER, NO_LEADER, NOT_READY, NO_TARGET, TRANSFER_FAILED, TOO_STALE ->
+      case NOT_READY -> (isOfNonMember(refusal) ? STOPPED : NO_LEADER).status(refusal);
+      case NOT_LEADER, NO_LEADER, NO_TARGET, TRANSFER_FAILED, TOO_STALE ->
           NO_LEADER.status(refusal);
       case OVERLOADED, TOO_MANY_LEASES, LEASE_FULL -> TOO_MANY_REQUESTS.status(refusal);
       case DISK_FULL, STORE_FULL -> NO_SPACE.status(refusal);
@@ -78,16 +90,13 @@ enum EtcdErrors {
       case LEASE_EXISTS -> LEASE_EXISTS.status(refusal);
       case TOO_MANY_KEYS, ANSWER_TOO_LARGE, KEY_TOO_LARGE, VALUE_TOO_LARGE, MESSAGE_TOO_LARGE ->
           TOO_LARGE.status(refusal);
-      case MEMBERS_CHANGED,
-          MEMBER_NOT_FOUND,
-          MEMBER_EXISTS,
-          ADDRESS_IN_USE,
-          MEMBER_UNREACHABLE,
-          MEMBER_UNFIT,
-          MEMBER_NOT_CAUGHT_UP,
-          QUORUM_AT_RISK,
-          LAST_VOTER,
-          CHANGE_IN_PROGRESS ->
+      case MEMBER_NOT_FOUND -> MEMBER_NOT_FOUND.status(refusal);
+      case MEMBER_EXISTS -> MEMBER_EXISTS.status(refusal);
+      case ADDRESS_IN_USE -> PEER_URL_EXISTS.status(refusal);
+      case MEMBER_NOT_CAUGHT_UP -> LEARNER_NOT_READY.status(refusal);
+      case LAST_VOTER -> NOT_ENOUGH_STARTED.status(refusal);
+      case QUORUM_AT_RISK, CHANGE_IN_PROGRESS -> UNHEALTHY.status(refusal);
+      case MEMBERS_CHANGED, MEMBER_UNREACHABLE, MEMBER_UNFIT ->
           inOurWords(Code.FAILED_PRECONDITION, refusal);
       case VALUE_DAMAGED -> inOurWords(Code.DATA_LOSS, refusal);
       case RESPONSE_TOO_LARGE -> inOurWords(Code.RESOURCE_EXHAUSTED, refusal);
@@ -101,6 +110,15 @@ enum EtcdErrors {
           WRONG_SESSION_KIND ->
           inOurWords(Code.INVALID_ARGUMENT, refusal);
     };
+  }
+
+  /**
+   * Whether the node was removed. It must not say "no leader": Go's client would then give up its
+   * watches and sessions instead of resuming them at another node (safety rule 13.17).
+   */
+  private static boolean isOfNonMember(Refusal refusal) {
+    String condition = refusal.details().getOrDefault("waits_for", "");
+    return condition.startsWith(NodeStatus.REMOVED) || condition.startsWith(NodeStatus.SUSPENDED);
   }
 
   /** An error that etcd does not have. */

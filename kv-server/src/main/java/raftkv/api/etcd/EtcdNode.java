@@ -28,7 +28,7 @@ final class EtcdNode {
   final Requests requests;
   final KvStateMachine machine;
   final KvService service;
-  private final Errors errors;
+  final Errors errors;
 
   EtcdNode(ApiServer.Node node, ApiServer.Shared shared) {
     this.requests = node.requests();
@@ -49,7 +49,10 @@ final class EtcdNode {
   /** Responds with something about this node. */
   <A extends MessageLite> void status(
       StreamObserver<A> observer, Function<NodeStatus, A> response) {
-    Caller<A> caller = caller(observer);
+    status(caller(observer), response);
+  }
+
+  <A> void status(Caller<A> caller, Function<NodeStatus, A> response) {
     requests.status(
         service.contain(responder(caller), status -> caller.succeed(response.apply(status))));
   }
@@ -74,6 +77,12 @@ final class EtcdNode {
   <A> void read(boolean serializable, long answerBy, Caller<A> caller, KvService.Lookup<A> lookup) {
     service.read(
         request(serializable, answerBy), KvService.HISTORY_LEVEL, responder(caller), lookup);
+  }
+
+  /** Runs an action once the state machine may be read. */
+  void whenReadable(boolean serializable, long answerBy, Caller<?> caller, Runnable action) {
+    service.whenReadable(
+        request(serializable, answerBy), KvService.HISTORY_LEVEL, responder(caller), action);
   }
 
   /** Reads any number of keys. */

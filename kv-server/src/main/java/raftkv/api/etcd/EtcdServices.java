@@ -27,7 +27,7 @@ public final class EtcdServices {
             new KvCalls(node).bindService(),
             new WatchCalls(node, shared).bindService(),
             new LeaseCalls(node).bindService(),
-            new ClusterCalls(node, server.endpoints()).bindService(),
+            new ClusterCalls(node, server.endpoints().requireTls()).bindService(),
             new MaintenanceCalls(node, server.loop()).bindService(),
             new AuthCalls(node).bindService(),
             new LockCalls(node, locks).bindService(),
@@ -39,6 +39,7 @@ public final class EtcdServices {
       ApiServer.Node server, ServerServiceDefinition... services) {
     LeaderGuard guard =
         new LeaderGuard(server.loop(), () -> server.requests().header().leader() != null);
+    server.requests().onSuspension(refusal -> guard.setSuspended(refusal != null));
     return Stream.of(services)
         .map(service -> ServerInterceptors.intercept(service, guard))
         .toList();

@@ -1,5 +1,8 @@
 package raftkv.api.etcd;
 
+import java.util.Set;
+import java.util.List;
+import java.util.LinkedHashSet;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
@@ -28,13 +31,24 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /** A response, including the transport's objects for it, which outweigh its 50 bytes. */
   private static final int RESPONSE_BYTES = 256;
 
-  /** Counts the renewals of all streams, so that together they cannot fill the node's inbox. */
-  static final class InFlight {
-    private int count;
+  /** All keep-alive streams of a node. */
+  static final class Registry {
+    private final Set<KeepAliveStream> open = new LinkedHashSet<>();
+
+    /** The renewals of all streams, which together must not fill the node's inbox. */
+    private int inFlight;
+
+    /** Ends the open streams, so that clients renew elsewhere before their next keep-alive is due. */
+    void endAll(Refusal refusal) {
+      for (KeepAliveStream stream : List.copyOf(open)) {
+        stream.end();
+        stream.failures.refuse(refusal);
+      }
+    }
   }
 
   private final EtcdNode node;
-  private final InFlight inFlight;
+  private final Registry registry;
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> responses;
   private final Responder<LeaseKeepAliveResponse> failures;
   private final Allowance allowance = OutboundCall.current().allowance();
@@ -45,12 +59,13 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
   KeepAliveStream(
       EtcdNode node,
-      InFlight inFlight,
+      Registry registry,
       ServerCallStreamObserver<LeaseKeepAliveResponse> responses) {
     this.node = node;
-    this.inFlight = inFlight;
+    this.registry = registry;
     this.responses = responses;
     this.failures = node.responder(node.caller(responses));
+    registry.open.add(this);
     responses.setOnCancelHandler(this::end);
     responses.disableAutoRequest();
     advance();
@@ -64,7 +79,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
     Renewal renewal = new Renewal(request.getID());
     window.add(renewal);
-    inFlight.count++;
+    registry.inFlight++;
     long deadline = node.requests.nowNanos() + RequestDeadline.DEFAULT_NANOS;
     node.service.lease(
         new LeaseRequest(request.getID(), true, deadline),
@@ -89,7 +104,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     if (ended) {
       return;
     }
-    boolean hasSpace = window.size() < (inFlight.count < NODE_WINDOW ? WINDOW : 1);
+    boolean hasSpace = window.size() < (registry.inFlight < NODE_WINDOW ? WINDOW : 1);
     if (halfClosed && window.isEmpty()) {
       end();
       responses.onCompleted();
@@ -117,6 +132,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
   private void end() {
     ended = true;
+    registry.open.remove(this);
     window.clear();
   }
 
@@ -162,7 +178,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private void settle() {
       if (!settled) {
         settled = true;
-        inFlight.count--;
+        registry.inFlight--;
       }
     }
   }

@@ -47,11 +47,24 @@ final class LeaderGuard implements ServerInterceptor {
   private final Set<GuardedCall<?, ?>> open = new LinkedHashSet<>();
 
   private int leaderlessChecks;
+  private boolean suspended;
 
   LeaderGuard(EventLoop loop, BooleanSupplier hasLeader) {
     this.loop = loop;
     this.hasLeader = hasLeader;
     loop.execute(() -> loop.schedule(this::check, CHECK_NANOS));
+  }
+
+  /**
+   * Turns the guard off while the node is not a member. Its handlers then refuse all calls with an
+   * error after which clients resume at another node.
+   */
+  void setSuspended(boolean suspended) {
+    this.suspended = suspended;
+  }
+
+  private boolean isLeaderless() {
+    return !suspended && !hasLeader.getAsBoolean();
   }
 
   @Override
@@ -60,7 +73,7 @@ final class LeaderGuard implements ServerInterceptor {
     if (!"true".equals(headers.get(HAS_LEADER))) {
       return next.startCall(call, headers);
     }
-    if (leaderlessChecks == GRACE_CHECKS && !hasLeader.getAsBoolean()) {
+    if (leaderlessChecks == GRACE_CHECKS && isLeaderless()) {
       StatusRuntimeException error = EtcdErrors.NO_LEADER.status();
       call.close(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
       return new ServerCall.Listener<>() {};
@@ -76,7 +89,7 @@ final class LeaderGuard implements ServerInterceptor {
   }
 
   private void check() {
-    leaderlessChecks = hasLeader.getAsBoolean() ? 0 : Math.min(leaderlessChecks + 1, GRACE_CHECKS);
+    leaderlessChecks = isLeaderless() ? Math.min(leaderlessChecks + 1, GRACE_CHECKS) : 0;
     boolean cutOff = leaderlessChecks == GRACE_CHECKS;
     if (cutOff) {
       open.stream().limit(CALLS_PER_TURN).toList().forEach(GuardedCall::abort);

@@ -44,10 +44,16 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
   private static final long MIN_TTL = 2;
 
   private final EtcdNode node;
-  private final KeepAliveStream.InFlight keepAlives = new KeepAliveStream.InFlight();
+  private final KeepAliveStream.Registry keepAlives = new KeepAliveStream.Registry();
 
   LeaseCalls(EtcdNode node) {
     this.node = node;
+    node.requests.onSuspension(
+        refusal -> {
+          if (refusal != null) {
+            keepAlives.endAll(refusal);
+          }
+        });
   }
 
   @Override

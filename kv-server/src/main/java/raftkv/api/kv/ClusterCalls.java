@@ -1,5 +1,16 @@
 package raftkv.api.kv;
 
+import io.grpc.StatusRuntimeException;
+import java.util.function.Consumer;
+import raftkv.api.MemberFields;
+import raftkv.proto.kv.v1.AddMemberRequest;
+import raftkv.proto.kv.v1.AddMemberResponse;
+import raftkv.proto.kv.v1.RemoveMemberRequest;
+import raftkv.proto.kv.v1.RemoveMemberResponse;
+import raftkv.proto.kv.v1.ReplaceMemberRequest;
+import raftkv.proto.kv.v1.ReplaceMemberResponse;
+import raftkv.proto.kv.v1.PromoteMemberRequest;
+import raftkv.proto.kv.v1.PromoteMemberResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -63,6 +74,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   private final ConnectionLimit connections;
   private final Endpoints endpoints;
   private final DataRequests data;
+  private final MemberCalls members;
   private final Errors errors;
   private final EventLoop loop;
   private final String version;
@@ -72,6 +84,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   ClusterCalls(ApiServer.Node node, DataRequests data) {
     this.data = data;
     this.requests = node.requests();
+    this.members = new MemberCalls(node.requests(), data);
     this.machine = node.machine();
     this.connections = node.connections();
     this.endpoints = node.endpoints();
@@ -112,13 +125,14 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
             .setLogBytes(status.snapshots().logBytes())
             .setStoredLogBytes(status.snapshots().storedLogBytes())
             .setStanding(status.standing())
+            .setMemberRole(MemberMessages.roleOf(status))
             .setClientConnections(connections.clients())
             .setMaxClientConnections(
                 connections.maxClients() == Integer.MAX_VALUE ? 0 : connections.maxClients())
             .setLoopLatenessMs(raft.latenessNanos() / MILLISECOND)
             .setElectionTimeoutMaxMs(raft.longestTimeoutNanos() / MILLISECOND);
     if (raft.leader() != null) {
-      response.setLeaderId(raft.leader().value()).setLeaderEndpoint(endpoints.of(raft.leader()));
+      response.setLeaderId(raft.leader().value()).setLeaderEndpoint(response.getHeader().getLeaderEndpoint());
     }
     if (status.contactAgeNanos() >= 0) {
       response.setContactAgeMs(status.contactAgeNanos() / MILLISECOND);
@@ -140,58 +154,65 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   @Override
   public void members(MembersRequest request, StreamObserver<MembersResponse> observer) {
-    Call<MembersResponse> call = Call.of(request, observer);
-    requests.status(status -> errors.answer(call::fail, () -> call.succeed(members(status))));
+    members.list(request, observer);
   }
 
-  private MembersResponse members(NodeStatus status) {
-    boolean leads = status.raft().role() == NodeView.RoleName.LEADER;
-    MembersResponse.Builder response =
-        MembersResponse.newBuilder()
-            .setHeader(endpoints.header(requests.header()))
-            .setFromLeader(leads);
-    for (NodeStatus.MemberStatus member : status.members()) {
-      boolean self = member.node().equals(status.self());
-      response.addMembers(
-          Member.newBuilder()
-              .setNodeId(member.node().value())
-              .setEndpoint(endpoints.of(member.node()))
-              .setIsLeader(member.isLeader())
-              .setReachable(self || member.linkState().equals(Transport.CONNECTED))
-              .setMatchIndex(member.matchIndex())
-              .setLag(member.lagEntries())
-              .setCounts(member.counts())
-              .setStanding(leads ? (member.counts() ? "member" : "learner") : ""));
-    }
-    return response.build();
+  @Override
+  public void addMember(AddMemberRequest request, StreamObserver<AddMemberResponse> observer) {
+    members.add(request, observer);
+  }
+
+  @Override
+  public void removeMember(RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> observer) {
+    members.remove(request, observer);
+  }
+
+  @Override
+  public void replaceMember(ReplaceMemberRequest request, StreamObserver<ReplaceMemberResponse> observer) {
+    members.replace(request, observer);
+  }
+
+  @Override
+  public void promoteMember(PromoteMemberRequest request, StreamObserver<PromoteMemberResponse> observer) {
+    members.promote(request, observer);
   }
 
   @Override
   public void transferLeadership(
       TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> observer) {
     Call<TransferLeadershipResponse> call = Call.of(request, observer);
-    NodeId target;
-    try {
-      target = target(request.getTargetId());
-    } catch (InvalidRequest invalid) {
-      call.fail(errors.invalid(invalid));
-      return;
+    long deadline = Call.answerBy(requests.nowNanos());
+    int target = request.getTargetId();
+    if (target == 0) {
+      transfer(call, new TransferRequest(null, deadline));
+    } else if (!MemberFields.isNodeId(target)) {
+      call.fail(unknownTarget());
+    } else {
+      requests.status(
+          status -> {
+            if (isKnownNonMember(new NodeId(target), status)) {
+              call.fail(unknownTarget());
+            } else {
+              transfer(call, new TransferRequest(new NodeId(target), deadline));
+            }
+          });
     }
-    requests.transfer(
-        new TransferRequest(target, Call.answerBy(requests.nowNanos())),
-        outcome -> errors.answer(call::fail, () -> onTransferred(call, outcome)));
   }
 
-  private @Nullable NodeId target(int id) {
-    if (id == 0) {
-      return null;
-    }
-    InvalidRequest.unless(
-        id >= 1 && id <= NodeId.MAX && endpoints.addresses().containsKey(new NodeId(id)),
-        "TARGET_UNKNOWN",
-        "target_id",
-        "there is no such member");
-    return new NodeId(id);
+  /** Only the leader knows: another node's list may be out of date. */
+  private static boolean isKnownNonMember(NodeId node, NodeStatus status) {
+    return status.raft().role() == NodeView.RoleName.LEADER
+        && status.members().stream().noneMatch(member -> member.node().equals(node));
+  }
+
+  private StatusRuntimeException unknownTarget() {
+    return errors.invalid(
+        new InvalidRequest("TARGET_UNKNOWN", "target_id", "there is no such member"));
+  }
+
+  private void transfer(Call<TransferLeadershipResponse> call, TransferRequest request) {
+    requests.transfer(
+        request, outcome -> errors.answer(call::fail, () -> onTransferred(call, outcome)));
   }
 
   private void onTransferred(Call<TransferLeadershipResponse> call, Outcome<NodeId> outcome) {

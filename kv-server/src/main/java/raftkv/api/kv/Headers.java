@@ -42,6 +42,8 @@ final class Headers {
     return one.term() == other.term()
         && Objects.equals(one.leader(), other.leader())
         && Objects.equals(one.clusterId(), other.clusterId())
+        && one.configurationIndex() == other.configurationIndex()
+        && one.leaderAddress().equals(other.leaderAddress())
         && one.node().equals(other.node());
   }
 }

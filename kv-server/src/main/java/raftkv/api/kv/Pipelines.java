@@ -1,5 +1,6 @@
 package raftkv.api.kv;
 
+import org.jspecify.annotations.Nullable;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
@@ -16,23 +17,27 @@ import raftkv.ports.EventLoop;
 import raftkv.ports.Refusal;
 import raftkv.proto.kv.v1.PipelineResponse;
 
-/** The open pipelines. A node that stops ends them after their calls are answered. */
+/** The open pipelines. A node that stops or is removed ends them after their calls are answered. */
 final class Pipelines {
   private final EventLoop loop;
   private final Requests requests;
   private final DataRequests data;
   private final Errors errors;
 
-  /** Owned by the loop, like the flag below. */
+  /** Owned by the loop, like the fields below. */
   private final Set<PipelineStream> open = new LinkedHashSet<>();
 
   private boolean stopped;
+
+  /** Why this node does not serve while it is not a member. */
+  private @Nullable Refusal suspension;
 
   Pipelines(EventLoop loop, Requests requests, DataRequests data, Errors errors) {
     this.loop = loop;
     this.requests = requests;
     this.data = data;
     this.errors = errors;
+    requests.onSuspension(this::onSuspension);
   }
 
   /** Opens a stream. Runs on gRPC's thread, inside the handler. */
@@ -54,9 +59,7 @@ final class Pipelines {
 
   private void opened(PipelineStream stream) {
     open.add(stream);
-    if (stopped) {
-      stream.end(stopping());
-    }
+    endIfNotServing(stream);
   }
 
   void closed(PipelineStream stream) {
@@ -65,14 +68,20 @@ final class Pipelines {
 
   /** Stops reading. Each stream ends once the calls it has read are answered. Runs on the loop. */
   void stop() {
-    if (!stopped) {
-      stopped = true;
-      List.copyOf(open).forEach(stream -> stream.end(stopping()));
-    }
+    stopped = true;
+    List.copyOf(open).forEach(this::endIfNotServing);
   }
 
-  private StatusRuntimeException stopping() {
-    return errors.ofWrite(Refusal.notReady("stopping"), requests::header);
+  private void onSuspension(@Nullable Refusal refusal) {
+    suspension = refusal;
+    List.copyOf(open).forEach(this::endIfNotServing);
+  }
+
+  private void endIfNotServing(PipelineStream stream) {
+    Refusal refusal = stopped ? Refusal.notReady("stopping") : suspension;
+    if (refusal != null) {
+      stream.end(errors.ofWrite(refusal, requests::header));
+    }
   }
 
   Requests requests() {
