@@ -33,7 +33,7 @@ final class BackupTransfer {
    * @throws KvException if no node does
    */
   void run(Duration timeout) throws IOException {
-    ClusterCalls cluster = root.client().cluster();
+    ClusterCalls cluster = root.cluster();
     RemainingTime time = new RemainingTime(timeout);
     KvException failure = null;
     for (int i = 0; i < cluster.endpoints().size(); i++) {

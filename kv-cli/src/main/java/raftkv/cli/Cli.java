@@ -1,5 +1,7 @@
 package raftkv.cli;
 
+import raftkv.cli.member.MemberCommand;
+import java.util.Objects;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -35,6 +37,7 @@ public final class Cli {
           "elect",
           "shell",
           "transfer",
+          "member",
           "outcome");
 
   /** Commands that need the models of all others. */
@@ -106,6 +109,11 @@ public final class Cli {
     return COMMANDS.keySet();
   }
 
+  /** Creates the command of that name. */
+  static Object command(String name) {
+    return Objects.requireNonNull(COMMANDS.get(name)).get();
+  }
+
   /** Returns the error sentence for an unknown command. */
   static String unknownCommand(String word) {
     return "unknown command '" + word + "'" + Suggestion.after(word, COMMANDS.keySet());
@@ -113,10 +121,10 @@ public final class Cli {
 
   private void prepare(CommandLine line, RootCommand root, @Nullable String named) {
     boolean all = named == null || NEEDING_ALL.contains(named);
-    for (Map.Entry<String, Supplier<Object>> command : COMMANDS.entrySet()) {
+    for (String name : commandNames()) {
       // Building the model of a command takes milliseconds, so only the named one is built.
-      if (all || command.getKey().equals(named)) {
-        line.addSubcommand(command.getKey(), command.getValue().get());
+      if (all || name.equals(named)) {
+        line.addSubcommand(name, command(name));
       }
     }
     // Arguments are data: picocli must not expand @file or remove quotes. This also applies to the
@@ -172,6 +180,7 @@ public final class Cli {
     commands.put("elect", ElectCommand::new);
     commands.put("status", StatusCommand::new);
     commands.put("members", MembersCommand::new);
+    commands.put("member", MemberCommand::new);
     commands.put("transfer", TransferCommand::new);
     commands.put("limits", LimitsCommand::new);
     commands.put("upgrade", UpgradeCommand::new);

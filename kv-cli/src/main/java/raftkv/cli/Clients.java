@@ -7,10 +7,14 @@ import raftkv.client.KvClient;
 
 /** The clients of a call, or of all calls of a shell. One is made for each configuration. */
 final class Clients implements AutoCloseable {
-  private final Map<ClientConfig, KvClient> clients = new HashMap<>();
+  private final Map<Key, KvClient> clients = new HashMap<>();
 
-  KvClient get(ClientConfig config) {
-    return clients.computeIfAbsent(config, KvClient::connect);
+  private record Key(ClientConfig config, boolean discovers) {}
+
+  KvClient get(ClientConfig config, boolean discovers) {
+    return clients.computeIfAbsent(
+        new Key(config, discovers),
+        key -> discovers ? KvClient.connectWithDiscovery(config) : KvClient.connect(config));
   }
 
   @Override

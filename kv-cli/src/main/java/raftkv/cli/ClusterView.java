@@ -1,5 +1,9 @@
 package raftkv.cli;
 
+import raftkv.proto.kv.v1.MemberRole;
+import java.util.Objects;
+import java.util.Comparator;
+import java.util.stream.IntStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,6 +39,35 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
       statuses.add(Futures.orNull(question));
     }
     return new ClusterView(cluster.endpoints(), statuses);
+  }
+
+  /** The view without the nodes that say they were removed. They no longer follow the cluster. */
+  ClusterView withoutRemoved() {
+    List<String> keptEndpoints = new ArrayList<>();
+    List<@Nullable StatusResponse> kept = new ArrayList<>();
+    for (int i = 0; i < statuses.size(); i++) {
+      StatusResponse status = statuses.get(i);
+      if (!isRemoved(status)) {
+        keptEndpoints.add(endpoints.get(i));
+        kept.add(status);
+      }
+    }
+    return new ClusterView(keptEndpoints, kept);
+  }
+
+  /** A node that was never a voter cannot know that it was removed, and says "suspended". */
+  static boolean isRemoved(@Nullable StatusResponse status) {
+    return status != null
+        && (status.getMemberRole() == MemberRole.MEMBER_ROLE_REMOVED
+            || status.getMemberRole() == MemberRole.MEMBER_ROLE_SUSPENDED);
+  }
+
+  /** The id of a leader that the nodes follow, but that is not among them; otherwise 0. */
+  int leaderElsewhere() {
+    ClusterView members = withoutRemoved();
+    return leader() < 0 && members.isLedByAnotherNode()
+        ? Objects.requireNonNull(members.statuses.get(0)).getLeaderId()
+        : 0;
   }
 
   boolean anyAnswered() {
@@ -81,7 +114,7 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
    * followers still name it for a while.
    */
   private boolean isLedByAnotherNode() {
-    StatusResponse one = statuses.get(0);
+    StatusResponse one = statuses.isEmpty() ? null : statuses.get(0);
     return one != null
         && one.getLeaderId() != 0
         && statuses.stream()
@@ -107,8 +140,12 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
                     status != null
                         && guide != null
                         && status.getCondition().isEmpty()
-                        && status.getCounts()
+                        && (status.getCounts() || isReplica(status))
                         && status.getTerm() == guide.getTerm());
+  }
+
+  static boolean isReplica(StatusResponse status) {
+    return status.getMemberRole() == MemberRole.MEMBER_ROLE_REPLICA;
   }
 
   private boolean isNotOutdated(StatusResponse leads) {
@@ -137,8 +174,14 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
    */
   @Nullable MembersResponse members(ClusterCalls cluster, Duration timeout) {
     int at = leader();
-    for (int i = 0; i < statuses.size() && at < 0; i++) {
-      at = statuses.get(i) == null ? -1 : i;
+    if (at < 0) {
+      // A removed node's list ends with its removal, so it is the last choice.
+      at =
+          IntStream.range(0, statuses.size())
+              .filter(i -> statuses.get(i) != null)
+              .boxed()
+              .min(Comparator.comparing(i -> isRemoved(statuses.get(i))))
+              .orElse(-1);
     }
     return at < 0 ? null : Futures.orNull(cluster.members(at, timeout));
   }

@@ -50,7 +50,7 @@ final class DiagnoseCommand implements Callable<Integer> {
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
     Path target = Objects.requireNonNull(file);
-    ClusterCalls cluster = shared.client().cluster();
+    ClusterCalls cluster = shared.cluster();
     Duration timeout = shared.timeoutOr(DEFAULT_TIMEOUT);
     List<CompletableFuture<Map<String, String>>> nodes = new ArrayList<>();
     for (int i = 0; i < cluster.endpoints().size(); i++) {

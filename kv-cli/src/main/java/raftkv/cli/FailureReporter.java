@@ -20,7 +20,10 @@ final class FailureReporter {
 
   /** Reports a failed request. */
   int report(String what, KvException failure) {
-    return report(what, failure, unknown(failure.requestId()));
+    return report(
+        what,
+        failure,
+        what.equals("member") ? "repeat the command, which is safe" : unknown(failure.requestId()));
   }
 
   /**
@@ -57,6 +60,9 @@ final class FailureReporter {
     }
     if (failure.outcome() == Outcome.APPLIED) {
       return ExitCode.DONE;
+    }
+    if (failure.reason().equals(KvException.MEMBERS_CHANGED)) {
+      return ExitCode.NOT_MET;
     }
     boolean temporary =
         failure.isTransient() || Set.of("DISK_FULL", "STORE_FULL").contains(failure.reason());
@@ -121,7 +127,8 @@ final class FailureReporter {
     return switch (failure.reason()) {
       case CopyFailure.NOT_CONNECTED ->
           "start the nodes (bin/kv-cluster), or name others by --endpoints or --port";
-      case "NOT_LEADER" -> "ask the leader's port, or leave out --leader-only";
+      case "NOT_LEADER" -> 
+          "add the leader to --endpoints, use --discover, or leave out --leader-only";
       case "NO_LEADER" -> "a majority of the nodes has to be up; see 'kv-cli status'";
       case KvException.LEVEL_TOO_LOW ->
           "update all nodes; some minutes after the last one the cluster can do it";
@@ -132,7 +139,8 @@ final class FailureReporter {
       case "METHOD_UNKNOWN" -> "update this node: it runs an older version";
       case "TOO_MANY_KEYS" ->
           "remove fewer keys at a time, by longer prefixes, or leave out --client-id";
-      case "NOT_READY" -> "wait until the node is ready: 'kv-cli status --wait healthy'";
+      case "NOT_READY" -> ifNotReady(detail(failure, "waits_for"));
+      case KvException.MEMBERS_CHANGED -> "check 'kv-cli member list', then decide again";
       case "OVERLOADED" -> "try again a little later";
       case "SEQ_NUM_REUSED" -> "another request had this number: take the next --seq";
       case "CANCELLED_BY_CLIENT" -> "the number is sealed for good: take the next --seq";
@@ -140,6 +148,12 @@ final class FailureReporter {
           "try again, with a longer --timeout if need be; -v shows each attempt";
       default -> "";
     };
+  }
+
+  private static String ifNotReady(String condition) {
+    return condition.startsWith("removed") || condition.startsWith("suspended")
+        ? "give the current members as --endpoints, or use --discover"
+        : "wait until the node is ready: 'kv-cli status --wait healthy'";
   }
 
   private static String unknown(@Nullable RequestId id) {

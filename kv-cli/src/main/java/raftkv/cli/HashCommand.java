@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import java.util.HashMap;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -56,19 +57,24 @@ final class HashCommand implements Callable<Integer> {
       throw new UsageError("--index " + chosen + " is no index: they begin with 1");
     }
     RootCommand shared = Objects.requireNonNull(root);
-    ClusterCalls cluster = shared.client().cluster();
+    ClusterCalls cluster = shared.cluster();
     Duration whole = shared.timeoutOr(DEFAULT_TIMEOUT);
     RemainingTime time = new RemainingTime(whole);
-    long at =
-        chosen == null
-            ? highestApplied(ClusterView.ask(cluster, time.atMost(whole.dividedBy(INDEX_FRACTION))))
-            : chosen;
-    List<CompletableFuture<StateHashResponse>> questions = new ArrayList<>();
+    ClusterView view = ClusterView.ask(cluster, time.atMost(whole.dividedBy(INDEX_FRACTION)));
+    long at = chosen == null ? highestApplied(view.withoutRemoved()) : chosen;
+    Map<Integer, CompletableFuture<StateHashResponse>> questions = new HashMap<>();
     for (int i = 0; i < cluster.endpoints().size(); i++) {
-      questions.add(cluster.stateHash(i, at, time.atMost(whole)));
+      if (!ClusterView.isRemoved(view.statuses().get(i))) {
+        questions.put(i, cluster.stateHash(i, at, time.atMost(whole)));
+      }
     }
-    for (int i = 0; i < questions.size(); i++) {
-      add(cluster.endpoints().get(i), questions.get(i), at);
+    for (int i = 0; i < cluster.endpoints().size(); i++) {
+      CompletableFuture<StateHashResponse> question = questions.get(i);
+      if (question == null) {
+        addRemoved(cluster.endpoints().get(i));
+      } else {
+        add(cluster.endpoints().get(i), question, at);
+      }
     }
     String verdict = verdict();
     // JSON keeps the same verdict, because programs read it.
@@ -98,7 +104,7 @@ final class HashCommand implements Callable<Integer> {
     if (isDifferent()) {
       return ExitCode.NOT_MET;
     }
-    return complete ? ExitCode.DONE : ExitCode.UNAVAILABLE;
+    return complete && !hashes.isEmpty() ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
 
   private static long highestApplied(ClusterView view) {
@@ -136,6 +142,12 @@ final class HashCommand implements Callable<Integer> {
         nodes.add(new Json().with("endpoint", endpoint).with("error", failure.reason()));
       }
     }
+  }
+
+  /** A removed node has stopped applying the log, so there is nothing to compare. */
+  private void addRemoved(String endpoint) {
+    table.row("-", endpoint, "-", "removed");
+    nodes.add(new Json().with("endpoint", endpoint).with("removed", true));
   }
 
   /** Adds a fenced node. Its error names the index at which it differed, and both hashes. */

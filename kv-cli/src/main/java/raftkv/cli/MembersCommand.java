@@ -29,7 +29,7 @@ final class MembersCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
-    ClusterCalls cluster = shared.client().cluster();
+    ClusterCalls cluster = shared.cluster();
     Duration whole = shared.timeoutOr(DEFAULT_TIMEOUT);
     RemainingTime time = new RemainingTime(whole);
     Duration timeout = whole.dividedBy(2);
@@ -46,8 +46,9 @@ final class MembersCommand implements Callable<Integer> {
     ResultPrinter printer = new ResultPrinter(shared);
     if (!said.getFromLeader() && !printer.isJson()) {
       int leader = said.getHeader().getLeaderId();
+      boolean notAsked = shared.isPinned() || view.leaderElsewhere() != 0;
       String why =
-          shared.isPinned() && leader != 0 ? "node " + leader + " leads" : "no leader answers";
+          notAsked && leader != 0 ? "node " + leader + " leads" : "no leader answers";
       printer.note(why + ": this is what node " + said.getHeader().getNodeId() + " sees");
     }
     printer.print(table(said).toString(), json(said));

@@ -1,5 +1,9 @@
 package raftkv.cli;
 
+import raftkv.cli.common.CommandContext;
+import raftkv.cli.common.Json;
+import raftkv.client.ClusterCalls;
+import java.util.Locale;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +36,7 @@ import raftkv.client.TlsConfig;
       "Exit codes: 0 done; 1 key not found or condition not met; 2 usage; 3 unavailable,"
           + " not applied; 4 outcome unknown; 5 refused for good.",
     })
-final class RootCommand implements Callable<Integer> {
+final class RootCommand implements Callable<Integer>, CommandContext {
   private static final String DEFAULT_ENDPOINTS = "localhost:9001,localhost:9002,localhost:9003";
   static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
@@ -57,6 +61,12 @@ final class RootCommand implements Callable<Integer> {
       scope = ScopeType.INHERIT,
       description = "Talk to localhost:N alone, whoever leads.")
   private @Nullable Integer port;
+
+  @Option(
+      names = "--discover",
+      scope = ScopeType.INHERIT,
+      description = "Also talk to the other members, at their own addresses. Default: KV_DISCOVER.")
+  private boolean discover;
 
   @Option(
       names = {"-o", "--output"},
@@ -141,6 +151,7 @@ final class RootCommand implements Callable<Integer> {
     Map<String, String> environment = new HashMap<>(terminal.environment());
     environment.put("KV_ENDPOINTS", String.join(",", chosenEndpoints()));
     environment.put("KV_OUTPUT", format().name());
+    environment.put("KV_DISCOVER", Boolean.toString(discover));
     if (timeout != null) {
       environment.put("KV_TIMEOUT", timeout.toMillis() + "ms");
     }
@@ -174,6 +185,7 @@ final class RootCommand implements Callable<Integer> {
     tlsCa = tlsCa == null ? fileOf("KV_TLS_CA") : tlsCa;
     tlsCert = tlsCert == null ? fileOf("KV_TLS_CERT") : tlsCert;
     tlsKey = tlsKey == null ? fileOf("KV_TLS_KEY") : tlsKey;
+    discover |= port == null && isTrue("KV_DISCOVER");
     if (endpoints == null && port == null && !variable("KV_ENDPOINTS").isEmpty()) {
       endpoints = List.of(variable("KV_ENDPOINTS"));
       try {
@@ -185,6 +197,14 @@ final class RootCommand implements Callable<Integer> {
         throw new UsageError("KV_ENDPOINTS: " + wrong.getMessage());
       }
     }
+  }
+
+  private boolean isTrue(String name) {
+    return switch (variable(name).toLowerCase(Locale.ROOT)) {
+      case "true", "1" -> true;
+      case "false", "0", "" -> false;
+      default -> throw new UsageError(name + ": use true or false, not '" + variable(name) + "'");
+    };
   }
 
   private @Nullable Path fileOf(String variable) {
@@ -223,7 +243,8 @@ final class RootCommand implements Callable<Integer> {
   }
 
   /** Returns the given timeout, or the other one if there is none, which TLS makes longer. */
-  Duration timeoutOr(Duration other) {
+  @Override
+  public Duration timeoutOr(Duration other) {
     Duration ofCommand = tlsCa == null ? other : other.plus(FIRST_HANDSHAKE);
     return timeout == null ? ofCommand : timeout;
   }
@@ -246,20 +267,45 @@ final class RootCommand implements Callable<Integer> {
     return client(DEFAULT_TIMEOUT, CallStyle.UNARY);
   }
 
-  /** Returns the client, which is created at the first use. */
-  KvClient client(Duration defaultTimeout, CallStyle style) {
-    KvClient made = client;
-    if (made == null) {
-      ClientConfig config =
-          configOf(chosenEndpoints()).withTimeout(timeoutOr(defaultTimeout)).withAsyncStyle(style);
-      try {
-        made = clients.get(secured(verbose ? config.withTrace(this::trace) : config));
-      } catch (IllegalArgumentException unusable) {
-        throw new UsageError(String.valueOf(unusable.getMessage()));
-      }
-      client = made;
+  @Override
+  public KvClient client(Duration defaultTimeout, CallStyle style) {
+    if (client == null) {
+      client = connect(chosenEndpoints(), defaultTimeout, style, discover);
     }
-    return made;
+    return client;
+  }
+
+  /**
+   * Returns the calls for commands that address each node, or the leader itself. With --discover,
+   * their endpoints include the members that are reachable now.
+   */
+  ClusterCalls cluster() {
+    if (!discover) {
+      return client().cluster();
+    }
+    List<String> all = client().cluster().allEndpoints().join();
+    return connect(all, DEFAULT_TIMEOUT, CallStyle.UNARY, false).cluster();
+  }
+
+  private KvClient connect(
+      List<String> nodes, Duration defaultTimeout, CallStyle style, boolean discovers) {
+    ClientConfig config =
+        configOf(nodes).withTimeout(timeoutOr(defaultTimeout)).withAsyncStyle(style);
+    try {
+      return clients.get(secured(verbose ? config.withTrace(this::trace) : config), discovers);
+    } catch (IllegalArgumentException unusable) {
+      throw new UsageError(String.valueOf(unusable.getMessage()));
+    }
+  }
+
+  @Override
+  public void print(String text, Json json) {
+    new ResultPrinter(this).print(text, json);
+  }
+
+  @Override
+  public void note(String sentence) {
+    new ResultPrinter(this).note(sentence);
   }
 
   private ClientConfig secured(ClientConfig config) {
@@ -292,6 +338,9 @@ final class RootCommand implements Callable<Integer> {
     if (alone != null) {
       if (given != null) {
         throw new UsageError("--port talks to one node alone: leave out --endpoints");
+      }
+      if (discover) {
+        throw new UsageError("--port talks to one node alone: leave out --discover");
       }
       if (alone < 1 || alone > MAX_PORT) {
         throw new UsageError("--port " + alone + " is not between 1 and " + MAX_PORT);

@@ -37,7 +37,7 @@ final class SnapshotCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
-    ClusterCalls cluster = shared.client().cluster();
+    ClusterCalls cluster = shared.cluster();
     Duration timeout = shared.timeoutOr(DEFAULT_TIMEOUT);
     List<CompletableFuture<SnapshotResponse>> questions = new ArrayList<>();
     for (int i = 0; i < cluster.endpoints().size(); i++) {

@@ -27,6 +27,7 @@ import raftkv.proto.kv.v1.MembersResponse;
       "With --wait the exit code is 0 once the cluster is so, 3 if the time is up. All"
           + " nodes of --endpoints are asked; with --port that one alone, whether it leads or"
           + " follows.",
+      "Removed nodes are shown, but not waited for.",
       "Default of --timeout: 2s, of which a silent node costs half; with --wait: 10s.",
     })
 final class StatusCommand implements Callable<Integer> {
@@ -59,7 +60,7 @@ final class StatusCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
-    ClusterCalls cluster = shared.client().cluster();
+    ClusterCalls cluster = shared.cluster();
     Duration whole = shared.timeoutOr(awaited == null ? DEFAULT_TIMEOUT : DEFAULT_WAIT);
     // Without --wait there are two requests in sequence: to all nodes, and to the leader for the
     // members.
@@ -92,9 +93,13 @@ final class StatusCommand implements Callable<Integer> {
   }
 
   /** Returns why the cluster is not in the awaited state, or null if it is. */
-  private @Nullable String obstacle(ClusterView view, CatchUp catchUp) {
+  private @Nullable String obstacle(ClusterView all, CatchUp catchUp) {
     if (awaited == null) {
       return null;
+    }
+    ClusterView view = all.withoutRemoved();
+    if (view.endpoints().isEmpty()) {
+      return "no endpoint is a member any more";
     }
     if (!view.hasSettledLeader()) {
       return "there is no stable leader";
@@ -164,6 +169,7 @@ final class StatusCommand implements Callable<Integer> {
         .with("state_hash", row.hash())
         .with("note", row.note())
         .with("standing", row.stored().standing())
+        .with("member_role", row.stored().memberRole())
         .with("first_log_index", row.stored().firstIndex())
         .with("snapshot_index", row.stored().snapshotIndex())
         .with("snapshot_bytes", row.stored().snapshotBytes())

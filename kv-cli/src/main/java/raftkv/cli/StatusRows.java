@@ -1,5 +1,7 @@
 package raftkv.cli;
 
+import raftkv.proto.kv.v1.MemberRole;
+import raftkv.cli.member.MemberText;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -48,19 +50,24 @@ final class StatusRows {
    * Data about a node's log and snapshot.
    *
    * @param standing member, learner, recovering, or empty if unknown
+   * @param memberRole its place in the configuration, or empty if unknown
    */
   record Stored(
       String standing,
+      String memberRole,
       long firstIndex,
       long snapshotIndex,
       long snapshotBytes,
       long logBytes,
       long historyAgeMs) {
-    static final Stored UNKNOWN = new Stored("", 0, 0, 0, 0, 0);
+    static final Stored UNKNOWN = new Stored("", "", 0, 0, 0, 0, 0);
 
     static Stored of(StatusResponse status) {
       return new Stored(
           status.getStanding(),
+          status.getMemberRole() == MemberRole.MEMBER_ROLE_UNSPECIFIED
+              ? ""
+              : MemberText.role(status.getMemberRole()),
           status.getFirstLogIndex(),
           status.getSnapshotIndex(),
           status.getSnapshotBytes(),
@@ -86,7 +93,10 @@ final class StatusRows {
     for (int i = 0; i < view.endpoints().size(); i++) {
       StatusResponse status = view.statuses().get(i);
       if (status != null) {
-        answered.add(status.getHeader().getNodeId());
+        // The id of a removed node may belong to another one by now.
+        if (!ClusterView.isRemoved(status)) {
+          answered.add(status.getHeader().getNodeId());
+        }
         rows.add(fromSelf(view.endpoints().get(i), status));
       }
     }
@@ -118,7 +128,7 @@ final class StatusRows {
         status.getHeader().getNodeId(),
         endpoint,
         true,
-        status.getRole().name().replace("ROLE_", "").toLowerCase(Locale.ROOT),
+        role(status),
         status.getTerm(),
         status.getLeaderId(),
         status.getCommitIndex(),
@@ -130,6 +140,22 @@ final class StatusRows {
         new LoopTiming(status.getLoopLatenessMs(), status.getElectionTimeoutMaxMs()));
   }
 
+  /** A node that does not vote is only ever a follower, so its place says more. */
+  private static String role(StatusResponse status) {
+    return switch (status.getMemberRole()) {
+      case MEMBER_ROLE_LEARNER, MEMBER_ROLE_REPLICA, MEMBER_ROLE_REMOVED, MEMBER_ROLE_SUSPENDED ->
+          MemberText.role(status.getMemberRole());
+      default -> status.getRole().name().replace("ROLE_", "").toLowerCase(Locale.ROOT);
+    };
+  }
+
+  private static String role(Member member) {
+    return switch (member.getRole()) {
+      case MEMBER_ROLE_LEARNER, MEMBER_ROLE_REPLICA -> MemberText.role(member.getRole());
+      default -> member.getIsLeader() ? "leader" : "-";
+    };
+  }
+
   private static String condition(StatusResponse status) {
     String condition = status.getCondition();
     if (status.getFenced()) {
@@ -138,7 +164,7 @@ final class StatusRows {
     if (status.getStanding().equals("recovering") && !condition.startsWith("recovering")) {
       return condition.isEmpty() ? "recovering" : "recovering, " + condition;
     }
-    if (!status.getCounts()) {
+    if (!status.getCounts() && !ClusterView.isReplica(status) && !ClusterView.isRemoved(status)) {
       return condition.isEmpty() ? "does not count yet" : condition + ", does not count yet";
     }
     return condition;
@@ -163,26 +189,28 @@ final class StatusRows {
   private String lagOf(StatusResponse status) {
     int at = view.leader();
     StatusResponse leads = at < 0 ? null : view.statuses().get(at);
-    return leads == null
+    return leads == null || ClusterView.isRemoved(status)
         ? "-"
         : Long.toString(Math.max(0, leads.getCommitIndex() - status.getAppliedIndex()));
   }
 
-  private static Row fromOther(Member member, MembersResponse said) {
+  private Row fromOther(Member member, MembersResponse said) {
     int teller = said.getHeader().getNodeId();
     String link = member.getReachable() ? "link up" : "no link";
+    // If every endpoint answered, this member is not among them.
+    String silence = view.statuses().contains(null) ? "no answer" : "not asked";
     return new Row(
         member.getNodeId(),
         member.getEndpoint(),
         false,
-        member.getIsLeader() ? "leader" : "-",
+        role(member),
         said.getHeader().getTerm(),
         said.getHeader().getLeaderId(),
         0,
         said.getFromLeader() ? member.getMatchIndex() : 0,
         said.getFromLeader() ? Long.toString(member.getLag()) : "-",
         "",
-        "no answer; as node " + teller + " sees it: " + link,
+        silence + "; as node " + teller + " sees it: " + link,
         Stored.UNKNOWN,
         LoopTiming.UNKNOWN);
   }

@@ -23,7 +23,7 @@ final class TransferCommand implements Callable<Integer> {
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
     TransferLeadershipResponse answer =
-        Futures.on(shared.client().cluster().transferLeadership(target));
+        Futures.on(shared.cluster().transferLeadership(target));
     new ResultPrinter(shared)
         .print(
             "node " + answer.getLeaderId() + " leads now",

@@ -48,7 +48,7 @@ final class UpgradeCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
-    ClusterCalls cluster = shared.client().cluster();
+    ClusterCalls cluster = shared.cluster();
     RemainingTime time = new RemainingTime(shared.timeoutOr(DEFAULT_TIMEOUT));
     String held = action == null ? "" : finish(cluster);
     ClusterView view = ClusterView.ask(cluster, time.atMost(DEFAULT_TIMEOUT));
@@ -66,6 +66,9 @@ final class UpgradeCommand implements Callable<Integer> {
 
   /** What the leader waits for before it raises the level. */
   private static String holding(ClusterView view) {
+    if (view.leaderElsewhere() != 0) {
+      return "node " + view.leaderElsewhere() + " leads, but is not among the endpoints: use --discover";
+    }
     int leader = view.leader();
     StatusResponse status = leader < 0 ? null : view.statuses().get(leader);
     return status == null ? "no leader answers" : status.getLevelHeldBack();
@@ -88,7 +91,7 @@ final class UpgradeCommand implements Callable<Integer> {
           Integer.toString(status.getHeader().getNodeId()),
           endpoint,
           status.getVersion(),
-          Integer.toString(status.getLevel()));
+          status.getLevel() + (ClusterView.isRemoved(status) ? " (removed)" : ""));
       nodes.add(
           new Json()
               .with("endpoint", endpoint)

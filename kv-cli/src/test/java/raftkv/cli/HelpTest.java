@@ -15,9 +15,8 @@ class HelpTest {
 
   @ParameterizedTest
   @MethodSource("commands")
-  void textIsWholeSentencesOrFitsOnALine(String name) throws ClassNotFoundException {
-    String type = Character.toUpperCase(name.charAt(0)) + name.substring(1) + "Command";
-    Command command = Class.forName("raftkv.cli." + type).getAnnotation(Command.class);
+  void textIsWholeSentencesOrFitsOnALine(String name) {
+    Command command = Cli.command(name).getClass().getAnnotation(Command.class);
 
     assertThat(command.description()).allMatch(text -> text.endsWith("."));
     assertThat(command.footer()).allMatch(text -> text.matches("| .{1,78}|[^ ].*[.:]"));
