@@ -1,5 +1,6 @@
 package raftkv.client.fake;
 
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.ArrayList;
 import java.util.List;
 import raftkv.client.ClientConfig;
@@ -7,7 +8,8 @@ import raftkv.client.ClientConfig;
 /** A fake cluster of three nodes with a shared store. The test decides which node leads. */
 public final class FakeCluster implements AutoCloseable {
   private final FakeStore store = new FakeStore();
-  private final List<FakeNode> nodes = new ArrayList<>();
+  private final List<FakeNode> nodes = new CopyOnWriteArrayList<>();
+  private final FakeMembership membership = new FakeMembership();
   private volatile Leadership leadership = new Leadership(1, 1);
   private volatile int diverged;
   private volatile int fenced;
@@ -33,17 +35,33 @@ public final class FakeCluster implements AutoCloseable {
   /** Starts three nodes; node 1 leads in term 1. */
   public FakeCluster() {
     for (int id = 1; id <= 3; id++) {
-      nodes.add(new FakeNode(this, id));
+      startNode();
+      membership.found(id, internalNameOf(id));
     }
+  }
+
+  /** Starts a node with the next id. It is not a member until the test lists it. */
+  public FakeNode startNode() {
+    FakeNode node = new FakeNode(this, nodes.size() + 1);
+    nodes.add(node);
+    return node;
+  }
+
+  /** Lists the first three nodes under addresses that clients can reach. */
+  public void publishEndpoints() {
+    for (int id = 1; id <= 3; id++) {
+      membership.found(id, node(id).endpoint());
+    }
+  }
+
+  /** The configuration that all nodes share. */
+  public FakeMembership membership() {
+    return membership;
   }
 
   /** Returns a node by its id, which starts at 1. */
   public FakeNode node(int id) {
     return nodes.get(id - 1);
-  }
-
-  int size() {
-    return nodes.size();
   }
 
   /** The store that all nodes share. */

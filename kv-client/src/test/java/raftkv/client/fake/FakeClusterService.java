@@ -1,5 +1,14 @@
 package raftkv.client.fake;
 
+import raftkv.proto.kv.v1.MemberRole;
+import raftkv.proto.kv.v1.AddMemberRequest;
+import raftkv.proto.kv.v1.AddMemberResponse;
+import raftkv.proto.kv.v1.RemoveMemberRequest;
+import raftkv.proto.kv.v1.RemoveMemberResponse;
+import raftkv.proto.kv.v1.ReplaceMemberRequest;
+import raftkv.proto.kv.v1.ReplaceMemberResponse;
+import raftkv.proto.kv.v1.PromoteMemberRequest;
+import raftkv.proto.kv.v1.PromoteMemberResponse;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -47,6 +56,7 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
     FakeCluster.Leadership leadership = node.cluster().leadership();
     long index = node.cluster().store().index() - node.lag();
     boolean leads = leadership.leaderId() == node.id();
+    MemberRole role = membership().roleOf(node.id());
     StatusResponse.Builder status =
         StatusResponse.newBuilder()
             .setHeader(node.header())
@@ -58,36 +68,97 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
             .setLastLogIndex(index)
             .setDurableIndex(index)
             .setStateHash(node.cluster().hash(node.id(), index))
-            .setCounts(true)
+            .setCounts(role == MemberRole.MEMBER_ROLE_VOTER)
+.setMemberRole(role)
             .setCondition(node.condition())
             .setVersion("fake")
             .setLevel(node.cluster().level())
             .setLevelHeldBack(
                 leads && node.cluster().level() == 1 ? "level 2 follows in 9.00 s" : "")
-            .setContactAgeMs(5)
+            .setContactAgeMs(role == MemberRole.MEMBER_ROLE_REMOVED ? 60_000 : 5)
             .setElectionTimeoutMaxMs(300);
     return leadership.leaderId() == 0 ? status.setCondition("no leader").build() : status.build();
   }
 
   @Override
   public void members(MembersRequest request, StreamObserver<MembersResponse> observer) {
-    FakeCluster.Leadership leadership = node.cluster().leadership();
-    boolean leads = leadership.leaderId() == node.id();
-    MembersResponse.Builder answer =
-        MembersResponse.newBuilder().setHeader(node.header()).setFromLeader(leads);
-    for (int id = 1; id <= node.cluster().size(); id++) {
-      long index = node.cluster().store().index();
-      answer.addMembers(
-          Member.newBuilder()
-              .setNodeId(id)
-              .setEndpoint(node.cluster().internalNameOf(id))
-              .setIsLeader(id == leadership.leaderId())
-              .setReachable(true)
-              .setMatchIndex(leads ? Math.max(0, index - id) : 0)
-              .setLag(leads ? Math.min(id, index) : 0)
-              .setCounts(leads));
+    membership().countListing();
+    int leader = node.cluster().leadership().leaderId();
+    if (request.getAskLeader() && leader == 0) {
+      observer.onError(Refusal.of(Status.Code.UNAVAILABLE, "NO_LEADER").exception());
+      return;
     }
-    node.onStatus(answer::build, observer);
+    boolean fromLeader = request.getAskLeader() || leader == node.id();
+    MembersResponse.Builder answer =
+        MembersResponse.newBuilder()
+            .setHeader(node.header())
+            .setFromLeader(fromLeader)
+            .setConfigurationIndex(membership().index());
+    for (Member member : membership().members()) {
+      Member.Builder shown = member.toBuilder().setIsLeader(member.getNodeId() == leader);
+      answer.addMembers(fromLeader ? withProgress(shown) : shown.clearCounts().clearMatchIndex());
+    }
+    node.onStatus((fromLeader ? answer.setSpareVoters(1) : answer)::build, observer);
+  }
+
+  /** A member lags by as many entries as its id. */
+  private Member.Builder withProgress(Member.Builder member) {
+    long index = node.cluster().store().index();
+    return member
+        .setMatchIndex(Math.max(member.getMatchIndex(), index - member.getNodeId()))
+        .setLag(Math.min(member.getNodeId(), index));
+  }
+
+  private FakeMembership membership() {
+    return node.cluster().membership();
+  }
+
+  @Override
+  public void addMember(AddMemberRequest request, StreamObserver<AddMemberResponse> observer) {
+    MemberRole role = request.getReplica() ? MemberRole.MEMBER_ROLE_REPLICA : MemberRole.MEMBER_ROLE_LEARNER;
+    node.onData(
+        request,
+        () -> AddMemberResponse.newBuilder()
+            .setChange(membership().change(request.getNodeId(), request.getEndpoint(), role, request.getConfigurationIndex()))
+            .setHeader(node.header())
+            .build(),
+        observer);
+  }
+
+  @Override
+  public void removeMember(RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> observer) {
+    MemberRole role = MemberRole.MEMBER_ROLE_REMOVED;
+    node.onData(
+        request,
+        () -> RemoveMemberResponse.newBuilder()
+            .setChange(membership().change(request.getNodeId(), null, role, request.getConfigurationIndex()))
+            .setHeader(node.header())
+            .build(),
+        observer);
+  }
+
+  @Override
+  public void replaceMember(ReplaceMemberRequest request, StreamObserver<ReplaceMemberResponse> observer) {
+    MemberRole role = MemberRole.MEMBER_ROLE_VOTER;
+    node.onData(
+        request,
+        () -> ReplaceMemberResponse.newBuilder()
+            .setChange(membership().change(request.getNodeId(), request.getEndpoint(), role, request.getConfigurationIndex()))
+            .setHeader(node.header())
+            .build(),
+        observer);
+  }
+
+  @Override
+  public void promoteMember(PromoteMemberRequest request, StreamObserver<PromoteMemberResponse> observer) {
+    MemberRole role = MemberRole.MEMBER_ROLE_VOTER;
+    node.onData(
+        request,
+        () -> PromoteMemberResponse.newBuilder()
+            .setChange(membership().change(request.getNodeId(), membership().endpointOf(request.getNodeId()), role, request.getConfigurationIndex()))
+            .setHeader(node.header())
+            .build(),
+        observer);
   }
 
   @Override

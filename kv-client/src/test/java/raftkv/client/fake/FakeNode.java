@@ -36,6 +36,7 @@ public final class FakeNode implements AutoCloseable {
   private long lag;
   private String condition = "";
   private boolean old;
+  private volatile String clusterId = "00112233445566778899aabbccddeeff";
 
   FakeNode(FakeCluster cluster, int id) {
     this.cluster = cluster;
@@ -74,6 +75,11 @@ public final class FakeNode implements AutoCloseable {
   public synchronized FakeNode withoutPipelines() {
     old = true;
     return this;
+  }
+
+  /** Makes the node claim to be in another cluster, as if its address had been recycled. */
+  public void moveToAnotherCluster() {
+    clusterId = "ff".repeat(16);
   }
 
   /** Ends all open pipelines with the given status. */
@@ -158,7 +164,8 @@ public final class FakeNode implements AutoCloseable {
     FakeCluster.Leadership leadership = cluster.leadership();
     ResponseHeader.Builder header =
         ResponseHeader.newBuilder()
-            .setClusterId("00112233445566778899aabbccddeeff")
+            .setClusterId(clusterId)
+.setConfigurationIndex(cluster.membership().index())
             .setNodeId(id)
             .setTerm(leadership.term())
             .setAppliedIndex(cluster.store().index())

@@ -9,6 +9,36 @@ class LeaderMapTest {
   private final LeaderMap map = new LeaderMap(List.of("a:9001", "b:9002", "c:9003"));
 
   @Test
+  void removedEndpointIsSkippedAndKeepsItsNumber() {
+    LeaderMap map = new LeaderMap(List.of("a:1"));
+    int four = map.add(4, "d:4");
+    int five = map.add(5, "e:5");
+    map.learn(0, new Sighting(1, 1, 4, "d:4"));
+    assertThat(map.target()).isEqualTo(four);
+
+    map.remove(4);
+    map.learn(0, new Sighting(1, 2, 4, "d:4"));
+
+    assertThat(map.size()).isEqualTo(2);
+    assertThat(map.leader()).isEqualTo(LeaderMap.NONE);
+    assertThat(map.target()).isEqualTo(five);
+    assertThat(map.following(0)).isEqualTo(five);
+    assertThat(map.add(4, "moved:4")).isEqualTo(four);
+    assertThat(map.address(four)).isEqualTo("moved:4");
+  }
+
+  @Test
+  void replacedLeaderIsSoughtAtItsDiscoveredAddress() {
+    LeaderMap map = new LeaderMap(List.of("a:1", "dead:2"));
+    map.learn(1, new Sighting(2, 1, 2, "dead:2"));
+    int successor = map.add(2, "new:2");
+
+    map.learn(0, new Sighting(1, 2, 2, "new:2"));
+
+    assertThat(map.leader()).isEqualTo(successor);
+  }
+
+  @Test
   void hintIsMappedByNodeIdBeforeItsAddress() {
     map.learn(2, new Sighting(7, 4, 0, ""));
 
