@@ -1,7 +1,5 @@
 package raftkv.cli;
 
-import raftkv.cli.member.MemberCommand;
-import java.util.Objects;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -12,12 +10,14 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.member.MemberCommand;
 import raftkv.client.KvException;
 
 /**

@@ -1,17 +1,17 @@
 package raftkv.cli;
 
-import raftkv.proto.kv.v1.MemberRole;
-import java.util.Objects;
-import java.util.Comparator;
-import java.util.stream.IntStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Futures;
 import raftkv.client.ClusterCalls;
+import raftkv.proto.kv.v1.MemberRole;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.Role;
 import raftkv.proto.kv.v1.StatusResponse;

@@ -127,7 +127,7 @@ final class FailureReporter {
     return switch (failure.reason()) {
       case CopyFailure.NOT_CONNECTED ->
           "start the nodes (bin/kv-cluster), or name others by --endpoints or --port";
-      case "NOT_LEADER" -> 
+      case "NOT_LEADER" ->
           "add the leader to --endpoints, use --discover, or leave out --leader-only";
       case "NO_LEADER" -> "a majority of the nodes has to be up; see 'kv-cli status'";
       case KvException.LEVEL_TOO_LOW ->

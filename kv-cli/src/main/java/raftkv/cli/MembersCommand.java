@@ -47,8 +47,7 @@ final class MembersCommand implements Callable<Integer> {
     if (!said.getFromLeader() && !printer.isJson()) {
       int leader = said.getHeader().getLeaderId();
       boolean notAsked = shared.isPinned() || view.leaderElsewhere() != 0;
-      String why =
-          notAsked && leader != 0 ? "node " + leader + " leads" : "no leader answers";
+      String why = notAsked && leader != 0 ? "node " + leader + " leads" : "no leader answers";
       printer.note(why + ": this is what node " + said.getHeader().getNodeId() + " sees");
     }
     printer.print(table(said).toString(), json(said));

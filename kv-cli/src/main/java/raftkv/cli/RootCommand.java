@@ -1,14 +1,11 @@
 package raftkv.cli;
 
-import raftkv.cli.common.CommandContext;
-import raftkv.cli.common.Json;
-import raftkv.client.ClusterCalls;
-import java.util.Locale;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +14,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import raftkv.address.NodeAddress;
+import raftkv.cli.common.CommandContext;
+import raftkv.cli.common.Json;
 import raftkv.cli.common.UsageError;
 import raftkv.client.CallStyle;
 import raftkv.client.ClientConfig;
+import raftkv.client.ClusterCalls;
 import raftkv.client.KvClient;
 import raftkv.client.TlsConfig;
 

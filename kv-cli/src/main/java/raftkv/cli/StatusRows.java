@@ -1,7 +1,5 @@
 package raftkv.cli;
 
-import raftkv.proto.kv.v1.MemberRole;
-import raftkv.cli.member.MemberText;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -9,7 +7,9 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.member.MemberText;
 import raftkv.proto.kv.v1.Member;
+import raftkv.proto.kv.v1.MemberRole;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.StatusResponse;
 

@@ -22,8 +22,7 @@ final class TransferCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
-    TransferLeadershipResponse answer =
-        Futures.on(shared.cluster().transferLeadership(target));
+    TransferLeadershipResponse answer = Futures.on(shared.cluster().transferLeadership(target));
     new ResultPrinter(shared)
         .print(
             "node " + answer.getLeaderId() + " leads now",

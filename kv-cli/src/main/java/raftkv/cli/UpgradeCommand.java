@@ -67,7 +67,9 @@ final class UpgradeCommand implements Callable<Integer> {
   /** What the leader waits for before it raises the level. */
   private static String holding(ClusterView view) {
     if (view.leaderElsewhere() != 0) {
-      return "node " + view.leaderElsewhere() + " leads, but is not among the endpoints: use --discover";
+      return "node "
+          + view.leaderElsewhere()
+          + " leads, but is not among the endpoints: use --discover";
     }
     int leader = view.leader();
     StatusResponse status = leader < 0 ? null : view.statuses().get(leader);

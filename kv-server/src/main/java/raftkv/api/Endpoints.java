@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeHeader;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.raft.NodeId;
@@ -39,7 +38,7 @@ public record Endpoints(SortedMap<NodeId, String> startupAddresses, boolean requ
             .setNodeId(header.node().value())
             .setTerm(header.term())
             .setAppliedIndex(header.appliedIndex())
-.setConfigurationIndex(header.configurationIndex());
+            .setConfigurationIndex(header.configurationIndex());
     if (header.clusterId() != null) {
       builder.setClusterIdBytes(ByteString.copyFromUtf8(header.clusterId().toString()));
     }

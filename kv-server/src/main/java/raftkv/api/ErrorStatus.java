@@ -92,7 +92,9 @@ public final class ErrorStatus {
     badRequest =
         BadRequest.newBuilder()
             .addFieldViolations(
-                BadRequest.FieldViolation.newBuilder().setField(field).setDescription(cut(sentence, MAX_DETAIL)))
+                BadRequest.FieldViolation.newBuilder()
+                    .setField(field)
+                    .setDescription(cut(sentence, MAX_DETAIL)))
             .build();
     return this;
   }

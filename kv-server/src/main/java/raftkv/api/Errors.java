@@ -1,7 +1,5 @@
 package raftkv.api;
 
-import java.util.function.Function;
-import raftkv.ports.Outcome;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -11,9 +9,11 @@ import io.grpc.protobuf.StatusProto;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeHeader;
+import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.Refusal.Reason;
 import raftkv.raft.Check;
@@ -60,7 +60,9 @@ public final class Errors {
 
   /** Returns a callback that responds with the result of a request, or with its refusal. */
   public <T, A> Consumer<Outcome<T>> responding(
-      Caller<A> caller, Function<Refusal, StatusRuntimeException> refusals, Function<T, A> response) {
+      Caller<A> caller,
+      Function<Refusal, StatusRuntimeException> refusals,
+      Function<T, A> response) {
     return outcome ->
         answer(
             caller::fail,

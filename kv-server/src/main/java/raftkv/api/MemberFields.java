@@ -29,7 +29,8 @@ public final class MemberFields {
       throw invalidAddress(String.valueOf(malformed.getMessage()));
     }
     if (WILDCARDS.contains(address.host())) {
-      throw invalidAddress(address + " is a wildcard: give the address that other members connect to");
+      throw invalidAddress(
+          address + " is a wildcard: give the address that other members connect to");
     }
     return address.toString();
   }

@@ -94,6 +94,7 @@ class ErrorTableTest {
             refusedReads(),
             refusals(),
             rejections(),
+            MemberCallsTest.refusedChanges(),
             OperatorErrorTableTest.refusedHashes(),
             OperatorErrorTableTest.refusedTransfers())
         .flatMap(rows -> rows)

@@ -119,6 +119,20 @@ final class EtcdLeasesTest {
     assertThat(client.status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
+  /** A TTL of 0 or "no leader" would make the holder of a valid lease give up its locks. */
+  @Test
+  void removalEndsStreamsWithAnErrorThatClientsRetryElsewhere() {
+    Client client = new Client(1);
+    client.call.request(1);
+
+    fixture.requests.suspend(Refusal.notReady("removed at index 812"));
+    pending.remove().accept(Outcome.refused(Refusal.leaseNotFound(1)));
+
+    assertThat(client.responses).isEmpty();
+    assertThat(client.status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(client.status.getDescription()).isEqualTo("etcdserver: server stopped");
+  }
+
   @Test
   void leasesAreListedInOrderOffTheLoop() {
     for (long id : new long[] {7, Long.MAX_VALUE, -5}) {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import raftkv.node.contract.RequestDeadline;
+import raftkv.ports.Refusal;
 import raftkv.proto.kv.v1.GetRequest;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
@@ -179,6 +180,18 @@ class PipelineTest {
     assertThat(reasonOf(endOf(client))).isEqualTo("NOT_READY");
     assertThat(infoOf(endOf(client)).getMetadataOrThrow("outcome")).isEqualTo("NOT_APPLIED");
     assertThat(infoOf(endOf(client)).getMetadataOrThrow("leader_id")).isEqualTo("3");
+  }
+
+  @Test
+  void streamsEndWhileTheNodeIsNotAMember() {
+    service.requests.suspend(Refusal.notReady("removed at index 812"));
+    PipelineClient meanwhile = new PipelineClient(service.channel);
+    service.requests.suspend(null);
+    PipelineClient afterwards = new PipelineClient(service.channel);
+
+    assertThat(reasonOf(endOf(client))).isEqualTo("NOT_READY");
+    assertThat(reasonOf(endOf(meanwhile))).isEqualTo("NOT_READY");
+    assertThat(afterwards.status).isNull();
   }
 
   @Test

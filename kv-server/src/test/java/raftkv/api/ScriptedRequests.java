@@ -62,6 +62,9 @@ final class ScriptedRequests implements Requests {
 
   private boolean ending;
 
+  long configurationIndex;
+  String leaderAddress = "";
+
   int writes;
   int reads;
   @Nullable WriteRequest written;
@@ -141,6 +144,11 @@ final class ScriptedRequests implements Requests {
     suspensionListeners.add(listener);
   }
 
+  /** Reports that the node was removed or, with null, that it serves again. */
+  void suspend(@Nullable Refusal refusal) {
+    suspensionListeners.forEach(listener -> listener.accept(refusal));
+  }
+
   @Override
   public void status(Consumer<NodeStatus> answer) {
     throw new UnsupportedOperationException("not scripted");
@@ -189,7 +197,14 @@ final class ScriptedRequests implements Requests {
     if (faulty) {
       throw new IllegalStateException("a fault for this test");
     }
-    return new NodeHeader(new ClusterId(1, 2), new NodeId(2), 5, 812, new NodeId(3));
+    return new NodeHeader(
+        new ClusterId(1, 2),
+        new NodeId(2),
+        5,
+        812,
+        new NodeId(3),
+        configurationIndex,
+        leaderAddress);
   }
 
   @Override

@@ -60,6 +60,12 @@ final class DocumentedErrors {
           Map.entry("corrupt cluster", DATA_LOSS),
           Map.entry("not capable", UNAVAILABLE),
           Map.entry("not leader", FAILED_PRECONDITION),
+          Map.entry("given member URLs are invalid", INVALID_ARGUMENT),
+          Map.entry("member not found", NOT_FOUND),
+          Map.entry("can only promote a learner member", FAILED_PRECONDITION),
+          Map.entry(
+              "re-configuration failed due to not enough started members", FAILED_PRECONDITION),
+          Map.entry("unhealthy cluster", UNAVAILABLE),
           Map.entry("bad leader transferee", FAILED_PRECONDITION));
 
   /** The errors that etcd's Lock and Election services report with the code UNKNOWN. */
@@ -73,8 +79,7 @@ final class DocumentedErrors {
           "etcdserver: key is not provided");
 
   /** Methods of etcd that are not offered. */
-  private static final Set<String> NOT_OFFERED =
-      Set.of("MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote", "Downgrade");
+  private static final Set<String> NOT_OFFERED = Set.of("Downgrade");
 
   /** The codes of each reason. */
   private final Map<String, Set<String>> reasons = new HashMap<>();

@@ -112,8 +112,31 @@ final class GeneratedCalls {
       requests.add(
           new RequestGenerator(random.nextLong(), number).next(method.schema.getInputType()));
     }
-    free.acquire();
-    new Sent(method, requests, number).start();
+    if (!couldChangeMembers(method.schema, requests.get(0))) {
+      free.acquire();
+      new Sent(method, requests, number).start();
+    }
+  }
+
+  /**
+   * Whether a request removes one of several nodes, which all have to keep serving, or has an
+   * address, to which a node would connect. All other membership requests are sent.
+   */
+  private boolean couldChangeMembers(Descriptors.MethodDescriptor method, byte[] bytes) {
+    if (!method.getName().contains("Member")) {
+      return false;
+    }
+    DynamicMessage request;
+    try {
+      request = DynamicMessage.parseFrom(method.getInputType(), bytes);
+    } catch (InvalidProtocolBufferException malformed) {
+      return false;
+    }
+    if (method.getName().contains("Remove")) {
+      Number id = (Number) request.getField(method.getInputType().findFieldByNumber(1));
+      return nodes.size() > 1 && id.longValue() >= 1 && id.longValue() <= nodes.size();
+    }
+    return request.getAllFields().values().stream().anyMatch(v -> v.toString().contains(":"));
   }
 
   /** Waits until all calls have ended. Those that do not end are faults. */

@@ -77,7 +77,12 @@ final class MemberListing {
   private static String summary(MembersResponse list) {
     long voters = MemberText.voters(list.getMembersList());
     String summary =
-        "configuration " + list.getConfigurationIndex() + ": " + voters + " voter" + (voters == 1 ? "" : "s");
+        "configuration "
+            + list.getConfigurationIndex()
+            + ": "
+            + voters
+            + " voter"
+            + (voters == 1 ? "" : "s");
     if (list.hasSpareVoters()) {
       summary += ", " + list.getSpareVoters() + " more may fail";
     }

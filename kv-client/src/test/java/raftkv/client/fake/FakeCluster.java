@@ -1,8 +1,7 @@
 package raftkv.client.fake;
 
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import raftkv.client.ClientConfig;
 
 /** A fake cluster of three nodes with a shared store. The test decides which node leads. */

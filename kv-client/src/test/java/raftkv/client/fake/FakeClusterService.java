@@ -1,14 +1,5 @@
 package raftkv.client.fake;
 
-import raftkv.proto.kv.v1.MemberRole;
-import raftkv.proto.kv.v1.AddMemberRequest;
-import raftkv.proto.kv.v1.AddMemberResponse;
-import raftkv.proto.kv.v1.RemoveMemberRequest;
-import raftkv.proto.kv.v1.RemoveMemberResponse;
-import raftkv.proto.kv.v1.ReplaceMemberRequest;
-import raftkv.proto.kv.v1.ReplaceMemberResponse;
-import raftkv.proto.kv.v1.PromoteMemberRequest;
-import raftkv.proto.kv.v1.PromoteMemberResponse;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -16,6 +7,8 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import raftkv.proto.kv.v1.AddMemberRequest;
+import raftkv.proto.kv.v1.AddMemberResponse;
 import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
@@ -24,8 +17,15 @@ import raftkv.proto.kv.v1.DiagnoseResponse;
 import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
 import raftkv.proto.kv.v1.Member;
+import raftkv.proto.kv.v1.MemberRole;
 import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
+import raftkv.proto.kv.v1.PromoteMemberRequest;
+import raftkv.proto.kv.v1.PromoteMemberResponse;
+import raftkv.proto.kv.v1.RemoveMemberRequest;
+import raftkv.proto.kv.v1.RemoveMemberResponse;
+import raftkv.proto.kv.v1.ReplaceMemberRequest;
+import raftkv.proto.kv.v1.ReplaceMemberResponse;
 import raftkv.proto.kv.v1.Role;
 import raftkv.proto.kv.v1.SnapshotRequest;
 import raftkv.proto.kv.v1.SnapshotResponse;
@@ -69,7 +69,7 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
             .setDurableIndex(index)
             .setStateHash(node.cluster().hash(node.id(), index))
             .setCounts(role == MemberRole.MEMBER_ROLE_VOTER)
-.setMemberRole(role)
+            .setMemberRole(role)
             .setCondition(node.condition())
             .setVersion("fake")
             .setLevel(node.cluster().level())
@@ -115,49 +115,77 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
 
   @Override
   public void addMember(AddMemberRequest request, StreamObserver<AddMemberResponse> observer) {
-    MemberRole role = request.getReplica() ? MemberRole.MEMBER_ROLE_REPLICA : MemberRole.MEMBER_ROLE_LEARNER;
+    MemberRole role =
+        request.getReplica() ? MemberRole.MEMBER_ROLE_REPLICA : MemberRole.MEMBER_ROLE_LEARNER;
     node.onData(
         request,
-        () -> AddMemberResponse.newBuilder()
-            .setChange(membership().change(request.getNodeId(), request.getEndpoint(), role, request.getConfigurationIndex()))
-            .setHeader(node.header())
-            .build(),
+        () ->
+            AddMemberResponse.newBuilder()
+                .setChange(
+                    membership()
+                        .change(
+                            request.getNodeId(),
+                            request.getEndpoint(),
+                            role,
+                            request.getConfigurationIndex()))
+                .setHeader(node.header())
+                .build(),
         observer);
   }
 
   @Override
-  public void removeMember(RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> observer) {
+  public void removeMember(
+      RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> observer) {
     MemberRole role = MemberRole.MEMBER_ROLE_REMOVED;
     node.onData(
         request,
-        () -> RemoveMemberResponse.newBuilder()
-            .setChange(membership().change(request.getNodeId(), null, role, request.getConfigurationIndex()))
-            .setHeader(node.header())
-            .build(),
+        () ->
+            RemoveMemberResponse.newBuilder()
+                .setChange(
+                    membership()
+                        .change(request.getNodeId(), null, role, request.getConfigurationIndex()))
+                .setHeader(node.header())
+                .build(),
         observer);
   }
 
   @Override
-  public void replaceMember(ReplaceMemberRequest request, StreamObserver<ReplaceMemberResponse> observer) {
+  public void replaceMember(
+      ReplaceMemberRequest request, StreamObserver<ReplaceMemberResponse> observer) {
     MemberRole role = MemberRole.MEMBER_ROLE_VOTER;
     node.onData(
         request,
-        () -> ReplaceMemberResponse.newBuilder()
-            .setChange(membership().change(request.getNodeId(), request.getEndpoint(), role, request.getConfigurationIndex()))
-            .setHeader(node.header())
-            .build(),
+        () ->
+            ReplaceMemberResponse.newBuilder()
+                .setChange(
+                    membership()
+                        .change(
+                            request.getNodeId(),
+                            request.getEndpoint(),
+                            role,
+                            request.getConfigurationIndex()))
+                .setHeader(node.header())
+                .build(),
         observer);
   }
 
   @Override
-  public void promoteMember(PromoteMemberRequest request, StreamObserver<PromoteMemberResponse> observer) {
+  public void promoteMember(
+      PromoteMemberRequest request, StreamObserver<PromoteMemberResponse> observer) {
     MemberRole role = MemberRole.MEMBER_ROLE_VOTER;
     node.onData(
         request,
-        () -> PromoteMemberResponse.newBuilder()
-            .setChange(membership().change(request.getNodeId(), membership().endpointOf(request.getNodeId()), role, request.getConfigurationIndex()))
-            .setHeader(node.header())
-            .build(),
+        () ->
+            PromoteMemberResponse.newBuilder()
+                .setChange(
+                    membership()
+                        .change(
+                            request.getNodeId(),
+                            membership().endpointOf(request.getNodeId()),
+                            role,
+                            request.getConfigurationIndex()))
+                .setHeader(node.header())
+                .build(),
         observer);
   }
 

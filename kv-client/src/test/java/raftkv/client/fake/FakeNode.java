@@ -165,7 +165,7 @@ public final class FakeNode implements AutoCloseable {
     ResponseHeader.Builder header =
         ResponseHeader.newBuilder()
             .setClusterId(clusterId)
-.setConfigurationIndex(cluster.membership().index())
+            .setConfigurationIndex(cluster.membership().index())
             .setNodeId(id)
             .setTerm(leadership.term())
             .setAppliedIndex(cluster.store().index())

@@ -1,11 +1,11 @@
 package raftkv.api.etcd;
 
-import java.util.function.Supplier;
 import com.google.protobuf.MessageLite;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import raftkv.api.Call;
 import raftkv.api.Caller;
 import raftkv.api.InvalidRequest;
@@ -15,7 +15,6 @@ import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.Transport;
 import raftkv.proto.etcd.ClusterGrpc;
 import raftkv.proto.etcd.Member;
@@ -75,8 +74,12 @@ final class ClusterCalls extends ClusterGrpc.ClusterImplBase {
   public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> observer) {
     change(
         observer,
-        () -> new MemberRequest.Add(
-            null, address(request.getPeerURLsList()), request.getIsLearner(), /* probe= */ false),
+        () ->
+            new MemberRequest.Add(
+                null,
+                address(request.getPeerURLsList()),
+                request.getIsLearner(),
+                /* probe= */ false),
         result -> {
           List<Member> members = members(result.list().members());
           MemberAddResponse.Builder response =

@@ -1,9 +1,9 @@
 package raftkv.api.etcd;
 
-import raftkv.node.contract.NodeStatus;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import raftkv.api.ErrorStatus;
+import raftkv.node.contract.NodeStatus;
 import raftkv.ports.Refusal;
 
 /** Errors in etcd's words. Programs compare code and text, so neither may differ. */

@@ -1,11 +1,11 @@
 package raftkv.api.etcd;
 
-import java.util.Set;
-import java.util.List;
-import java.util.LinkedHashSet;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import raftkv.api.OutboundCall;
 import raftkv.node.contract.LeaseRequest;
@@ -38,7 +38,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /** The renewals of all streams, which together must not fill the node's inbox. */
     private int inFlight;
 
-    /** Ends the open streams, so that clients renew elsewhere before their next keep-alive is due. */
+    /**
+     * Ends the open streams, so that clients renew elsewhere before their next keep-alive is due.
+     */
     void endAll(Refusal refusal) {
       for (KeepAliveStream stream : List.copyOf(open)) {
         stream.end();

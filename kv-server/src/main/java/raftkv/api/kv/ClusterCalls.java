@@ -1,20 +1,9 @@
 package raftkv.api.kv;
 
 import io.grpc.StatusRuntimeException;
-import java.util.function.Consumer;
-import raftkv.api.MemberFields;
-import raftkv.proto.kv.v1.AddMemberRequest;
-import raftkv.proto.kv.v1.AddMemberResponse;
-import raftkv.proto.kv.v1.RemoveMemberRequest;
-import raftkv.proto.kv.v1.RemoveMemberResponse;
-import raftkv.proto.kv.v1.ReplaceMemberRequest;
-import raftkv.proto.kv.v1.ReplaceMemberResponse;
-import raftkv.proto.kv.v1.PromoteMemberRequest;
-import raftkv.proto.kv.v1.PromoteMemberResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
 import raftkv.api.BackupStream;
 import raftkv.api.Call;
@@ -22,6 +11,7 @@ import raftkv.api.Diagnostics;
 import raftkv.api.Endpoints;
 import raftkv.api.Errors;
 import raftkv.api.InvalidRequest;
+import raftkv.api.MemberFields;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.NodeStatus;
@@ -34,7 +24,8 @@ import raftkv.ports.EventLoop;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
-import raftkv.ports.Transport;
+import raftkv.proto.kv.v1.AddMemberRequest;
+import raftkv.proto.kv.v1.AddMemberResponse;
 import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
@@ -44,9 +35,14 @@ import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
 import raftkv.proto.kv.v1.GetLimitsRequest;
 import raftkv.proto.kv.v1.GetLimitsResponse;
-import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
+import raftkv.proto.kv.v1.PromoteMemberRequest;
+import raftkv.proto.kv.v1.PromoteMemberResponse;
+import raftkv.proto.kv.v1.RemoveMemberRequest;
+import raftkv.proto.kv.v1.RemoveMemberResponse;
+import raftkv.proto.kv.v1.ReplaceMemberRequest;
+import raftkv.proto.kv.v1.ReplaceMemberResponse;
 import raftkv.proto.kv.v1.Role;
 import raftkv.proto.kv.v1.SetLimitsRequest;
 import raftkv.proto.kv.v1.SetLimitsResponse;
@@ -132,7 +128,9 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
             .setLoopLatenessMs(raft.latenessNanos() / MILLISECOND)
             .setElectionTimeoutMaxMs(raft.longestTimeoutNanos() / MILLISECOND);
     if (raft.leader() != null) {
-      response.setLeaderId(raft.leader().value()).setLeaderEndpoint(response.getHeader().getLeaderEndpoint());
+      response
+          .setLeaderId(raft.leader().value())
+          .setLeaderEndpoint(response.getHeader().getLeaderEndpoint());
     }
     if (status.contactAgeNanos() >= 0) {
       response.setContactAgeMs(status.contactAgeNanos() / MILLISECOND);
@@ -163,17 +161,20 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   }
 
   @Override
-  public void removeMember(RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> observer) {
+  public void removeMember(
+      RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> observer) {
     members.remove(request, observer);
   }
 
   @Override
-  public void replaceMember(ReplaceMemberRequest request, StreamObserver<ReplaceMemberResponse> observer) {
+  public void replaceMember(
+      ReplaceMemberRequest request, StreamObserver<ReplaceMemberResponse> observer) {
     members.replace(request, observer);
   }
 
   @Override
-  public void promoteMember(PromoteMemberRequest request, StreamObserver<PromoteMemberResponse> observer) {
+  public void promoteMember(
+      PromoteMemberRequest request, StreamObserver<PromoteMemberResponse> observer) {
     members.promote(request, observer);
   }
 

@@ -13,7 +13,6 @@ import raftkv.api.MemberFields;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.contract.Requests;
 import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.proto.kv.v1.AddMemberRequest;
 import raftkv.proto.kv.v1.AddMemberResponse;
 import raftkv.proto.kv.v1.MemberChangeResult;

@@ -1,15 +1,14 @@
 package raftkv.api.kv;
 
-import org.jspecify.annotations.Nullable;
 import io.grpc.Context;
 import io.grpc.Deadline;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import raftkv.api.Errors;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;

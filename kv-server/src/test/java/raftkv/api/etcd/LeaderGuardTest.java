@@ -72,6 +72,14 @@ class LeaderGuardTest {
   }
 
   @Test
+  void removedNodeLeavesTheRefusalToItsHandlers() {
+    guard.setSuspended(true);
+    pass(5_000, false);
+
+    assertThat(new Recorded<>(WatchGrpc.getWatchMethod(), true).events).containsExactly("started");
+  }
+
+  @Test
   void allOfManyStreamsEnd() {
     var calls =
         Stream.generate(() -> new Recorded<>(WatchGrpc.getWatchMethod(), true)).limit(600).toList();
