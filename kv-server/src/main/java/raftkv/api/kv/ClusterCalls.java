@@ -120,8 +120,6 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
             .setSnapshotBytes(status.snapshots().lastBytes())
             .setLogBytes(status.snapshots().logBytes())
             .setStoredLogBytes(status.snapshots().storedLogBytes())
-            .setStanding(status.standing())
-            .setMemberRole(MemberMessages.roleOf(status))
             .setClientConnections(connections.clients())
             .setMaxClientConnections(
                 connections.maxClients() == Integer.MAX_VALUE ? 0 : connections.maxClients())
@@ -141,6 +139,8 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   private void addState(NodeStatus status, StatusResponse.Builder response) {
     response
+        .setStanding(status.standing())
+        .setMemberRole(MemberMessages.roleOf(status))
         .setKeyCount(machine.keyCount())
         .setSessionCount(machine.sessionCount())
         .setLevel(machine.level())
