@@ -28,6 +28,7 @@ import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.MalformedBody;
 import raftkv.raft.Membership;
+import raftkv.raft.Roster;
 import raftkv.raft.Settings;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.KvImage;
@@ -47,6 +48,7 @@ import raftkv.state.model.OutcomeQuery;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.RequestOutcome;
+import raftkv.state.model.SetLimits;
 import raftkv.state.model.SettingsHash;
 import raftkv.state.sessions.Sessions;
 import raftkv.state.store.HashSum;
@@ -443,7 +445,7 @@ public final class KvStateMachine implements StateMachine {
     return membership == null ? null : membership.clusterId();
   }
 
-  /** The members and their incarnations, or null until SETTINGS is applied. */
+  /** The members as of the last applied entry, or null until SETTINGS is applied. */
   public @Nullable Membership membership() {
     return membership;
   }
@@ -469,20 +471,24 @@ public final class KvStateMachine implements StateMachine {
       case NOOP -> Bytes.EMPTY;
       case COMMAND -> applyCommand(entry);
       case SETTINGS -> applySettings(Settings.decode(entry.body()));
-      case ADMIT -> applyAdmission(Admission.decode(entry.body()));
-      case MEMBERS, CONFIG ->
+      case ADMIT -> changeMembership(formedMembership().with(Admission.decode(entry.body())));
+      case CONFIG -> applyConfig(Roster.decode(entry.body()), entry.index());
+      case MEMBERS ->
           throw new StorageFailure(
-              ExitCode.NEWER_FORMAT,
-              "entry " + entry + ": changes of membership are not known to this version");
+              ExitCode.NEWER_FORMAT, "entry " + entry + ": this kind is not known to this version");
     };
   }
 
   private Bytes applyCommand(LogEntry entry) {
     KvCommand command = CommandCodec.decode(entry.body());
     long index = entry.index();
-    formedMembership();
+    Membership members = formedMembership();
     if (command instanceof Cancel cancel) {
       return sessions.cancel(cancel.identity(), index);
+    }
+    if (command instanceof SetLimits set && members.roster() != null) {
+      // A heap report may commit after its sender's removal, and nothing would drop it again.
+      command = new SetLimits(set.change().withHeapsOf(members.allMembers()));
     }
     operations.prepare((KvCommand.Operation) command, entry, valueCache);
     Bytes answer = applyOperation((KvCommand.Operation) command, index);
@@ -520,10 +526,16 @@ public final class KvStateMachine implements StateMachine {
     return Bytes.EMPTY;
   }
 
-  private Bytes applyAdmission(Admission admission) {
-    Membership before = formedMembership();
-    Membership after = before.with(admission);
-    hash.subtract(SettingsHash.of(before, limits));
+  private Bytes applyConfig(Roster roster, long index) {
+    Check.that(level() >= CONFIG_LEVEL, "the leader waits for the level that CONFIG needs");
+    Check.that(roster.index() == index, "a CONFIG entry names its own index");
+    Membership after = formedMembership().with(roster);
+    operations.keepHeapsOf(after.allMembers());
+    return changeMembership(after);
+  }
+
+  private Bytes changeMembership(Membership after) {
+    hash.subtract(SettingsHash.of(formedMembership(), limits));
     hash.add(SettingsHash.of(after, limits));
     membership = after;
     return Bytes.EMPTY;

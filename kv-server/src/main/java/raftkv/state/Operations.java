@@ -1,6 +1,8 @@
 package raftkv.state;
 
+import java.util.Collection;
 import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ValueCache;
 import raftkv.ports.ValueHandle;
@@ -8,6 +10,7 @@ import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.LogEntry;
+import raftkv.raft.NodeId;
 import raftkv.state.image.KvImage;
 import raftkv.state.image.ModelCapture;
 import raftkv.state.lease.LeaseTable;
@@ -321,8 +324,17 @@ final class Operations implements Entries {
 
   @Override
   public void setLimits(OnlineLimits change) {
+    changeLimits(before -> before.with(change));
+  }
+
+  /** Drops the heaps of removed members, which no longer limit the data or the history. */
+  void keepHeapsOf(Collection<NodeId> members) {
+    changeLimits(before -> before.withHeapsOf(members));
+  }
+
+  private void changeLimits(UnaryOperator<ModelLimits> change) {
     ModelLimits before = Check.present(modelLimits, "limits need level 2");
-    ModelLimits after = before.with(change);
+    ModelLimits after = change.apply(before);
     hash.subtract(before.hash(level));
     hash.add(after.hash(level));
     continueWith(after, Check.present(history, "the history needs level 2"));

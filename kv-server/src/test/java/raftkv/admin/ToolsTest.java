@@ -217,7 +217,7 @@ final class ToolsTest {
   @Test
   void aNewerFormatHasItsOwnExitCode() throws IOException {
     byte[] bytes = Files.readAllBytes(snapshot);
-    ByteBuffer.wrap(bytes).putShort(4, (short) 2);
+    ByteBuffer.wrap(bytes).putShort(4, (short) 3);
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, 60);
     ByteBuffer.wrap(bytes).putInt(60, (int) crc.getValue());
@@ -226,7 +226,7 @@ final class ToolsTest {
     Run run = run("snapshot-dump", snapshot.toString());
 
     assertThat(run.code).isEqualTo(ExitCode.NEWER_FORMAT);
-    assertThat(run.faults()).singleElement().asString().contains("format 2");
+    assertThat(run.faults()).singleElement().asString().contains("format 3");
     assertThat(run("verify", directory.toString()).code).isEqualTo(ExitCode.NEWER_FORMAT);
   }
 

@@ -95,7 +95,7 @@ final class EntryCodecTest {
 
   @Test
   void distinguishesANewerKindFromDamage() {
-    assertThat(reason(withChecksum(258, 3, 6))).isEqualTo(Reason.UNKNOWN_KIND);
+    assertThat(reason(withChecksum(258, 3, 7))).isEqualTo(Reason.UNKNOWN_KIND);
     assertThat(reason(withChecksum(258, 3, 0))).isEqualTo(Reason.UNKNOWN_KIND);
   }
 

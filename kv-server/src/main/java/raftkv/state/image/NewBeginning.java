@@ -40,7 +40,8 @@ public final class NewBeginning {
     ModelCapture model = old.model();
     keyLimits = old.limits();
     level = model == null ? 1 : model.level();
-    modelLimits = model == null ? null : model.limits().withoutHeaps();
+    // The members of the new cluster have yet to report their heaps.
+    modelLimits = model == null ? null : model.limits().withHeapsOf(List.of());
     entries = new ArrayList<>(Math.toIntExact(old.entries().count()));
     old.entries()
         .scan(

@@ -10,12 +10,13 @@ package raftkv.state.image;
  *   head (1), first:
  *     1 level                  8 index of the last applied entry
  *     8 evictedThrough         8 number of entries      8 number of sessions
- *     4 + n limits (KvLimits)  16 cluster id            1 number of members
+ *     4 + n limits (KvLimits)  16 cluster id            1 number of voters
  *     for each, ascending:     1 node id, 16 incarnation, 1 if named by ADMIT else 0
  *     from level 2 on:
  *     n limits (ModelLimits)   8 number of leases       8 number of changes
  *     8 start of the history   8 compacted
  *     8 sum of all lease ticks in ms, from level 3 on   8 number of users and roles, 0
+ *     4 + n roster (Roster), from the first CONFIG entry on
  *   lease (5), by ascending id:
  *     8 id   8 ttl in ms   8 index of its grant   8 ms left
  *     8 sum of the ticks when that was stored, from level 3 on   1 if of one key else 0

@@ -3,10 +3,13 @@ package raftkv.state.image;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.StateMachine;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
+import raftkv.raft.MalformedBody;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.raft.Roster;
 import raftkv.state.model.ByteReader;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.MalformedInput;
@@ -35,13 +38,31 @@ public record StateHead(
     long sessions = reader.eightBytes();
     KvLimits limits = KvLimits.decode(reader.sized());
     ClusterId cluster = new ClusterId(reader.eightBytes(), reader.eightBytes());
-    Membership membership = new Membership(cluster, members(reader));
+    List<Membership.Named> voters = members(reader);
     MalformedInput.unless(index >= 1, "the state's index is not positive");
     boolean evictedBefore = evictedThrough >= 0 && evictedThrough < index;
     MalformedInput.unless(evictedBefore, "sessions were evicted that were not opened yet");
     MalformedInput.unless(entries >= 0 && sessions >= 0, "counts are negative");
     ModelHead model = level == 1 ? null : ModelHead.read(reader, level, index);
+    boolean hasRoster = level >= StateMachine.CONFIG_LEVEL && !reader.isAtEnd();
+    Membership membership =
+        new Membership(cluster, voters, hasRoster ? roster(reader, voters, index) : null);
     return new StateHead(index, evictedThrough, entries, sessions, limits, membership, model);
+  }
+
+  private static Roster roster(ByteReader reader, List<Membership.Named> voters, long index) {
+    Roster roster;
+    try {
+      roster = Roster.decode(reader.sized());
+    } catch (MalformedBody malformed) {
+      throw MalformedInput.in("the list of members", malformed);
+    }
+    MalformedInput.unless(roster.index() <= index, "the configuration is newer than the state");
+    MalformedInput.unless(!voters.isEmpty(), "the configuration has no voter");
+    for (Membership.Named voter : voters) {
+      MalformedInput.unless(roster.member(voter.node()) != null, "a voter is not a member");
+    }
+    return roster;
   }
 
   private static List<Membership.Named> members(ByteReader reader) {

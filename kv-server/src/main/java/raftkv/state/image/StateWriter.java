@@ -136,6 +136,7 @@ final class StateWriter implements Iterator<Bytes> {
   private void head() {
     Bytes limits = state.limits().encode();
     Membership membership = state.membership();
+    Bytes roster = membership.roster() == null ? null : membership.roster().encode();
     begin(
         StateFormat.HEAD,
         1
@@ -145,7 +146,8 @@ final class StateWriter implements Iterator<Bytes> {
             + 18 * membership.members().size()
             + (model == null
                 ? 0
-                : model.limits().encode(model.level()).length() + MODEL_HEAD_BYTES + tickBytes()));
+                : model.limits().encode(model.level()).length() + MODEL_HEAD_BYTES + tickBytes())
+            + (roster == null ? 0 : sized(roster)));
     piece.put((byte) (model == null ? 1 : model.level()));
     piece.putLong(state.index()).putLong(state.evictedThrough());
     piece.putLong(state.entries().count()).putLong(sessions.size());
@@ -158,14 +160,21 @@ final class StateWriter implements Iterator<Bytes> {
       piece.put((byte) (member.byAdmission() ? 1 : 0));
     }
     if (model != null) {
-      Bytes more = model.limits().encode(model.level());
-      History.View history = model.history();
-      piece.put(more.array(), more.offset(), more.length());
-      piece.putLong(leases.size()).putLong(history.end - history.first);
-      piece.putLong(history.start).putLong(history.compacted);
-      putTicks(model.tickedMillis());
-      piece.putLong(0);
+      putModelHead(model);
     }
+    if (roster != null) {
+      put(roster);
+    }
+  }
+
+  private void putModelHead(ModelCapture captured) {
+    Bytes limits = captured.limits().encode(captured.level());
+    History.View history = captured.history();
+    piece.put(limits.array(), limits.offset(), limits.length());
+    piece.putLong(leases.size()).putLong(history.end - history.first);
+    piece.putLong(history.start).putLong(history.compacted);
+    putTicks(captured.tickedMillis());
+    piece.putLong(0);
   }
 
   /** The size of a sum of lease ticks, which the format has from level 3 on. */

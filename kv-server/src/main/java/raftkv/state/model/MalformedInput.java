@@ -2,6 +2,7 @@ package raftkv.state.model;
 
 import raftkv.ports.VersionedRefusal;
 import raftkv.raft.Bytes;
+import raftkv.raft.MalformedBody;
 
 /**
  * Malformed bytes or arguments of commands, answers or limits. A proposal is refused; a committed
@@ -26,6 +27,11 @@ public final class MalformedInput extends IllegalArgumentException implements Ve
   public static MalformedInput newer(String what, int found, int newestKnown) {
     return new MalformedInput(
         what + " " + found + " is not known to this version (newest: " + newestKnown + ")", true);
+  }
+
+  /** Creates the error for a part that the Raft core could not decode. */
+  public static MalformedInput in(String part, MalformedBody cause) {
+    return new MalformedInput(part + ": " + cause.getMessage(), cause.isNewerFormat());
   }
 
   /** Throws unless the condition holds. For constant sentences only. */

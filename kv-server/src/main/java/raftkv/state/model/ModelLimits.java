@@ -1,6 +1,8 @@
 package raftkv.state.model;
 
+import java.util.Collection;
 import raftkv.raft.Bytes;
+import raftkv.raft.NodeId;
 
 /**
  * The limits that came with level 2 of the state. {@link RaiseLevel} contains them, so all nodes
@@ -64,9 +66,9 @@ public record ModelLimits(
     return replacing(online.with(change));
   }
 
-  /** Returns the limits for a restored cluster, whose members have yet to report their heaps. */
-  public ModelLimits withoutHeaps() {
-    return replacing(OnlineLimits.of(online.values()));
+  /** Returns these limits without the heaps of nodes that are not members. */
+  public ModelLimits withHeapsOf(Collection<NodeId> members) {
+    return replacing(online.withHeapsOf(members));
   }
 
   private ModelLimits replacing(OnlineLimits all) {

@@ -1,8 +1,10 @@
 package raftkv.state.model;
 
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
+import raftkv.raft.NodeId;
 
 /**
  * The limits that change while a cluster runs (ADR 62), or a change to some of them.
@@ -68,6 +70,13 @@ public record OnlineLimits(Map<Limit, Long> values, Map<Integer, Long> heaps) {
 
   OnlineLimits with(OnlineLimits change) {
     return new OnlineLimits(merged(values, change.values), merged(heaps, change.heaps));
+  }
+
+  /** Returns these limits without the heaps of nodes that are not members. */
+  public OnlineLimits withHeapsOf(Collection<NodeId> members) {
+    Map<Integer, Long> kept = new TreeMap<>(heaps);
+    kept.keySet().retainAll(members.stream().map(NodeId::value).toList());
+    return new OnlineLimits(values, kept);
   }
 
   private static <K> Map<K, Long> merged(Map<K, Long> old, Map<K, Long> change) {

@@ -1,6 +1,7 @@
 package raftkv.state.model;
 
 import raftkv.raft.Membership;
+import raftkv.raft.Roster;
 
 /** The part of the state hash that covers cluster, members and limits (docs/storage-format.md). */
 public final class SettingsHash {
@@ -19,6 +20,7 @@ public final class SettingsHash {
           .number(member.incarnation().low())
           .number(member.byAdmission() ? 1 : 0);
     }
-    return item;
+    Roster roster = named.roster();
+    return roster == null ? item : item.bytes(roster.encode());
   }
 }

@@ -184,11 +184,13 @@ public final class History {
     return new History(hash, maxBytes, index, 0);
   }
 
-  /** Sets the limits. Until a member has reported its heap, the size of level 2 applies. */
+  /** Sets the limits. While no member has reported its heap, the size of level 2 applies. */
   public void limit(ModelLimits limits) {
     maxBytes = limits.online().bound(Limit.HISTORY_BYTES);
     if (limits.online().heaps().isEmpty()) {
       maxBytes = Math.min(maxBytes, limits.maxHistoryBytes());
+      maxHeapBytes = Long.MAX_VALUE;
+      spareBytes = limits.maxHistoryBytes();
     } else {
       maxHeapBytes = HeapShares.maxHistory(limits.online().smallestHeap());
       spareBytes = HeapShares.minHistory(limits.online().smallestHeap());

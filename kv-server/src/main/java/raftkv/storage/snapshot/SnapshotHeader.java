@@ -4,11 +4,14 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
+import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
 import raftkv.raft.LogPosition;
+import raftkv.raft.MalformedBody;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.raft.Roster;
 import raftkv.raft.SnapshotMeta;
 
 /**
@@ -18,48 +21,59 @@ import raftkv.raft.SnapshotMeta;
  * <pre>
  *   offset  size  field (big-endian)
  *        0     4  "RKVN"
- *        4     2  format, 1
+ *        4     2  format: 1, or 2 if there is a roster
  *        6     2  zeros
  *        8     8  index of the last included entry
  *       16     8  its term
  *       24    16  cluster id
  *       40     4  bytes of the membership that follows
  *       44     4  CRC32C of the membership
- *       48    12  zeros
+ *       48     4  bytes of the roster, which is the end of the membership
+ *       52     8  zeros
  *       60     4  CRC32C of offsets 0 to 59
- *       64  18*n  membership, per member in ascending order:
+ *       64  18*n  membership, per voter in ascending order:
  *                 node id (1), incarnation (16), 1 if named by ADMIT else 0
+ *      ...   ...  {@link Roster}, from the first CONFIG entry on (safety rule 13.14)
  * </pre>
  *
  * <p>Every future format keeps the first six bytes and the checksum at offset 60.
  */
 record SnapshotHeader(SnapshotMeta meta) {
-  static final int FORMAT = 1;
   static final int FIXED_BYTES = 64;
-
   static final int MAGIC = 0x524b564e;
+
+  private static final int FORMAT_WITHOUT_ROSTER = 1;
+  private static final int FORMAT_WITH_ROSTER = 2;
+  private static final int FORMAT_OFFSET = 4;
+  private static final int MEMBERSHIP_BYTES_OFFSET = 40;
+  private static final int ROSTER_BYTES_OFFSET = 48;
   private static final int CHECKSUM_OFFSET = 60;
-  private static final int MEMBER_BYTES = 18;
-  private static final int MAX_MEMBERSHIP_BYTES = NodeId.MAX * MEMBER_BYTES;
+  private static final int VOTER_BYTES = 18;
 
   /** Encodes the header with the membership. */
   static byte[] encode(SnapshotMeta meta) {
-    List<Membership.Named> members = meta.membership().members();
-    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + MEMBER_BYTES * members.size());
+    Membership membership = meta.membership();
+    Bytes roster = membership.roster() == null ? Bytes.EMPTY : membership.roster().encode();
+    int membershipBytes = VOTER_BYTES * membership.members().size() + roster.length();
+    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + membershipBytes);
     out.position(FIXED_BYTES);
-    for (Membership.Named member : members) {
-      out.put((byte) member.node().value());
-      out.putLong(member.incarnation().high()).putLong(member.incarnation().low());
-      out.put((byte) (member.byAdmission() ? 1 : 0));
+    for (Membership.Named voter : membership.members()) {
+      out.put((byte) voter.node().value());
+      out.putLong(voter.incarnation().high()).putLong(voter.incarnation().low());
+      out.put((byte) (voter.byAdmission() ? 1 : 0));
     }
-    int membershipBytes = out.position() - FIXED_BYTES;
+    out.put(roster.array(), roster.offset(), roster.length());
     out.clear();
-    out.putInt(MAGIC).putShort((short) FORMAT).putShort((short) 0);
+    out.putInt(MAGIC).putShort((short) formatFor(roster.length())).putShort((short) 0);
     out.putLong(meta.lastIncluded().index()).putLong(meta.lastIncluded().term());
-    out.putLong(meta.membership().clusterId().high()).putLong(meta.membership().clusterId().low());
+    out.putLong(membership.clusterId().high()).putLong(membership.clusterId().low());
     out.putInt(membershipBytes).putInt(checksum(out.array(), FIXED_BYTES, membershipBytes));
-    out.putLong(0).putInt(0).putInt(checksum(out.array(), 0, CHECKSUM_OFFSET));
+    out.putInt(roster.length()).putLong(0).putInt(checksum(out.array(), 0, CHECKSUM_OFFSET));
     return out.array();
+  }
+
+  private static int formatFor(int rosterBytes) {
+    return rosterBytes == 0 ? FORMAT_WITHOUT_ROSTER : FORMAT_WITH_ROSTER;
   }
 
   /** Checks the fixed part of a header; returns the length of the membership that follows. */
@@ -69,17 +83,28 @@ record SnapshotHeader(SnapshotMeta meta) {
         || in.getInt(CHECKSUM_OFFSET) != checksum(fixed, 0, CHECKSUM_OFFSET)) {
       throw new DamagedSnapshot(0, "there is no intact snapshot header");
     }
-    int format = Short.toUnsignedInt(in.getShort(4));
-    if (format > FORMAT) {
+    int format = Short.toUnsignedInt(in.getShort(FORMAT_OFFSET));
+    if (format > FORMAT_WITH_ROSTER) {
       throw DamagedSnapshot.newer(
-          "it has format " + format + ", this version knows formats up to " + FORMAT);
+          "it has format " + format + ", this version knows formats up to " + FORMAT_WITH_ROSTER);
     }
-    int bytes = in.getInt(40);
-    boolean possible = bytes >= 0 && bytes <= MAX_MEMBERSHIP_BYTES && bytes % MEMBER_BYTES == 0;
-    if (format != FORMAT || !possible || in.getLong(8) < 1 || in.getLong(16) < 1) {
+    int bytes = in.getInt(MEMBERSHIP_BYTES_OFFSET);
+    int rosterBytes = in.getInt(ROSTER_BYTES_OFFSET);
+    boolean possible =
+        format == formatFor(rosterBytes)
+            && areSizesPossible((long) bytes - rosterBytes, rosterBytes);
+    if (!possible || in.getLong(8) < 1 || in.getLong(16) < 1) {
       throw new DamagedSnapshot(0, "the header has impossible values");
     }
     return bytes;
+  }
+
+  private static boolean areSizesPossible(long voterBytes, int rosterBytes) {
+    return voterBytes >= 0
+        && voterBytes <= NodeId.MAX * VOTER_BYTES
+        && voterBytes % VOTER_BYTES == 0
+        && rosterBytes >= 0
+        && rosterBytes <= Roster.MAX_BYTES;
   }
 
   /**
@@ -90,20 +115,36 @@ record SnapshotHeader(SnapshotMeta meta) {
     if (in.getInt(44) != checksum(membership, 0, membership.length)) {
       throw new DamagedSnapshot(FIXED_BYTES, "the checksum of the membership differs");
     }
-    List<Membership.Named> members = new ArrayList<>();
-    ByteBuffer rest = ByteBuffer.wrap(membership);
-    while (rest.hasRemaining()) {
-      int node = Byte.toUnsignedInt(rest.get());
+    int voterBytes = membership.length - in.getInt(ROSTER_BYTES_OFFSET);
+    List<Membership.Named> voters = voters(ByteBuffer.wrap(membership, 0, voterBytes));
+    Roster roster = voterBytes == membership.length ? null : roster(membership, voterBytes);
+    LogPosition last = new LogPosition(in.getLong(8), in.getLong(16));
+    ClusterId cluster = new ClusterId(in.getLong(24), in.getLong(32));
+    return new SnapshotHeader(new SnapshotMeta(last, new Membership(cluster, voters, roster)));
+  }
+
+  private static List<Membership.Named> voters(ByteBuffer in) throws DamagedSnapshot {
+    List<Membership.Named> voters = new ArrayList<>();
+    while (in.hasRemaining()) {
+      int node = Byte.toUnsignedInt(in.get());
       if (node == 0) {
         throw new DamagedSnapshot(FIXED_BYTES, "the membership has a node 0");
       }
-      Incarnation incarnation = new Incarnation(rest.getLong(), rest.getLong());
-      members.add(new Membership.Named(new NodeId(node), incarnation, rest.get() != 0));
+      Incarnation incarnation = new Incarnation(in.getLong(), in.getLong());
+      voters.add(new Membership.Named(new NodeId(node), incarnation, in.get() != 0));
     }
-    LogPosition last = new LogPosition(in.getLong(8), in.getLong(16));
-    ClusterId cluster = new ClusterId(in.getLong(24), in.getLong(32));
-    SnapshotMeta meta = new SnapshotMeta(last, new Membership(cluster, members));
-    return new SnapshotHeader(meta);
+    return voters;
+  }
+
+  private static Roster roster(byte[] membership, int offset) throws DamagedSnapshot {
+    try {
+      return Roster.decode(Bytes.wrap(membership, offset, membership.length - offset));
+    } catch (MalformedBody malformed) {
+      String what = "the list of members: " + malformed.getMessage();
+      throw malformed.isNewerFormat()
+          ? DamagedSnapshot.newer(what)
+          : new DamagedSnapshot(FIXED_BYTES + offset, what);
+    }
   }
 
   private static int checksum(byte[] bytes, int offset, int length) {

@@ -130,7 +130,7 @@ final class SnapshotDamageTest {
   @Test
   void refusesANewerFormatAndChangesNothing() {
     byte[] newer = intact.clone();
-    ByteBuffer.wrap(newer).putShort(4, (short) 2);
+    ByteBuffer.wrap(newer).putShort(4, (short) 3);
     CRC32C crc = new CRC32C();
     crc.update(newer, 0, 60);
     ByteBuffer.wrap(newer).putInt(60, (int) crc.getValue());
@@ -143,7 +143,7 @@ final class SnapshotDamageTest {
             StorageFailure.class,
             failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.NEWER_FORMAT))
         .hasMessageContaining(name)
-        .hasMessageContaining("up to 1");
+        .hasMessageContaining("up to 2");
     assertThat(left.contents(name)).isEqualTo(newer);
   }
 
