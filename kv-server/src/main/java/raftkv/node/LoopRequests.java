@@ -18,6 +18,7 @@ import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.contract.TransferRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.leases.LeaseRouter;
+import raftkv.node.members.Members;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.AfterTurn;
@@ -42,22 +43,18 @@ final class LoopRequests implements Requests {
   private final StatusReport report;
   private final AfterTurn afterTurn;
   private final LeaseRouter leases;
+  private final Members members;
 
   LoopRequests(
-      EventLoop loop,
-      Inbox inbox,
-      RequestRouters routers,
-      Snapshots snapshots,
-      StatusReport report,
-      AfterTurn afterTurn,
-      LeaseRouter leases) {
+      EventLoop loop, Inbox inbox, Handlers handlers, StatusReport report, AfterTurn afterTurn) {
     this.loop = loop;
     this.inbox = inbox;
-    this.routers = routers;
-    this.snapshots = snapshots;
+    this.routers = handlers.routers();
+    this.snapshots = handlers.snapshots();
     this.report = report;
     this.afterTurn = afterTurn;
-    this.leases = leases;
+    this.leases = handlers.leases();
+    this.members = handlers.members();
   }
 
   @Override
@@ -103,16 +100,18 @@ final class LoopRequests implements Requests {
 
   @Override
   public void changeMembers(MemberRequest request, Consumer<Outcome<MemberResult>> answer) {
-    inbox.submit(SMALL_BYTES, answer, () -> answer.accept(Outcome.refused(Refusal.levelTooLow())));
+    inbox.submit(SMALL_BYTES, answer, () -> members.change(request, answer));
   }
 
   @Override
   public void listMembers(long deadlineNanos, Consumer<Outcome<MemberList>> answer) {
-    inbox.submit(SMALL_BYTES, answer, () -> answer.accept(Outcome.refused(Refusal.levelTooLow())));
+    inbox.submit(SMALL_BYTES, answer, () -> members.list(deadlineNanos, answer));
   }
 
   @Override
-  public void onSuspension(Consumer<@Nullable Refusal> listener) {}
+  public void onSuspension(Consumer<@Nullable Refusal> listener) {
+    members.onSuspension(listener);
+  }
 
   @Override
   public void status(Consumer<NodeStatus> answer) {

@@ -101,7 +101,7 @@ final class NoticeLog {
     if (replayedNanos < 0 && machine.appliedIndex() >= context.replayTarget()) {
       replayedNanos = context.now() - startedNanos;
     }
-    if (!ready && replayedNanos >= 0 && leader != null) {
+    if (!ready && replayedNanos >= 0 && leader != null && context.refusal() == null) {
       sayReady(leader);
     }
   }
@@ -129,13 +129,14 @@ final class NoticeLog {
 
   private void sayWhatIsMissing() {
     if (context.raft.leader() != null
-        || context.peers().isEmpty()
+        || context.members().otherVoters().isEmpty()
+        || context.refusal() != null
         || context.now() < hopelessUntilNanos) {
       return;
     }
     List<NodeId> missing = context.missing();
     boolean forms = !missing.isEmpty();
-    List<NodeId> named = forms ? missing : context.peers();
+    List<NodeId> named = forms ? missing : context.members().otherVoters();
     LOG.info(
         "waiting for members {} ({}): {} node={} term={}",
         TextFormat.list(named),

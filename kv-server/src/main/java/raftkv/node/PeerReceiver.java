@@ -2,6 +2,7 @@ package raftkv.node;
 
 import java.util.function.Consumer;
 import raftkv.node.leases.LeaseRouter;
+import raftkv.node.members.Members;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.Inbox;
@@ -13,6 +14,8 @@ import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
+import raftkv.raft.Bytes;
+import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 
 /** Puts messages and requests from other nodes into the inbox. Can be called from any thread. */
@@ -23,12 +26,14 @@ final class PeerReceiver implements Transport.Receiver {
   private final RequestRouters routers;
   private final LeaseRouter leases;
   private final Snapshots snapshots;
+  private final Members members;
 
-  PeerReceiver(Inbox inbox, RequestRouters routers, LeaseRouter leases, Snapshots snapshots) {
+  PeerReceiver(Inbox inbox, Handlers handlers) {
     this.inbox = inbox;
-    this.routers = routers;
-    this.leases = leases;
-    this.snapshots = snapshots;
+    this.routers = handlers.routers();
+    this.leases = handlers.leases();
+    this.snapshots = handlers.snapshots();
+    this.members = handlers.members();
   }
 
   @Override
@@ -72,5 +77,27 @@ final class PeerReceiver implements Transport.Receiver {
     if (!inbox.offerRequest(QUESTION_BYTES, () -> snapshots.pages.answer(from, question, answer))) {
       answer.accept(new LogPage.Unanswered("the queue of requests is full"));
     }
+  }
+
+  @Override
+  public void joinRequested(NodeId from, Bytes request, Consumer<Outcome<Bytes>> answer) {
+    inbox.submit(request.length(), answer, () -> members.onJoin(from, request, answer));
+  }
+
+  @Override
+  public void memberRequested(NodeId from, Bytes request, Consumer<Outcome<Bytes>> answer) {
+    inbox.submit(request.length(), answer, () -> members.onForwarded(from, request, answer));
+  }
+
+  /** Dropped if the queue is full; the peer repeats it at the next attempt to connect. */
+  @Override
+  public void removedAt(NodeId from, long index) {
+    inbox.offerRequest(QUESTION_BYTES, () -> members.onRemovalReported(index));
+  }
+
+  /** Bypasses the queue: it must take effect before this node forms a second cluster. */
+  @Override
+  public void formedClusterSeen(NodeId from, ClusterId clusterId) {
+    inbox.onLoop(() -> members.onClusterSeen(from));
   }
 }

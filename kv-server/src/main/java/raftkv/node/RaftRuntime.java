@@ -13,6 +13,7 @@ import raftkv.node.integrity.HashRing;
 import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.leases.Leases;
 import raftkv.node.limits.LimitMonitor;
+import raftkv.node.members.Members;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.AfterTurn;
@@ -34,6 +35,7 @@ import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.ClusterId;
+import raftkv.raft.Configuration;
 import raftkv.raft.EntryKind;
 import raftkv.raft.Envelope;
 import raftkv.raft.LogEntry;
@@ -79,6 +81,8 @@ public final class RaftRuntime {
   private final Leases leases;
   private final LimitMonitor limits;
   private final Values values;
+  private final Members members;
+  private final Handlers handlers;
   private final Requests requests;
 
   private long persistedTicket;
@@ -113,18 +117,17 @@ public final class RaftRuntime {
     this.stopping = new StopSequence(context, routers);
     this.turnClock = new TurnClock(context);
     this.limits = new LimitMonitor(context, ports, routers.writes::begin);
-    StatusReport report =
-        new StatusReport(
-            context,
-            ports,
-            new StatusReport.Monitors(diskWatch, turnClock, limits, values),
-            snapshots,
-            level,
-            notices.leaders);
+    this.members = new Members(context, ports, inbox, routers, snapshots.sending, level::heldBack);
     this.afterTurn = new AfterTurn(inbox);
     this.leases = new Leases(context, ports, routers, random);
-    this.requests =
-        new LoopRequests(loop, inbox, routers, snapshots, report, afterTurn, leases.router);
+    this.handlers = new Handlers(routers, snapshots, leases.router, members);
+    this.requests = new LoopRequests(loop, inbox, handlers, statusReport(), afterTurn);
+  }
+
+  private StatusReport statusReport() {
+    StatusReport.Monitors monitors =
+        new StatusReport.Monitors(diskWatch, turnClock, limits, values);
+    return new StatusReport(context, ports, monitors, snapshots, level, notices.leaders, members);
   }
 
   /** Starts the links and the first turn. Called once, on any thread. */
@@ -140,7 +143,10 @@ public final class RaftRuntime {
     notices.start();
     new LatenessWatch(context).start();
     level.start();
-    ports.transport().start(new PeerReceiver(inbox, routers, leases.router, snapshots));
+    members.updates.start();
+    ports.transport().start(new PeerReceiver(inbox, handlers));
+    members.onSuspension(this::onSuspension);
+    members.start();
     inbox.onArrival(this::turn);
   }
 
@@ -215,6 +221,7 @@ public final class RaftRuntime {
     if (raft.hasReady()) {
       perform(raft.takeReady());
     }
+    members.checkStanding();
     routers.watchLeadership();
     leases.advance();
     snapshots.watch();
@@ -223,8 +230,7 @@ public final class RaftRuntime {
     notices.watch();
     stopping.advance();
     if (context.isEnded()) {
-      snapshots.endAll();
-      leases.router.endAll();
+      endRemainingRequests();
     }
     boolean changesLeft = !context.isEnded() && routers.changes.tell();
     afterTurn.run();
@@ -233,6 +239,23 @@ public final class RaftRuntime {
     turnClock.end(end);
     if (!context.isEnded()) {
       goOn(more || changesLeft, end);
+    }
+  }
+
+  private void endRemainingRequests() {
+    Refusal refusal = Refusal.notReady("stopping");
+    snapshots.endAll(refusal);
+    leases.router.endAll();
+    members.endAll(refusal);
+  }
+
+  /** Answers what waits on a node that has stopped serving (safety rule 13.17). */
+  private void onSuspension(@Nullable Refusal refusal) {
+    if (refusal != null) {
+      routers.onSuspended(refusal);
+      snapshots.endAll(refusal);
+      leases.router.endAll();
+      members.onSuspended(refusal);
     }
   }
 
@@ -269,7 +292,7 @@ public final class RaftRuntime {
    * that another node requests in the same turn.
    */
   private void takePeers() {
-    List<NodeId> peers = context.peers();
+    List<NodeId> peers = inbox.peers.senders();
     NodeId leader = raft.leader();
     if (leader != null && !leader.equals(context.self())) {
       takePeer(leader);
@@ -286,13 +309,20 @@ public final class RaftRuntime {
    * them.
    */
   private void takePeer(NodeId peer) {
-    boolean lost = inbox.takeLinkLost(peer);
-    for (int waiting = inbox.waitingFrom(peer); waiting > 0; waiting--) {
-      PeerMessage message = inbox.takeFrom(peer);
+    boolean lost = inbox.peers.takeLinkLost(peer);
+    int waiting = inbox.peers.waitingFrom(peer);
+    if (waiting > 0) {
+      members.updates.beforeMessagesFrom(peer);
+    }
+    for (; waiting > 0; waiting--) {
+      PeerMessage message = inbox.peers.takeFrom(peer);
       onMessage(peer, message);
     }
     if (lost) {
       raft.linkLost(peer);
+    }
+    if (!context.members().isMember(peer)) {
+      inbox.peers.dropIfIdle(peer);
     }
   }
 
@@ -329,8 +359,7 @@ public final class RaftRuntime {
     for (LogSpan span : ready.loads()) {
       snapshots.loads.load(span);
     }
-    level.beforeSending(write);
-    announceClusterId();
+    updateLinks(ready);
     for (Envelope envelope : ready.messages()) {
       ports.transport().send(envelope.to(), new PeerMessage.Core(envelope));
     }
@@ -348,6 +377,18 @@ public final class RaftRuntime {
       if (notice instanceof Notice.TransferFailed) {
         routers.onTransferFailed();
       }
+    }
+  }
+
+  /** Tells the links what they must know before the messages of this Ready are sent. */
+  private void updateLinks(Ready ready) {
+    level.beforeSending(ready.write());
+    announceClusterId();
+    members.updates.onWrite(ready.write());
+    Configuration configuration = ready.configuration();
+    if (configuration != null) {
+      members.updates.publish(configuration);
+      replicas.onMembersChanged();
     }
   }
 
@@ -387,6 +428,7 @@ public final class RaftRuntime {
       last = entry.index();
       routers.writes.onApplied(entry, answer);
       leases.onApplied(entry.position());
+      members.onApplied(entry.position());
       replicas.onApplied(last);
       snapshots.onApplied(entry);
     }

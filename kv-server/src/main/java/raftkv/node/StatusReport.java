@@ -1,12 +1,10 @@
 package raftkv.node;
 
-import java.util.ArrayList;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import raftkv.node.contract.ConfigurationStatus;
+import raftkv.node.contract.MemberList;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.limits.LimitMonitor;
+import raftkv.node.members.Members;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.DiskWatch;
 import raftkv.node.turn.NodeContext;
@@ -28,6 +26,7 @@ final class StatusReport {
   private final Snapshots snapshots;
   private final StateLevel level;
   private final LeaderHistory leaders;
+  private final Members members;
   private final long startedNanos;
 
   /** The parts that observe the node in each turn. */
@@ -39,13 +38,15 @@ final class StatusReport {
       Monitors monitors,
       Snapshots snapshots,
       StateLevel level,
-      LeaderHistory leaders) {
+      LeaderHistory leaders,
+      Members members) {
     this.context = context;
     this.ports = ports;
     this.monitors = monitors;
     this.snapshots = snapshots;
     this.level = level;
     this.leaders = leaders;
+    this.members = members;
     this.startedNanos = context.now();
   }
 
@@ -54,6 +55,7 @@ final class StatusReport {
     long contact = view.leaderContactNanos();
     long age = contact < 0 ? -1 : Math.max(0, nowNanos - contact);
     Fence fence = context.reportedFence();
+    MemberList list = members.localView(view);
     return new NodeStatus(
         context.self(),
         view,
@@ -65,12 +67,12 @@ final class StatusReport {
         leaders.status(),
         nowNanos - startedNanos,
         context.openRequests(),
-        members(view),
+        list.members(),
         snapshots.status(),
         monitors.turns.status(),
         monitors.limits.status(),
         monitors.values.status(),
-        ConfigurationStatus.ofFounders(context.peers().size() + 1));
+        list.configuration());
   }
 
   /** Raises the level of the state as soon as all programs know it. */
@@ -81,12 +83,16 @@ final class StatusReport {
   }
 
   NodeHeader header() {
+    NodeId leader = context.raft.leader();
+    String leaderAddress = leader == null ? null : context.members().address(leader);
     return new NodeHeader(
         context.clusterId(),
         context.self(),
         context.raft.term(),
         context.loadsState() ? context.raft.view().appliedIndex() : ports.machine().appliedIndex(),
-        context.raft.leader());
+        leader,
+        context.members().committedIndex(),
+        leaderAddress == null ? "" : leaderAddress);
   }
 
   private String condition(NodeView view, long contactAgeNanos) {
@@ -129,44 +135,5 @@ final class StatusReport {
       return NodeStatus.STORE_FULL;
     }
     return monitors.values.status().damaged() > 0 ? NodeStatus.VALUES_DAMAGED : "";
-  }
-
-  private List<NodeStatus.MemberStatus> members(NodeView view) {
-    List<NodeStatus.MemberStatus> members = new ArrayList<>();
-    for (NodeId member : context.config.raft().members()) {
-      boolean leads = member.equals(view.leader());
-      members.add(
-          member.equals(context.self()) ? self(view, member, leads) : peer(view, member, leads));
-    }
-    return List.copyOf(members);
-  }
-
-  private static NodeStatus.MemberStatus self(NodeView view, NodeId self, boolean leads) {
-    long match = leads ? view.durableIndex() : 0;
-    long lag = leads ? view.lastIndex() - view.durableIndex() : 0;
-    return new NodeStatus.MemberStatus(self, leads, "", match, lag, leads && view.counts());
-  }
-
-  private NodeStatus.MemberStatus peer(NodeView view, NodeId member, boolean leads) {
-    String link = ports.transport().linkState(member);
-    NodeView.PeerView seen = seen(view, member);
-    return seen == null
-        ? new NodeStatus.MemberStatus(member, leads, link, 0, 0, false)
-        : new NodeStatus.MemberStatus(
-            member,
-            leads,
-            link,
-            seen.matchIndex(),
-            view.lastIndex() - seen.matchIndex(),
-            seen.counts());
-  }
-
-  private static NodeView.@Nullable PeerView seen(NodeView view, NodeId member) {
-    for (NodeView.PeerView peer : view.peers()) {
-      if (peer.node().equals(member)) {
-        return peer;
-      }
-    }
-    return null;
   }
 }

@@ -46,7 +46,7 @@ final class StopSequence {
     context.stop();
     context.updateAbilities();
     LOG.info("stopping node={} term={}", context.self(), context.raft.term());
-    if (context.raft.isLeader() && !context.peers().isEmpty()) {
+    if (context.raft.isLeader() && context.members().voters().size() > 1) {
       phaseEndsNanos = context.now() + PHASE_NANOS;
       handOver();
     } else {

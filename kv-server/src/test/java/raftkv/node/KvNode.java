@@ -5,16 +5,19 @@ import static raftkv.node.VirtualTime.MILLI;
 
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.Backup;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.contract.WriteRequest;
+import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
+import raftkv.ports.Transport;
 import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueLocation;
 import raftkv.ports.ValueUnavailable;
@@ -54,14 +57,20 @@ final class KvNode {
   long snapshotNanos = MILLI;
   int loads;
 
-  private final ValueCluster cluster;
+  /** The options of the next start. */
+  String address;
+
+  UnaryOperator<NodeConfig> tuning = UnaryOperator.identity();
+
+  private final KvCluster cluster;
   private ValueFiles files = new ValueFiles(disk);
   private VirtualTime.Loop loop;
-  private @Nullable Requests requests;
+  private @Nullable RaftRuntime runtime;
 
-  KvNode(ValueCluster cluster, NodeId id) {
+  KvNode(KvCluster cluster, NodeId id) {
     this.cluster = cluster;
     this.id = id;
+    this.address = MemoryHost.addressOf(id);
     this.loop = cluster.time.new Loop();
   }
 
@@ -78,24 +87,29 @@ final class KvNode {
     RecoveredLog recovered = LogRecovery.recover(directory, DiskNode.WAL, warning -> {});
     SnapshotFile newest = found.newest();
     DurableState durable = recovered.startingFrom(newest == null ? null : newest.meta());
-    NodeAssembly assembly = new NodeAssembly(cluster.configOf(id), on);
+    NodeConfig config = tuning.apply(cluster.configOf(id));
+    NodeAssembly assembly = new NodeAssembly(config, on);
     Worker io = task -> on.schedule(task, MILLI / 5);
     Worker saver = task -> on.schedule(task, snapshotNanos);
     var dependencies = new SegmentedWal.Dependencies(io, io, DiskNode.timer(on), warning -> {});
     NodePorts ports =
         new NodePorts(
             recovered.start(dependencies, assembly.completions()),
-            cluster.network.connect(id, newestLevel),
+            connect(config),
             machine,
             fence,
             new FileSnapshotStore(files, saver, Runnable::run, readers, found.stored(), line -> {}),
             new FileValueStore(files, this::load),
             0,
             cluster.failures::add);
-    RaftRuntime runtime =
-        assembly.assemble(durable, ports, new Xoshiro256(on.nowNanos() + id.value()));
-    requests = runtime.requests();
+    runtime = assembly.assemble(durable, ports, new Xoshiro256(on.nowNanos() + id.value()));
     runtime.start();
+  }
+
+  private Transport connect(NodeConfig config) {
+    return cluster.network.connect(
+        new MemoryHost.Options(
+            id, address, config.raft().founders(), newestLevel, config.snapshots().heapBytes()));
   }
 
   private void load(Runnable task) {
@@ -105,8 +119,21 @@ final class KvNode {
 
   void kill() {
     loop.kill();
-    cluster.network.gone(id);
+    runtime = null;
+    cluster.network.gone(address);
     disk = disk.crash(PowerCutOutcome.none());
+  }
+
+  /** Stops the node as SIGTERM does. */
+  void stop() {
+    Answer<Boolean> stopped = new Answer<>();
+    Objects.requireNonNull(runtime).stop(() -> stopped.accept(true));
+    cluster.await(stopped);
+    kill();
+  }
+
+  boolean isUp() {
+    return runtime != null;
   }
 
   void restart() {
@@ -115,7 +142,7 @@ final class KvNode {
   }
 
   Requests requests() {
-    return Objects.requireNonNull(requests);
+    return Objects.requireNonNull(runtime).requests();
   }
 
   NodeStatus status() {

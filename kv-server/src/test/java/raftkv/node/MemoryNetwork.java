@@ -20,7 +20,6 @@ import raftkv.ports.SnapshotSource;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
 import raftkv.raft.Check;
-import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 
 /**
@@ -31,7 +30,16 @@ public final class MemoryNetwork {
   private record Way(int from, int to) {}
 
   private final VirtualTime time;
-  private final Map<NodeId, Endpoint> up = new TreeMap<>();
+
+  /** The running processes, by address. */
+  private final Map<String, Endpoint> up = new TreeMap<>();
+
+  /** Whether nodes learn anything from the Hellos of others. */
+  boolean exchangesHellos = true;
+
+  /** Further names of addresses. */
+  final Map<String, String> aliases = new TreeMap<>();
+
   private final Set<Way> cut = new HashSet<>();
 
   long latencyNanos = 300_000;
@@ -70,12 +78,26 @@ public final class MemoryNetwork {
 
   /** Connects a node whose program knows the levels of the state up to that one. */
   Transport connect(NodeId node, int newestLevel) {
-    return new Endpoint(node, newestLevel);
+    return connect(
+        new MemoryHost.Options(
+            node, MemoryHost.addressOf(node), List.of(), newestLevel, Long.MAX_VALUE));
+  }
+
+  Transport connect(MemoryHost.Options options) {
+    return new Endpoint(options);
+  }
+
+  @Nullable MemoryHost at(String address) {
+    return up.get(aliases.getOrDefault(address, address));
+  }
+
+  private @Nullable Endpoint usual(NodeId node) {
+    return up.get(MemoryHost.addressOf(node));
   }
 
   /** The endpoint of a running node. */
   public Transport connected(NodeId node) {
-    return Objects.requireNonNull(up.get(node), "that node is up");
+    return Objects.requireNonNull(usual(node), "that node is up");
   }
 
   /** Drops everything between two nodes without notice. */
@@ -90,7 +112,7 @@ public final class MemoryNetwork {
 
   /** Breaks a node's forwarding streams: its writes in flight still arrive, but no reply does. */
   void breakForwards(NodeId node) {
-    List.copyOf(Objects.requireNonNull(up.get(node)).forwards).forEach(Forward::lost);
+    List.copyOf(Objects.requireNonNull(usual(node)).forwards).forEach(Forward::lost);
   }
 
   void heal() {
@@ -101,26 +123,36 @@ public final class MemoryNetwork {
    * Breaks all links of a node whose process has died. Nodes that wait for its answer are notified.
    */
   void gone(NodeId node) {
-    Endpoint endpoint = up.remove(node);
+    gone(MemoryHost.addressOf(node));
+  }
+
+  void gone(String address) {
+    Endpoint endpoint = up.remove(address);
     if (endpoint == null) {
       return;
     }
+    NodeId node = endpoint.self;
     endpoint.dead = true;
     List.copyOf(endpoint.snapshots.values()).forEach(transfer -> transfer.end(false));
     for (Endpoint other : up.values()) {
       time.after(latencyNanos, () -> other.receiver().linkLost(node));
       other.abandonSnapshot(node);
+      other.onGone(endpoint);
       other.forwards.stream().filter(f -> f.to.equals(node)).toList().forEach(Forward::lost);
     }
   }
 
   boolean passes(NodeId from, NodeId to) {
-    return !cut.contains(new Way(from.value(), to.value())) && fit(up.get(from), up.get(to));
+    return isOpen(from, to) && fit(usual(from), usual(to));
+  }
+
+  boolean isOpen(NodeId from, NodeId to) {
+    return !cut.contains(new Way(from.value(), to.value()));
   }
 
   /** The transport of a running node. */
   Transport of(NodeId node) {
-    Endpoint endpoint = up.get(node);
+    Endpoint endpoint = usual(node);
     if (endpoint == null) {
       throw new IllegalStateException("node " + node + " is down");
     }
@@ -131,34 +163,37 @@ public final class MemoryNetwork {
   private static boolean fit(@Nullable Endpoint one, @Nullable Endpoint other) {
     return one == null
         || other == null
-        || (one.level <= other.newestLevel && other.level <= one.newestLevel);
+        || (one.level <= other.options.newestLevel() && other.level <= one.options.newestLevel());
   }
 
-  private final class Endpoint implements Transport {
-    private final NodeId self;
-    private final int newestLevel;
+  private final class Endpoint extends MemoryHost {
     private int level = 1;
-    private @Nullable Receiver receiver;
-    private boolean dead;
     private final List<Forward> forwards = new ArrayList<>();
     private final Map<NodeId, MemoryTransfer> snapshots = new TreeMap<>();
 
-    Endpoint(NodeId self, int newestLevel) {
-      this.self = self;
-      this.newestLevel = newestLevel;
+    Endpoint(Options options) {
+      super(MemoryNetwork.this, time, options);
     }
 
-    Receiver receiver() {
-      if (receiver == null) {
-        throw new IllegalStateException("not started");
-      }
-      return receiver;
+    private @Nullable Endpoint reach(NodeId node) {
+      String address = route(node);
+      return address == null ? null : (Endpoint) at(address);
     }
 
     @Override
     public void start(Receiver nodeReceiver) {
-      receiver = nodeReceiver;
-      up.put(self, this);
+      super.start(nodeReceiver);
+      up.put(options.address(), this);
+      for (Endpoint other : up.values()) {
+        dial(this, other);
+        dial(other, this);
+      }
+    }
+
+    private void dial(Endpoint from, Endpoint to) {
+      if (!from.self.equals(to.self) && from.dials(to) && passes(from.self, to.self)) {
+        to.onDialed(from);
+      }
     }
 
     @Override
@@ -167,19 +202,15 @@ public final class MemoryNetwork {
       if (!passes(self, to) || loses.test(self, message)) {
         return;
       }
-      Endpoint target = up.get(to);
+      Endpoint target = reach(to);
       time.after(
           latencyNanos,
           () -> {
             if (target != null && !target.dead && !dead) {
+              target.onDialed(this);
               target.receiver().received(self, message, 100);
             }
           });
-    }
-
-    @Override
-    public void clusterIdKnown(ClusterId clusterId) {
-      // Not needed here.
     }
 
     @Override
@@ -189,7 +220,7 @@ public final class MemoryNetwork {
 
     @Override
     public void forward(NodeId to, ForwardRequest request, Consumer<Outcome<Written>> answer) {
-      Endpoint target = up.get(to);
+      Endpoint target = reach(to);
       Forward forward = new Forward(this, to, answer);
       if (target == null) {
         time.after(
@@ -234,7 +265,7 @@ public final class MemoryNetwork {
               answer.accept(page);
             }
           };
-      Endpoint target = up.get(to);
+      Endpoint target = reach(to);
       if (target != null && passes(self, to)) {
         time.after(
             latencyNanos,
@@ -257,7 +288,7 @@ public final class MemoryNetwork {
     @Override
     public void sendSnapshot(
         NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Boolean> done) {
-      Endpoint target = up.get(to);
+      Endpoint target = reach(to);
       if (target == null || !passes(self, to) || snapshots.containsKey(to)) {
         time.after(latencyNanos, () -> done.accept(false));
         return;
@@ -289,7 +320,7 @@ public final class MemoryNetwork {
 
     @Override
     public String linkState(NodeId peer) {
-      return up.containsKey(peer) && passes(self, peer) ? "connected" : "refused";
+      return reach(peer) != null && passes(self, peer) ? "connected" : "refused";
     }
   }
 

@@ -1,7 +1,6 @@
 package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static raftkv.node.VirtualTime.MILLI;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -9,10 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.TransferRequest;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.EntryCodec;
@@ -32,18 +28,16 @@ import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 
 /** The base of tests with three {@link KvNode}s, in virtual time. Node 1 leads at first. */
-abstract class ValueCluster {
+abstract class ValueCluster extends KvCluster {
   static final int VALUE_BYTES = 20_000;
 
-  final VirtualTime time = new VirtualTime();
-  final MemoryNetwork network = new MemoryNetwork(time);
-  final List<NodeFailure> failures = new ArrayList<>();
   final List<PeerMessage> sent = new ArrayList<>();
   final KvNode leader = new KvNode(this, new NodeId(1));
   final KvNode second = new KvNode(this, new NodeId(2));
   final KvNode third = new KvNode(this, new NodeId(3));
   final List<KvNode> nodes = List.of(leader, second, third);
 
+  @Override
   NodeConfig configOf(NodeId self) {
     List<NodeId> members = nodes.stream().map(node -> node.id).toList();
     return NodeConfig.of(RaftConfig.of(self, members, new EntryCodec(), KvLimits.DEFAULTS.encode()))
@@ -65,11 +59,6 @@ abstract class ValueCluster {
     assertThat(leader.status().raft().leader()).isEqualTo(leader.id);
     Arrays.stream(keys).forEach(key -> write(put(key)));
     pass(200);
-  }
-
-  @AfterEach
-  void noNodeHasFailed() {
-    assertThat(failures).isEmpty();
   }
 
   static String[] keys(int count) {
@@ -114,24 +103,5 @@ abstract class ValueCluster {
 
   long count(Class<? extends PeerMessage> kind) {
     return sent.stream().filter(kind::isInstance).count();
-  }
-
-  long deadline() {
-    return time.nowNanos() + 30_000 * MILLI;
-  }
-
-  void pass(long millis) {
-    time.pass(millis * MILLI);
-  }
-
-  void until(BooleanSupplier holds) {
-    assertThat(time.passUntil(holds, 40_000 * MILLI))
-        .as("reached; failures: %s", failures)
-        .isTrue();
-  }
-
-  <T> T await(Answer<T> answer) {
-    until(answer::isThere);
-    return answer.get();
   }
 }

@@ -1,7 +1,10 @@
 package raftkv.node.contract;
 
 import java.util.List;
+import raftkv.raft.Configuration;
+import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.raft.Roster;
 
 /**
  * What a node knows about the configuration as a whole (safety rule 13.22).
@@ -18,6 +21,19 @@ public record ConfigurationStatus(
 
   /** The number of spare voters on a node that does not lead. */
   public static final int UNKNOWN = -1;
+
+  /** Describes a configuration, with what only a leader knows. */
+  public static ConfigurationStatus of(
+      Configuration configuration, int spareVoters, String changeBlocker) {
+    Membership latest = configuration.latest();
+    Roster roster = latest == null ? null : latest.roster();
+    return new ConfigurationStatus(
+        configuration.index(),
+        configuration.voters().size(),
+        spareVoters,
+        changeBlocker,
+        roster == null ? List.of() : roster.removed().stream().map(Roster.Removal::node).toList());
+  }
 
   /** The status of a cluster that has only ever had its founders, seen from a follower. */
   public static ConfigurationStatus ofFounders(int voters) {

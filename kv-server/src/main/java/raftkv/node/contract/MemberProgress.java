@@ -7,7 +7,8 @@ package raftkv.node.contract;
  * @param responsive whether it has replied within an election timeout
  * @param snapshotBytes the size of the snapshot in flight to it; 0 if there is none
  * @param snapshotSentBytes how much of that snapshot was sent
- * @param promotionBlocker why a learner or wiped voter is not admitted yet; otherwise empty
+ * @param promotionBlocker why a learner or wiped voter is not admitted yet, or why a replica could
+ *     not be promoted; otherwise empty
  */
 public record MemberProgress(
     long contactAgeNanos,

@@ -1,10 +1,13 @@
 package raftkv.node.contract;
 
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Fence;
 import raftkv.ports.Shortage;
 import raftkv.ports.StateHash;
+import raftkv.raft.Configuration;
+import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
 
@@ -130,6 +133,44 @@ public record NodeStatus(
       String address,
       MemberRole role,
       MemberProgress progress) {
+
+    /** A member as a configuration lists it, without what only a leader knows. */
+    public static MemberStatus listed(
+        Configuration configuration,
+        Map<NodeId, String> startupAddresses,
+        NodeId node,
+        boolean isLeader,
+        String linkState) {
+      Membership latest = configuration.latest();
+      String recorded = latest == null ? null : latest.address(node);
+      String address = recorded == null ? startupAddresses.getOrDefault(node, "") : recorded;
+      MemberRole role = MemberRole.VOTER;
+      if (latest != null && !latest.isVoter(node)) {
+        role = latest.isReplica(node) ? MemberRole.REPLICA : MemberRole.LEARNER;
+      }
+      return new MemberStatus(
+          node, isLeader, linkState, 0, 0, false, address, role, MemberProgress.UNKNOWN);
+    }
+
+    /** The same member, known to be a voter that has lost its data. */
+    public MemberStatus asWiped() {
+      return new MemberStatus(
+          node,
+          isLeader,
+          linkState,
+          matchIndex,
+          lagEntries,
+          counts,
+          address,
+          MemberRole.WIPED,
+          progress);
+    }
+
+    /** The same member with what its leader knows. */
+    public MemberStatus withReplication(
+        long match, long lag, boolean counted, MemberProgress known) {
+      return new MemberStatus(node, isLeader, linkState, match, lag, counted, address, role, known);
+    }
 
     /** A voter without further details. */
     public MemberStatus(

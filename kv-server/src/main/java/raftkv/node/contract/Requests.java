@@ -58,7 +58,8 @@ public interface Requests {
   /**
    * Calls the listener on the loop with a refusal when this node stops serving because it is not a
    * member, and with null when it serves again (safety rule 13.17). Meanwhile the node refuses
-   * requests itself; the listener ends streams. It must neither block nor throw.
+   * requests itself; the listener ends streams, and may be called again if the reason changes. It
+   * must neither block nor throw.
    */
   void onSuspension(Consumer<@Nullable Refusal> listener);
 

@@ -55,7 +55,13 @@ public final class ReplicaCheck {
     this.ring = ring;
     this.inbox = inbox;
     this.onDiverged = onDiverged;
-    this.comparison = new StateComparison(context.peers(), ring);
+    this.comparison = new StateComparison(context.members(), ring);
+  }
+
+  /** Called when the latest configuration has changed. */
+  public void onMembersChanged() {
+    comparison.follow(context.members());
+    asked.keySet().retainAll(context.peers());
   }
 
   /** Starts the timer that sends the state hash regularly, even if there are no writes. */
@@ -79,7 +85,7 @@ public final class ReplicaCheck {
 
   private void speak() {
     long index = machine.appliedIndex();
-    if (context.isFenced() || index == 0) {
+    if (context.isFenced() || index == 0 || !context.members().isMember(context.self())) {
       return;
     }
     // Records the hash again, so that later damage in memory is detected too.
@@ -142,16 +148,16 @@ public final class ReplicaCheck {
     }
   }
 
-  /** Asks all peers for their hash at an index, unless they send it anyway. */
+  /** Asks all voters for their hash at an index, unless they send it anyway. */
   public void askFor(long index) {
     if (index % interval() != 0) {
-      for (NodeId peer : context.peers()) {
+      for (NodeId peer : context.members().otherVoters()) {
         ports.transport().send(peer, new PeerMessage.DigestWanted(index));
       }
     }
   }
 
-  /** Whether a majority, including this replica, has reported this hash at this index. */
+  /** Whether a majority of the voters has this replica's hash at this index. */
   public boolean isConfirmed(long index, StateHash hash) {
     return comparison.isConfirmed(index, hash);
   }
@@ -280,6 +286,10 @@ public final class ReplicaCheck {
         toldBefore = Objects.requireNonNull(told.pollFirst());
       }
       tell(index, own);
+      if (!context.members().isVoter(context.self())) {
+        // Voters ignore a learner's hash, so it has to ask for theirs.
+        askFor(index);
+      }
     }
   }
 

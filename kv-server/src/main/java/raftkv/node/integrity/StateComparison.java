@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import raftkv.node.turn.CurrentMembers;
 import raftkv.ports.Fence;
 import raftkv.ports.StateHash;
 import raftkv.raft.NodeId;
@@ -13,7 +14,7 @@ import raftkv.raft.NodeId;
 /**
  * Compares the state hashes that replicas report for the same index (safety rule 7.1). A replica is
  * fenced if a majority has another hash. If hashes differ and no majority agrees, no replica is
- * trusted. Owned by the loop.
+ * trusted. Only voters count (safety rule 13.18). Owned by the loop.
  */
 final class StateComparison {
   /** The number of hashes that are kept for each peer. */
@@ -25,9 +26,7 @@ final class StateComparison {
   /** There are not enough hashes to decide. */
   record Undecided() implements Verdict {}
 
-  /**
-   * A majority, including this replica, has the same state. The states of {@code others} differ.
-   */
+  /** A majority has this replica's state. The states of {@code others} differ. */
   record Agreed(long index, List<NodeId> others) implements Verdict {}
 
   /** A majority has the same state, but this replica's differs. */
@@ -36,19 +35,29 @@ final class StateComparison {
   /** Two replicas differ, and no majority agrees with either. */
   record Doubtful(Fence fence) implements Verdict {}
 
-  private final int majority;
   private final HashRing own;
+  private int majority;
+
+  /** 1 if this replica is a voter, else 0. */
+  private int ownVote;
+
   private final SortedMap<NodeId, TreeMap<Long, StateHash>> said = new TreeMap<>();
 
   /** The lowest reported index that this replica has not applied yet. */
   private long nextIndex = Long.MAX_VALUE;
 
-  StateComparison(List<NodeId> peers, HashRing own) {
-    this.majority = (peers.size() + 1) / 2 + 1;
+  StateComparison(CurrentMembers members, HashRing own) {
     this.own = own;
-    for (NodeId peer : peers) {
-      said.put(peer, new TreeMap<>());
-    }
+    follow(members);
+  }
+
+  /** Counts the voters of this configuration from now on, and forgets what others reported. */
+  void follow(CurrentMembers members) {
+    List<NodeId> others = members.otherVoters();
+    majority = members.majority();
+    ownVote = members.voters().size() - others.size();
+    said.keySet().retainAll(others);
+    others.forEach(peer -> said.putIfAbsent(peer, new TreeMap<>()));
   }
 
   /** Records a peer's state hash and compares it, if this replica has applied the index. */
@@ -68,9 +77,9 @@ final class StateComparison {
     return judge(index);
   }
 
-  /** Whether a majority, including this replica, has reported this hash at this index. */
+  /** Whether a majority of the voters has this replica's hash at this index. */
   boolean isConfirmed(long index, StateHash hash) {
-    return 1 + holders(index, hash) >= majority;
+    return ownVote + holders(index, hash) >= majority;
   }
 
   /** Whether a peer has reported a hash for an index that this replica has reached only now. */
@@ -106,7 +115,7 @@ final class StateComparison {
     }
     List<NodeId> differing = new ArrayList<>();
     StateHash other = null;
-    int agreeing = 1;
+    int agreeing = ownVote;
     for (Map.Entry<NodeId, TreeMap<Long, StateHash>> peer : said.entrySet()) {
       StateHash theirs = peer.getValue().get(index);
       if (mine.equals(theirs)) {

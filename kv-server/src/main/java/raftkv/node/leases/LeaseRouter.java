@@ -72,8 +72,9 @@ public final class LeaseRouter {
 
   private void route(LeaseCall call) {
     stopWaiting(call);
-    if (context.isEnded()) {
-      refuse(call, Refusal.notReady("stopping"));
+    Refusal closed = context.refusal();
+    if (closed != null) {
+      refuse(call, closed);
     } else if (context.now() >= call.request.deadlineNanos()) {
       refuse(call, Refusal.noLeader());
     } else if (clock != null && clock.isRunning()) {
@@ -186,7 +187,7 @@ public final class LeaseRouter {
     forwarder.flush();
   }
 
-  /** Refuses all waiting requests because the process ends. */
+  /** Refuses all waiting requests once the node accepts no new ones. */
   public void endAll() {
     use(null);
   }

@@ -82,6 +82,7 @@ public final class LimitMonitor {
     return context.raft.leader() != null
         && context.mayGiveResults()
         && !context.isStopping()
+        && context.refusal() == null
         && machine.appliedIndex() >= Math.max(awaitedIndex, context.replayTarget());
   }
 

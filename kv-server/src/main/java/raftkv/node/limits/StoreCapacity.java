@@ -15,7 +15,7 @@ public record StoreCapacity(NodeContext context, StateMachine machine) {
   }
 
   /** The cap on {@link StateMachine#dataBytes}. Below level 3, only this node's heap is known. */
-  long maxIndexBytes() {
+  public long maxIndexBytes() {
     LimitBook book = machine.limitBook();
     return HeapShares.index(book == null ? ownHeap() : Math.min(ownHeap(), book.smallestHeap()));
   }

@@ -38,7 +38,7 @@ import raftkv.raft.RaftMessage;
  *   ask every peer for the missing entries, again each second
  *     a peer's log contains the anchor: take its entries ---------> healed, when complete
  *     a peer has them in a snapshot: receive and store it --------> covered: read the disk again
- *     no peer's log contains the anchor --------------------------> begins anew
+ *     no voter's log contains the anchor -------------------------> begins anew
  *     a leader with a quorum does not contain it -----------------> begins anew
  * </pre>
  *
@@ -102,6 +102,7 @@ public final class LogRestoration {
   private final EventLoop loop;
   private final Transport transport;
   private final LogRepair repair;
+  private final RepairSources sources;
   private final SnapshotStore snapshots;
   private final Consumer<Result> done;
   private final SortedMap<NodeId, Peer> peers = new TreeMap<>();
@@ -128,11 +129,12 @@ public final class LogRestoration {
     this.repair = new LogRepair(found);
     this.snapshots = snapshots;
     this.done = done;
-    for (NodeId member : config.raft().members()) {
-      if (!member.equals(config.raft().self())) {
-        peers.put(member, new Peer());
-      }
-    }
+    this.sources = new RepairSources(config, snapshots.newest(), found);
+    sources.members().forEach(this::peer);
+  }
+
+  private Peer peer(NodeId node) {
+    return peers.computeIfAbsent(node, any -> new Peer());
   }
 
   /** Begins the restoration. Called once, on any thread. */
@@ -142,10 +144,12 @@ public final class LogRestoration {
 
   /** Answers requests until the node runs. */
   public Requests requests() {
-    return new RestoringRequests(config, loop, transport, repair.found(), this::condition);
+    return new RestoringRequests(
+        config, loop, transport, repair.found(), sources.configuration, this::condition);
   }
 
   private void begin() {
+    sources.announce(transport);
     transport.start(new Receiver());
     LOG.warn("{} {}", condition(), place());
     if (repair.found().hardStateLost()) {
@@ -166,6 +170,7 @@ public final class LogRestoration {
       LOG.warn("the snapshot from {} has stopped arriving {}", underWay.from(), place());
       giveUp(underWay);
     }
+    sources.discover(transport, this::peer);
     peers.forEach((node, peer) -> ask(node, peer, 0));
     if (rounds++ % ROUNDS_A_LINE == 1) {
       LOG.warn("{} {}", condition(), place());
@@ -213,7 +218,7 @@ public final class LogRestoration {
       if (arriving == null && !question.wantsSnapshot()) {
         ask(node, peer, question.wantingSnapshot());
       }
-    } else if (peers.values().stream().allMatch(other -> other.said instanceof LogPage.NoAnchor)) {
+    } else if (sources.allVoters(voter -> peer(voter).said instanceof LogPage.NoAnchor)) {
       finish(new Result.Anew(repair.anew(), "no other member's log contains " + repair.anchor()));
     }
   }
@@ -223,8 +228,7 @@ public final class LogRestoration {
    * entries were not committed.
    */
   private void onLeaderOfQuorum(NodeId leader) {
-    Peer peer = peers.get(leader);
-    LogPage said = peer == null ? null : peer.said;
+    LogPage said = peer(leader).said;
     boolean hasNothing = said instanceof LogPage.Compacted some && some.snapshot() == null;
     if (!ended && (said instanceof LogPage.NoAnchor || hasNothing)) {
       finish(

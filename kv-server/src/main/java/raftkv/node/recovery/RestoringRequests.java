@@ -1,6 +1,5 @@
 package raftkv.node.recovery;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -45,6 +44,7 @@ final class RestoringRequests implements Requests {
   private final EventLoop loop;
   private final Transport transport;
   private final LogFragments found;
+  private final Configuration configuration;
   private final Supplier<String> condition;
   private final long startedNanos;
 
@@ -53,11 +53,13 @@ final class RestoringRequests implements Requests {
       EventLoop loop,
       Transport transport,
       LogFragments found,
+      Configuration configuration,
       Supplier<String> condition) {
     this.config = config;
     this.loop = loop;
     this.transport = transport;
     this.found = found;
+    this.configuration = configuration;
     this.condition = condition;
     this.startedNanos = loop.nowNanos();
   }
@@ -130,12 +132,6 @@ final class RestoringRequests implements Requests {
   }
 
   private NodeStatus status() {
-    List<NodeStatus.MemberStatus> members = new ArrayList<>();
-    for (NodeId member : config.raft().founders()) {
-      boolean self = member.equals(config.raft().self());
-      String link = self ? "" : transport.linkState(member);
-      members.add(new NodeStatus.MemberStatus(member, false, link, 0, 0, false));
-    }
     return new NodeStatus(
         config.raft().self(),
         view(),
@@ -147,12 +143,18 @@ final class RestoringRequests implements Requests {
         NodeStatus.LeaderStatus.NONE,
         loop.nowNanos() - startedNanos,
         0,
-        List.copyOf(members),
+        configuration.members().stream().map(this::member).toList(),
         new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
         new NodeStatus.TurnStatus(0, 0, 0, 0),
         NodeStatus.StoreStatus.UNKNOWN,
         NodeStatus.ValueStatus.UNKNOWN,
-        ConfigurationStatus.ofFounders(members.size()));
+        ConfigurationStatus.of(configuration, ConfigurationStatus.UNKNOWN, ""));
+  }
+
+  private NodeStatus.MemberStatus member(NodeId node) {
+    String link = node.equals(config.raft().self()) ? "" : transport.linkState(node);
+    return NodeStatus.MemberStatus.listed(
+        configuration, transport.startupAddresses(), node, false, link);
   }
 
   private NodeView view() {
@@ -176,7 +178,7 @@ final class RestoringRequests implements Requests {
         config.raft().elections().timeoutMaxNanos(),
         List.of(),
         List.of(),
-        Configuration.of(config.raft().founders(), null, null),
+        configuration,
         Standing.JOINING,
         0,
         false);

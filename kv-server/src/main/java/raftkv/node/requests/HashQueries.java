@@ -19,7 +19,6 @@ import raftkv.ports.StateMachine;
 
 /** Answers requests for the state hash after an index. Owned by the loop. */
 public final class HashQueries {
-  private static final Outcome<HashAnswer> STOPPING = Outcome.refused(Refusal.notReady("stopping"));
 
   private final NodeContext context;
   private final StateMachine machine;
@@ -37,10 +36,11 @@ public final class HashQueries {
 
   public void begin(HashRequest request, Consumer<Outcome<HashAnswer>> answer) {
     long wanted = Math.max(request.index(), context.replayTarget());
+    Refusal closed = context.refusal();
     if (machine.appliedIndex() >= wanted) {
       answer.accept(now(request));
-    } else if (context.isEnded()) {
-      answer.accept(STOPPING);
+    } else if (closed != null) {
+      answer.accept(Outcome.refused(closed));
     } else if (context.open()) {
       waiting.add(new Waiting(request, wanted, answer));
     } else {
@@ -48,9 +48,9 @@ public final class HashQueries {
     }
   }
 
-  /** Refuses all waiting requests because the process ends. */
-  void endAll() {
-    List.copyOf(waiting).forEach(each -> each.settle(STOPPING));
+  /** Refuses all waiting requests. */
+  void endAll(Refusal refusal) {
+    List.copyOf(waiting).forEach(each -> each.settle(Outcome.refused(refusal)));
   }
 
   private Outcome<HashAnswer> now(HashRequest request) {

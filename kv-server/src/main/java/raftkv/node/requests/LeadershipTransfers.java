@@ -18,8 +18,6 @@ import raftkv.raft.TransferResult;
 public final class LeadershipTransfers {
   private record Waiting(Consumer<Outcome<NodeId>> answer, Deadline deadline) {}
 
-  private static final Outcome<NodeId> STOPPING = Outcome.refused(Refusal.notReady("stopping"));
-
   private final NodeContext context;
   private List<Waiting> waiting = new ArrayList<>();
 
@@ -33,8 +31,9 @@ public final class LeadershipTransfers {
       answer.accept(Outcome.of(context.self()));
       return;
     }
-    if (context.isEnded()) {
-      answer.accept(STOPPING);
+    Refusal closed = context.refusal();
+    if (closed != null) {
+      answer.accept(Outcome.refused(closed));
       return;
     }
     if (!context.open()) {
@@ -67,9 +66,9 @@ public final class LeadershipTransfers {
     waiting.add(new Waiting(answer, deadline));
   }
 
-  /** Refuses all waiting requests because the process ends. */
-  void endAll() {
-    endAll(STOPPING);
+  /** Refuses all waiting requests. */
+  void endAll(Refusal refusal) {
+    endAll(Outcome.refused(refusal));
   }
 
   /** Refuses all waiting requests because the target did not take over in time. */

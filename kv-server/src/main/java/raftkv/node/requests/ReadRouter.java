@@ -57,8 +57,9 @@ public final class ReadRouter {
 
   public void begin(ReadRequest request, Consumer<Outcome<Long>> answer) {
     ReadCall call = new ReadCall(request, answer);
-    if (context.isEnded()) {
-      call.answer(Outcome.refused(Refusal.notReady("stopping")));
+    Refusal closed = context.refusal();
+    if (closed != null) {
+      call.answer(Outcome.refused(closed));
       return;
     }
     if (!context.open()) {
@@ -218,10 +219,10 @@ public final class ReadRouter {
     }
   }
 
-  /** Refuses all waiting reads because the process ends. */
-  void endAll() {
+  /** Refuses all waiting reads. */
+  void endAll(Refusal refusal) {
     for (ReadCall call : all()) {
-      finish(call, Outcome.refused(Refusal.notReady("stopping")));
+      finish(call, Outcome.refused(refusal));
     }
   }
 

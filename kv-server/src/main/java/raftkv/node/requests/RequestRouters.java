@@ -98,10 +98,21 @@ public final class RequestRouters {
 
   /** Answers all requests because the process ends. */
   public void endAll() {
-    writes.endAll(Cause.STOPPING, Refusal.notReady("stopping"));
-    reads.endAll();
-    hashes.endAll();
-    transfers.endAll();
+    Refusal stopping = Refusal.notReady("stopping");
+    writes.endAll(Cause.STOPPING, stopping);
+    endAllButWrites(stopping);
+  }
+
+  /** Answers the requests that this node can no longer serve, because it is not a member. */
+  public void onSuspended(Refusal refusal) {
+    writes.onSuspended();
+    endAllButWrites(refusal);
+  }
+
+  private void endAllButWrites(Refusal refusal) {
+    reads.endAll(refusal);
+    hashes.endAll(refusal);
+    transfers.endAll(refusal);
   }
 
   /**

@@ -101,8 +101,9 @@ public final class WriteRouter {
   }
 
   private void begin(WriteCall call) {
-    if (context.isEnded()) {
-      call.answer(Outcome.refused(Refusal.notReady("stopping")));
+    Refusal closed = context.refusal();
+    if (closed != null) {
+      call.answer(Outcome.refused(closed));
       return;
     }
     RaftConfig.Flow flow = context.config.raft().flow();
@@ -121,8 +122,11 @@ public final class WriteRouter {
   }
 
   private void route(WriteCall call) {
+    Refusal closed = context.refusal();
     Fence doubt = context.doubt();
-    if (doubt != null) {
+    if (closed != null) {
+      finish(call, closed);
+    } else if (doubt != null) {
       // It is not known which replica is right, and the leader's may be wrong.
       finish(call, Refusal.diverged(doubt));
     } else if (context.raft.isLeader()) {
@@ -543,6 +547,22 @@ public final class WriteRouter {
     }
     for (WriteCall call : pending.calls()) {
       finish(call, call.unknown(Cause.FENCED));
+    }
+    routeWaiting();
+  }
+
+  /**
+   * Called when this node stops receiving the log (safety rule 13.17). A forwarded write still gets
+   * the leader's reply, unless that would say nothing about an earlier copy.
+   */
+  void onSuspended() {
+    for (WriteCall call : marked.takeAll()) {
+      if (call.state() != State.FORWARDED || call.isResent()) {
+        finish(call, call.unknown(Cause.REMOVED));
+      }
+    }
+    for (WriteCall call : pending.takeThrough(Long.MAX_VALUE)) {
+      finish(call, call.unknown(Cause.REMOVED));
     }
     routeWaiting();
   }

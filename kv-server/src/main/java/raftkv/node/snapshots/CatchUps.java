@@ -11,7 +11,8 @@ import raftkv.raft.NodeView;
 /**
  * Tracks members from the start of a snapshot transfer until they have caught up (ADR 61). Each
  * pins the log that it will need. While one makes progress but cannot gain ground, writes are held
- * for a growing part of every 100 ms: never long enough to miss a deadline. Owned by the loop.
+ * for a growing part of every 100 ms: never long enough to miss a deadline. Writes are never held
+ * for a replica. Owned by the loop.
  */
 final class CatchUps {
   private static final long PERIOD_NANOS = 100_000_000L;
@@ -88,17 +89,19 @@ final class CatchUps {
   }
 
   private void check(NodeView view) {
+    pins.keySet().removeIf(node -> !context.members().isMember(node));
     boolean losing = false;
     for (Map.Entry<NodeId, Pin> each : pins.entrySet()) {
       Pin pin = each.getValue();
+      boolean mayThrottle = !context.members().isReplica(each.getKey());
       if (pin.delivered) {
         long gained = Math.max(0, matchIndex(view, each.getKey()) - pin.index);
         pin.index += gained;
         pin.idleChecks = gained > 0 ? 0 : pin.idleChecks + 1;
         // A member that is barely faster than the writes would take hours.
-        losing |= gained > 0 && view.lastIndex() - checkedIndex > gained * 3 / 4;
+        losing |= mayThrottle && gained > 0 && view.lastIndex() - checkedIndex > gained * 3 / 4;
       } else {
-        losing |= pinnedBytes(pin) > context.config.log().pinnedBytes() / 2;
+        losing |= mayThrottle && pinnedBytes(pin) > context.config.log().pinnedBytes() / 2;
       }
     }
     pins.values().removeIf(this::isOver);

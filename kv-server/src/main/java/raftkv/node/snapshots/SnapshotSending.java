@@ -10,8 +10,10 @@ import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TextFormat;
+import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
+import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.raft.SnapshotTransfer;
 
@@ -30,7 +32,36 @@ public final class SnapshotSending {
    * @param asLeader whether the transfer ends when this node stops leading that term
    */
   private record Outgoing(
-      SnapshotFile file, SnapshotSource source, long term, boolean asLeader, long sinceNanos) {}
+      SnapshotFile file, MeteredSource source, long term, boolean asLeader, long sinceNanos) {}
+
+  /** How much of a snapshot the transport has taken. */
+  public record Progress(long sentBytes, long totalBytes) {}
+
+  /** Remembers how far the transport has read. */
+  private static final class MeteredSource implements SnapshotSource {
+    private final SnapshotSource source;
+    private volatile long readBytes;
+
+    MeteredSource(SnapshotSource source) {
+      this.source = source;
+    }
+
+    @Override
+    public void read(long offset, int maxBytes, Consumer<@Nullable Bytes> piece) {
+      readBytes = offset;
+      source.read(offset, maxBytes, piece);
+    }
+
+    @Override
+    public Refusal failure() {
+      return source.failure();
+    }
+
+    @Override
+    public void close() {
+      source.close();
+    }
+  }
 
   private final NodeContext context;
   private final NodePorts ports;
@@ -83,7 +114,7 @@ public final class SnapshotSending {
 
   private void send(
       NodeId to, SnapshotFile file, long term, boolean asLeader, Consumer<Boolean> done) {
-    SnapshotSource source = ports.snapshots().open(file);
+    MeteredSource source = new MeteredSource(ports.snapshots().open(file));
     Outgoing outgoing = new Outgoing(file, source, term, asLeader, context.now());
     underWay.put(to, outgoing);
     catchUps.onSending(to, file.meta().lastIncluded().index());
@@ -133,7 +164,15 @@ public final class SnapshotSending {
     done.accept(delivered);
   }
 
-  /** Abandons transfers of an earlier leadership. Called once a turn. */
+  /** The progress of the snapshot in flight to a peer; zero bytes if there is none. */
+  public Progress progress(NodeId peer) {
+    Outgoing outgoing = underWay.get(peer);
+    return outgoing == null
+        ? new Progress(0, 0)
+        : new Progress(outgoing.source().readBytes, outgoing.file().sizeBytes());
+  }
+
+  /** Abandons transfers of an earlier leadership, and to removed members. Called once a turn. */
   void watch() {
     if (underWay.isEmpty()) {
       return;
@@ -141,7 +180,9 @@ public final class SnapshotSending {
     long ledTerm = context.raft.isLeader() && !context.isEnded() ? context.raft.term() : -1;
     for (Map.Entry<NodeId, Outgoing> each : List.copyOf(underWay.entrySet())) {
       Outgoing outgoing = each.getValue();
-      if (outgoing.asLeader() ? outgoing.term() != ledTerm : context.isEnded()) {
+      if (outgoing.asLeader()
+          ? outgoing.term() != ledTerm || !context.members().isMember(each.getKey())
+          : context.isEnded()) {
         ports.transport().abandonSnapshot(each.getKey());
       }
     }

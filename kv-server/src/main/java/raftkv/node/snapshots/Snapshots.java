@@ -7,6 +7,7 @@ import raftkv.node.requests.RequestRouters;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Received;
@@ -98,8 +99,8 @@ public final class Snapshots {
     own.onDiverged();
   }
 
-  public void endAll() {
-    own.endAll();
+  public void endAll(Refusal refusal) {
+    own.endAll(refusal);
   }
 
   public NodeStatus.SnapshotStatus status() {

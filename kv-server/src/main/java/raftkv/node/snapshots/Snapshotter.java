@@ -138,8 +138,9 @@ public final class Snapshotter {
   /** Takes a snapshot at the request of an operator. */
   public void begin(SnapshotRequest request, Consumer<Outcome<SnapshotFile>> answer) {
     Fence fence = context.reportable();
-    if (context.isEnded()) {
-      answer.accept(Outcome.refused(Refusal.notReady("stopping")));
+    Refusal closed = context.refusal();
+    if (closed != null) {
+      answer.accept(Outcome.refused(closed));
     } else if (fence != null) {
       answer.accept(Outcome.refused(Refusal.diverged(fence)));
     } else if (waiters.await(request, answer)) {
@@ -252,17 +253,17 @@ public final class Snapshotter {
   }
 
   /**
-   * Members write snapshots one after the other, in the order of their ids. The leader has the most
-   * work and is last.
+   * Voters write snapshots one after the other, in the order of their ids. The leader has the most
+   * work and is last. No commit waits for a learner, so learners go first.
    */
   private int rank() {
-    List<NodeId> members = context.config.raft().members();
+    List<NodeId> members = context.members().voters();
     NodeId leader = context.raft.leader();
     if (context.self().equals(leader)) {
       return members.size() - 1;
     }
     int rank = members.indexOf(context.self());
-    return leader != null && leader.compareTo(context.self()) < 0 ? rank - 1 : rank;
+    return Math.max(0, leader != null && leader.compareTo(context.self()) < 0 ? rank - 1 : rank);
   }
 
   private void maybeCapture() {
@@ -408,9 +409,9 @@ public final class Snapshotter {
     retention.coveredBy(isOf ? newest : null);
   }
 
-  /** Refuses waiting requests because the process ends. */
-  void endAll() {
-    waiters.settle(Outcome.refused(Refusal.notReady("stopping")));
+  /** Refuses waiting requests. */
+  void endAll(Refusal refusal) {
+    waiters.settle(Outcome.refused(refusal));
   }
 
   private String place() {

@@ -72,7 +72,7 @@ public final class DiskWatch {
   }
 
   /**
-   * Whether a peer has more entries on its disk than this leader. A follower does not know this,
+   * Whether a voter has more entries on its disk than this leader. A follower does not know this,
    * and should not campaign with a hanging disk in any case.
    */
   private boolean isAnyPeerAhead() {
@@ -81,7 +81,7 @@ public final class DiskWatch {
       return true;
     }
     for (NodeView.PeerView peer : view.peers()) {
-      if (peer.matchIndex() > view.durableIndex()) {
+      if (peer.matchIndex() > view.durableIndex() && context.members().isVoter(peer.node())) {
         return true;
       }
     }

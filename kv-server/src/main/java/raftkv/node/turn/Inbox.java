@@ -1,14 +1,10 @@
 package raftkv.node.turn;
 
-import java.util.ArrayDeque;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Budget;
 import raftkv.ports.EventLoop;
 import raftkv.ports.LogStore;
 import raftkv.ports.Outcome;
@@ -30,13 +26,12 @@ public final class Inbox implements LogStore.Listener {
   /** The longest time for turns without a pause, in which the loop's thread does its other work. */
   private static final long MAX_CHAIN_NANOS = 2_000_000;
 
+  public final PeerQueues peers;
+
   private final EventLoop loop;
   private final NodeConfig config;
-  private final SortedMap<NodeId, Lane<PeerMessage>> peers = new TreeMap<>();
   private final Lane<Runnable> clients;
 
-  // Set by the transport's threads, cleared by the loop.
-  private final SortedMap<NodeId, AtomicBoolean> lostLinks = new TreeMap<>();
   // Set by arrivals on any thread, cleared by the loop at the start of each turn.
   private final AtomicBoolean turnScheduled = new AtomicBoolean();
   // Written by the disk's thread, read by the loop.
@@ -58,12 +53,7 @@ public final class Inbox implements LogStore.Listener {
   public Inbox(EventLoop loop, NodeConfig config) {
     this.loop = loop;
     this.config = config;
-    for (NodeId member : config.raft().members()) {
-      if (!member.equals(config.raft().self())) {
-        peers.put(member, new Lane<>(config.maxPeerMessages(), config.maxPeerBytes()));
-        lostLinks.put(member, new AtomicBoolean());
-      }
-    }
+    this.peers = new PeerQueues(config);
     this.clients = new Lane<>(config.maxQueuedRequests(), config.maxQueuedBytes());
   }
 
@@ -153,11 +143,8 @@ public final class Inbox implements LogStore.Listener {
   }
 
   public void linkLost(NodeId peer) {
-    AtomicBoolean lost = lostLinks.get(peer);
-    if (lost != null) {
-      lost.set(true);
-      wake();
-    }
+    peers.linkLost(peer);
+    wake();
   }
 
   public long persistedTicket() {
@@ -185,33 +172,13 @@ public final class Inbox implements LogStore.Listener {
     return received.getAndSet(null);
   }
 
-  public boolean takeLinkLost(NodeId peer) {
-    AtomicBoolean lost = lostLinks.get(peer);
-    return lost != null && lost.getAndSet(false);
-  }
-
   // Peers.
 
   /** Queues a message from a peer, or drops it if the peer's queue is full. */
   public void fromPeer(NodeId peer, PeerMessage message, int sizeBytes) {
-    Lane<PeerMessage> lane = peers.get(peer);
-    if (lane != null && lane.offer(message, sizeBytes)) {
+    if (peers.offer(peer, message, sizeBytes)) {
       wake();
     }
-  }
-
-  public int waitingFrom(NodeId peer) {
-    Lane<PeerMessage> lane = peers.get(peer);
-    return lane == null ? 0 : lane.size();
-  }
-
-  public PeerMessage takeFrom(NodeId peer) {
-    Lane<PeerMessage> lane = peers.get(peer);
-    Lane.Item<PeerMessage> next = lane == null ? null : lane.take();
-    if (next == null) {
-      throw new IllegalArgumentException("nothing waits from node " + peer);
-    }
-    return next.content();
   }
 
   // Clients.
@@ -244,46 +211,5 @@ public final class Inbox implements LogStore.Listener {
       next.content().run();
     }
     return clients.size() > 0;
-  }
-
-  /** A bounded queue, filled by any thread and emptied by the loop. */
-  private static final class Lane<T> {
-    private record Item<T>(T content, int sizeBytes) {}
-
-    private final ArrayDeque<Item<T>> items = new ArrayDeque<>();
-    private final Budget budget;
-
-    /** Items up to this size are limited by count only, so large ones cannot crowd them out. */
-    private final int smallBytes;
-
-    Lane(int maxItems, int maxBytes) {
-      this.budget = new Budget(maxItems, maxBytes);
-      this.smallBytes = maxBytes / maxItems / 4;
-    }
-
-    synchronized boolean offer(T content, int sizeBytes) {
-      boolean fits = budget.begin(counted(sizeBytes));
-      if (fits) {
-        items.add(new Item<>(content, sizeBytes));
-      }
-      return fits;
-    }
-
-    /** Removes the first item; returns null if there is none. */
-    synchronized @Nullable Item<T> take() {
-      Item<T> item = items.poll();
-      if (item != null) {
-        budget.end(counted(item.sizeBytes()));
-      }
-      return item;
-    }
-
-    private int counted(int sizeBytes) {
-      return sizeBytes <= smallBytes ? 0 : sizeBytes;
-    }
-
-    synchronized int size() {
-      return items.size();
-    }
   }
 }

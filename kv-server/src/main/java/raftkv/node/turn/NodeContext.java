@@ -1,10 +1,10 @@
 package raftkv.node.turn;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Fence;
+import raftkv.ports.Refusal;
 import raftkv.ports.Shortage;
 import raftkv.raft.Abilities;
 import raftkv.raft.ClusterId;
@@ -36,9 +36,10 @@ public final class NodeContext {
 
   private long replayTarget;
 
-  private final List<NodeId> peers;
   private final LongSupplier clock;
   private final Runnable wake;
+  private CurrentMembers members;
+  private @Nullable String absence;
   private long nowNanos;
   private int openRequests;
   private long throttledUntilNanos = Long.MIN_VALUE;
@@ -73,9 +74,7 @@ public final class NodeContext {
     this.replayTarget = replayTarget;
     this.fence = raised;
     this.fenceDurable = raised != null;
-    List<NodeId> others = new ArrayList<>(config.raft().members());
-    others.remove(config.raft().self());
-    this.peers = List.copyOf(others);
+    this.members = new CurrentMembers(config.raft().self(), raft.configuration());
   }
 
   public void tick(long now) {
@@ -110,7 +109,31 @@ public final class NodeContext {
 
   /** All members but this node, in ascending order. */
   public List<NodeId> peers() {
-    return peers;
+    return members.peers();
+  }
+
+  /** The latest configuration in this node's log, committed or not (safety rule 13.2). */
+  public CurrentMembers members() {
+    return members;
+  }
+
+  public void members(CurrentMembers latest) {
+    members = latest;
+  }
+
+  /**
+   * Sets why this node does not serve as a member: it is joining or was removed. Null if it does.
+   */
+  public void absence(@Nullable String condition) {
+    absence = condition;
+  }
+
+  /** The refusal of every new request; null if the node accepts requests. */
+  public @Nullable Refusal refusal() {
+    if (ended) {
+      return Refusal.notReady("stopping");
+    }
+    return absence == null ? null : Refusal.notReady(absence);
   }
 
   /**
@@ -321,8 +344,8 @@ public final class NodeContext {
     clusterId = named;
   }
 
-  public void missing(List<NodeId> members) {
-    missingMembers = members;
+  public void missing(List<NodeId> nodes) {
+    missingMembers = nodes;
   }
 
   public List<NodeId> missing() {
@@ -344,9 +367,12 @@ public final class NodeContext {
    * Whether the known leader was heard from recently. A learner never campaigns, so its core does
    * not forget a leader that has disappeared.
    */
-  private boolean isInContact(NodeView view) {
+  public boolean hasLeaderContact() {
+    NodeView view = raft.view();
     long age = nowNanos - view.leaderContactNanos();
-    return view.leaderContactNanos() >= 0 && age <= 2 * view.longestTimeoutNanos();
+    return view.leader() != null
+        && view.leaderContactNanos() >= 0
+        && age <= 2 * view.longestTimeoutNanos();
   }
 
   /** Why this node reaches no leader; null if it does, or if there may be just an election. */
@@ -355,14 +381,17 @@ public final class NodeContext {
     if (stopping) {
       return "stopping";
     }
-    NodeView view = raft.view();
-    if (view.leader() != null && isInContact(view)) {
+    if (absence != null) {
+      return absence;
+    }
+    if (hasLeaderContact()) {
       return null;
     }
+    NodeView view = raft.view();
     if (view.clusterId() == null && !missingMembers.isEmpty()) {
       return "forming: waiting for members " + TextFormat.list(missingMembers);
     }
-    return view.counts() || view.clusterId() == null
+    return view.counts() || view.clusterId() == null || members.isReplica(self())
         ? null
         : "this node's data is new: it follows, does not count, and reaches no leader";
   }

@@ -111,11 +111,13 @@ final class Lines {
     loop.schedule(retry, RETRY_NANOS);
   }
 
-  /** The responder of a task's read. A task outlasts elections, but not a fenced node. */
+  /**
+   * The responder of a task's read. A task outlasts elections, but not a fenced or removed node.
+   */
   <A> Responder<A> retrying(Task task, Consumer<A> next, Runnable retry) {
     Consumer<Refusal> refused =
         refusal -> {
-          if (refusal.reason() == Refusal.Reason.STATE_DIVERGED) {
+          if (refusal.reason() == Refusal.Reason.STATE_DIVERGED || watches.isSuspended()) {
             task.refuse(refusal);
           } else {
             afterPause(retry);

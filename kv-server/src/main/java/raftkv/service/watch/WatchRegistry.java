@@ -5,6 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.ports.EventLoop;
@@ -45,6 +46,7 @@ public final class WatchRegistry {
   private final Queue<Set<ClientWatch>> closing = new ArrayDeque<>();
 
   private boolean stopped;
+  private @Nullable Refusal suspension;
   private boolean serving;
   private boolean wakeInFlight;
   private boolean retryScheduled;
@@ -63,6 +65,7 @@ public final class WatchRegistry {
     this.limits = limits;
     this.watches = new Watches(machine);
     requests.onChange(this::serve);
+    requests.onSuspension(this::onSuspension);
   }
 
   /** Opens a client's stream. Everything that it sends is first reserved from the allowance. */
@@ -86,8 +89,27 @@ public final class WatchRegistry {
 
   /** Ends all streams and feeds, including future ones, so that clients move to another node. */
   public void stop() {
-    Refusal refusal = Refusal.notReady("stopping");
     stopped = true;
+    endAll(Refusal.notReady("stopping"));
+  }
+
+  /** Whether this node has stopped serving because it is not a member (safety rule 13.17). */
+  public boolean isSuspended() {
+    return suspension != null;
+  }
+
+  private void onSuspension(@Nullable Refusal refusal) {
+    suspension = refusal;
+    endIfSuspended();
+  }
+
+  private void endIfSuspended() {
+    if (suspension != null) {
+      endAll(suspension);
+    }
+  }
+
+  private void endAll(Refusal refusal) {
     for (Subscriber subscriber : List.copyOf(open)) {
       if (open.contains(subscriber)) {
         subscriber.end(refusal);
@@ -99,6 +121,8 @@ public final class WatchRegistry {
     open.add(subscriber);
     if (stopped) {
       loop.execute(this::stop);
+    } else if (isSuspended()) {
+      loop.execute(this::endIfSuspended);
     }
   }
 

@@ -137,8 +137,8 @@ class InboxTest {
       inbox.fromPeer(PEER, digest(i), 1);
     }
 
-    assertThat(inbox.waitingFrom(PEER)).isEqualTo(3);
-    assertThat(inbox.takeFrom(PEER)).isEqualTo(digest(1));
+    assertThat(inbox.peers.waitingFrom(PEER)).isEqualTo(3);
+    assertThat(inbox.peers.takeFrom(PEER)).isEqualTo(digest(1));
   }
 
   @Test
@@ -146,23 +146,31 @@ class InboxTest {
     Inbox inbox = inbox(100, 1_000, 10, 10);
     inbox.fromPeer(PEER, digest(1), 5_000);
     inbox.fromPeer(PEER, digest(2), 1);
-    assertThat(inbox.waitingFrom(PEER)).isEqualTo(1);
+    assertThat(inbox.peers.waitingFrom(PEER)).isEqualTo(1);
 
-    inbox.takeFrom(PEER);
+    inbox.peers.takeFrom(PEER);
     inbox.fromPeer(PEER, digest(3), 600);
     inbox.fromPeer(PEER, digest(4), 600);
 
-    assertThat(inbox.waitingFrom(PEER)).isEqualTo(1);
+    assertThat(inbox.peers.waitingFrom(PEER)).isEqualTo(1);
   }
 
+  /** Safety rule 13.5. */
   @Test
-  void ignoresMessagesFromNonMembers() {
+  void queuesMessagesFromAnyNodeAndDropsOnlyIdleQueues() {
     Inbox inbox = inbox(3, 1_000, 10, 10);
-    inbox.fromPeer(new NodeId(9), digest(1), 1);
-    inbox.linkLost(new NodeId(9));
+    NodeId stranger = new NodeId(9);
+    inbox.fromPeer(stranger, digest(1), 1);
+    inbox.linkLost(stranger);
 
-    assertThat(inbox.waitingFrom(new NodeId(9))).isZero();
-    assertThat(inbox.takeLinkLost(new NodeId(9))).isFalse();
+    inbox.peers.dropIfIdle(stranger);
+    assertThat(inbox.peers.takeFrom(stranger)).isEqualTo(digest(1));
+    inbox.peers.dropIfIdle(stranger);
+    assertThat(inbox.peers.senders()).containsExactly(stranger);
+    assertThat(inbox.peers.takeLinkLost(stranger)).isTrue();
+    inbox.peers.dropIfIdle(stranger);
+
+    assertThat(inbox.peers.senders()).isEmpty();
   }
 
   @Test
@@ -177,8 +185,8 @@ class InboxTest {
     inbox.linkLost(PEER);
 
     assertThat(inbox.persistedTicket()).isEqualTo(10_000);
-    assertThat(inbox.takeLinkLost(PEER)).isTrue();
-    assertThat(inbox.takeLinkLost(PEER)).isFalse();
+    assertThat(inbox.peers.takeLinkLost(PEER)).isTrue();
+    assertThat(inbox.peers.takeLinkLost(PEER)).isFalse();
   }
 
   @Test

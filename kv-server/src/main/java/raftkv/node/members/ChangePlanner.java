@@ -1,0 +1,186 @@
+package raftkv.node.members;
+
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.MemberRequest;
+import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
+import raftkv.ports.Probe;
+import raftkv.ports.Refusal;
+import raftkv.ports.StateMachine;
+import raftkv.ports.Transport;
+import raftkv.raft.ChangeResult;
+import raftkv.raft.Check;
+import raftkv.raft.MemberChange;
+import raftkv.raft.Membership;
+import raftkv.raft.NodeId;
+import raftkv.raft.NodeView;
+
+/**
+ * Takes the next step of a request on a confirmed leader. Every attempt starts from the current
+ * membership and keeps only the results of probes, so a slow probe never blocks other requests.
+ * Owned by the loop.
+ */
+final class ChangePlanner {
+  /** The level of the state from which the log may contain CONFIG entries (safety rule 13.14). */
+  private static final int CONFIG_LEVEL = 3;
+
+  private final NodeContext context;
+  private final StateMachine machine;
+  private final Transport transport;
+  private final Vetting vetting;
+  private final Supplier<String> levelHeldBack;
+
+  ChangePlanner(NodeContext context, NodePorts ports, Supplier<String> levelHeldBack) {
+    this.context = context;
+    this.machine = ports.machine();
+    this.transport = ports.transport();
+    this.vetting = new Vetting(context, machine);
+    this.levelHeldBack = levelHeldBack;
+  }
+
+  Step next(MemberCall call) {
+    if (context.raft.view().changeInProgress()) {
+      return new Step.Wait(MemberRefusals.inProgress());
+    } else if (call.operation instanceof Operation.Join join) {
+      return join(call, join);
+    } else if (call.operation instanceof Operation.Change request) {
+      return change(call, request);
+    }
+    return new Step.Satisfied(context.self());
+  }
+
+  /** Why this leader would not accept a change now; empty if it would. */
+  String blocker(NodeView view) {
+    if (machine.level() < CONFIG_LEVEL) {
+      return levelTooLow().sentence();
+    }
+    return view.changeInProgress() ? "the previous change is not committed yet" : "";
+  }
+
+  private Step change(MemberCall call, Operation.Change request) {
+    OptionalLong expected =
+        request.expectedIndex() == MemberRequest.UNCONDITIONAL
+            ? OptionalLong.empty()
+            : OptionalLong.of(request.expectedIndex());
+    MemberRequest.Change change = request.change();
+    if (change instanceof MemberRequest.Add add) {
+      NodeId node = add.node() == null ? membership().nextFreeId() : add.node();
+      return node == null
+          ? new Step.Refused(MemberRefusals.noFreeId())
+          : submit(
+              call,
+              new MemberChange.Add(node, add.address(), add.replica()),
+              expected,
+              add.probe());
+    } else if (change instanceof MemberRequest.Remove remove) {
+      return submit(call, new MemberChange.Remove(remove.node()), expected, false);
+    } else if (change instanceof MemberRequest.Replace replace) {
+      return submit(
+          call, new MemberChange.Replace(replace.node(), replace.address()), expected, true);
+    } else if (change instanceof MemberRequest.Update update) {
+      return submit(
+          call, new MemberChange.Update(update.node(), update.address()), expected, false);
+    }
+    NodeId node = ((MemberRequest.Promote) change).node();
+    Step step = submit(call, new MemberChange.Promote(node), expected, false);
+    return step instanceof Step.Satisfied && call.awaitsAdmission() && !membership().isVoter(node)
+        ? new Step.Wait(MemberRefusals.notCaughtUp(node, context.raft.view()))
+        : step;
+  }
+
+  /** Safety rule 13.15. */
+  private Step join(MemberCall call, Operation.Join join) {
+    NodeId node = join.node();
+    Refusal tooSmall = vetting.heap(node, join.heapBytes());
+    if (tooSmall != null) {
+      return new Step.Refused(tooSmall);
+    }
+    String listed = addressOf(node);
+    if (listed == null) {
+      MemberChange add = new MemberChange.Add(node, join.address(), join.replica(), false);
+      return submit(call, add, OptionalLong.empty(), membership().removedAt(node) == 0);
+    } else if (listed.equalsIgnoreCase(join.address())) {
+      return new Step.Satisfied(node);
+    }
+    Probe found = call.probes.get(listed);
+    if (found == null) {
+      return new Step.NeedsProbes(List.of(listed));
+    } else if (found instanceof Probe.Answered answered
+        && answered.incarnation().equals(join.incarnation())) {
+      // Two names of one machine.
+      return new Step.Satisfied(node);
+    } else if (join.replace()) {
+      return submit(
+          call, new MemberChange.Replace(node, join.address()), OptionalLong.empty(), true);
+    }
+    return new Step.Refused(
+        vetting.isMember(node, found)
+            ? MemberRefusals.idOfRunningMember(node, listed)
+            : MemberRefusals.idInUse(node, listed));
+  }
+
+  private Step submit(MemberCall call, MemberChange change, OptionalLong expected, boolean probe) {
+    if (machine.level() < CONFIG_LEVEL) {
+      boolean risesSoon =
+          machine.newestLevel() >= CONFIG_LEVEL
+              && (context.doesLevelRise() || levelHeldBack.get().isEmpty());
+      return risesSoon ? new Step.Wait(levelTooLow()) : new Step.Refused(levelTooLow());
+    }
+    long index = membership().configurationIndex();
+    Step objection = probe && expected.orElse(index) == index ? vet(call, change) : null;
+    return objection != null
+        ? objection
+        : stepOf(
+            change, context.raft.changeMembers(change, expected, transport.startupAddresses()));
+  }
+
+  /** Checks a change that would list a new machine. The core alone decides all others. */
+  private @Nullable Step vet(MemberCall call, MemberChange change) {
+    String listed = addressOf(change.node());
+    if (change instanceof MemberChange.Add add && listed == null) {
+      return vetting.newMember(add.node(), add.address(), call.probes);
+    } else if (change instanceof MemberChange.Replace replace
+        && listed != null
+        && !listed.equalsIgnoreCase(replace.address())) {
+      return vetting.replacement(replace.node(), listed, replace.address(), call.probes);
+    }
+    return null;
+  }
+
+  private Step stepOf(MemberChange change, ChangeResult result) {
+    NodeId node = change.node();
+    if (result instanceof ChangeResult.Proposed proposed) {
+      return new Step.Proposed(node, proposed.position());
+    } else if (result instanceof ChangeResult.AlreadySo) {
+      return new Step.Satisfied(node);
+    } else if (result instanceof ChangeResult.Stale stale) {
+      return new Step.Refused(MemberRefusals.stale(stale.current()));
+    } else if (result instanceof ChangeResult.Refused refused) {
+      return new Step.Refused(
+          MemberRefusals.of(refused, node, addressOf(node), context.raft.view()));
+    } else if (result instanceof ChangeResult.TransferFirst first) {
+      context.raft.transferLeadership(first.successor());
+      return new Step.Wait(MemberRefusals.transferPending(first.successor()));
+    }
+    return new Step.Wait(MemberRefusals.inProgress());
+  }
+
+  private Refusal levelTooLow() {
+    return MemberRefusals.levelTooLow(CONFIG_LEVEL, levelHeldBack.get());
+  }
+
+  /** A member's address; null for other nodes. */
+  private @Nullable String addressOf(NodeId node) {
+    Membership membership = membership();
+    return membership.roster() == null && membership.isMember(node)
+        ? transport.startupAddresses().get(node)
+        : membership.address(node);
+  }
+
+  private Membership membership() {
+    return Check.present(context.raft.configuration().latest(), "a leader has a membership");
+  }
+}

@@ -1,0 +1,207 @@
+package raftkv.node.members;
+
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.apache.logging.log4j.Level;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.NodeFailure;
+import raftkv.node.contract.RequestDeadline;
+import raftkv.node.turn.JoinSettings;
+import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
+import raftkv.ports.ExitCode;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.raft.Bytes;
+
+/**
+ * Asks to become a member while the log is empty, at every {@code --join} address independently
+ * (safety rule 13.15). Also decides whether a founder may form a new cluster: only after every
+ * address has had its chance to respond, and never once an existing cluster has shown itself (13.6,
+ * 13.24). Owned by the loop.
+ */
+final class Joiner {
+  private static final Logger LOG = LogManager.getLogger("raftkv.node");
+
+  /** The first attempt is short, because formation waits for it. */
+  static final long FIRST_TIMEOUT_NANOS = 2_000_000_000L;
+
+  private static final long TIMEOUT_NANOS = RequestDeadline.DEFAULT_NANOS;
+  private static final long RETRY_NANOS = 500_000_000L;
+  private static final long REPEAT_LOG_NANOS = 30_000_000_000L;
+
+  /** How much an attempt tells about the node's prospects, in ascending order. */
+  private enum Result {
+    NO_CLUSTER,
+    NO_DECISION,
+    REFUSED,
+    ACCEPTED
+  }
+
+  private record Attempt(Result result, String sentence) {}
+
+  private final NodeContext context;
+  private final NodePorts ports;
+  private final JoinSettings settings;
+
+  /** The last completed attempt at each address. */
+  private final Map<String, Attempt> attempts = new LinkedHashMap<>();
+
+  private boolean clusterExists;
+  private boolean gaveUp;
+  private @Nullable Attempt best;
+  private @Nullable Result logged;
+  private long quietUntilNanos;
+
+  Joiner(NodeContext context, NodePorts ports) {
+    this.context = context;
+    this.ports = ports;
+    this.settings = context.config.join();
+  }
+
+  void start() {
+    if (isBlank() && !settings.addresses().isEmpty()) {
+      context.raft.allowFormation(false);
+      settings.addresses().forEach(address -> ask(address, FIRST_TIMEOUT_NANOS));
+    }
+  }
+
+  /** Whether this node waits for an existing cluster instead of forming one. */
+  boolean awaitsCluster() {
+    return isBlank() && (clusterExists || !isFounder());
+  }
+
+  /** What this node waits for while its log is empty. */
+  String obstacle() {
+    if (best != null) {
+      return best.sentence();
+    }
+    return clusterExists ? "waiting for the leader" : "contacting the cluster";
+  }
+
+  /** Called when a node of a formed cluster has shown itself. */
+  void onClusterSeen(String where) {
+    if (clusterExists) {
+      return;
+    }
+    if (isBlank() && isFounder()) {
+      LOG.info("not forming a new cluster: one exists at {} node={}", where, context.self());
+    }
+    clusterExists = true;
+    context.raft.allowFormation(false);
+  }
+
+  private void ask(String address, long timeoutNanos) {
+    if (!isBlank() || gaveUp || context.isStopping()) {
+      return;
+    }
+    if (context.hasLeaderContact()) {
+      retry(address);
+      return;
+    }
+    Operation join =
+        new Operation.Join(
+            context.self(),
+            settings.advertised(),
+            settings.replica(),
+            settings.replace(),
+            context.raft.view().incarnation(),
+            context.config.snapshots().heapBytes());
+    // Half of the time is left for connecting.
+    Bytes request = MemberCodec.encode(new MemberCodec.Request(join, timeoutNanos / 2));
+    ports.transport().join(address, request, timeoutNanos, reply -> inNextTurn(address, reply));
+  }
+
+  private void inNextTurn(String address, Outcome<Bytes> reply) {
+    context.deadlines.at(context.now(), () -> onReply(address, reply));
+    context.wake();
+  }
+
+  private void retry(String address) {
+    context.deadlines.at(context.now() + RETRY_NANOS, () -> ask(address, TIMEOUT_NANOS));
+  }
+
+  private void onReply(String address, Outcome<Bytes> reply) {
+    if (!isBlank() || gaveUp) {
+      return;
+    }
+    JoinResponse response = reply.isDone() ? MemberCodec.decodeJoinResponse(reply.get()) : null;
+    attempts.put(address, attemptOf(address, reply, response));
+    if (response != null && response.formed()) {
+      onClusterSeen(address);
+      giveUpIfHopeless(response.refusal());
+    } else if (!clusterExists && attempts.size() == settings.addresses().size()) {
+      context.raft.allowFormation(true);
+    }
+    report();
+    retry(address);
+  }
+
+  private static Attempt attemptOf(
+      String address, Outcome<Bytes> reply, @Nullable JoinResponse response) {
+    if (response == null) {
+      Refusal failure = reply.refusal();
+      String reason = failure == null ? "its response is unreadable" : reasonOf(failure);
+      return new Attempt(
+          Result.NO_CLUSTER, "no response from " + address + " (" + reason + "): check --join");
+    }
+    Refusal refusal = response.refusal();
+    if (!response.formed()) {
+      return new Attempt(
+          Result.NO_CLUSTER, "the node at " + address + " is not part of a cluster yet");
+    } else if (refusal == null) {
+      return new Attempt(Result.ACCEPTED, "listed as a member, waiting for the leader");
+    }
+    boolean isDecision =
+        refusal.reason().retry() == Refusal.Retry.UNSAID
+            && refusal.fate() == Refusal.Fate.NOT_APPLIED;
+    return isDecision
+        ? new Attempt(Result.REFUSED, refusal.sentence())
+        : new Attempt(Result.NO_DECISION, address + ": " + refusal.sentence());
+  }
+
+  private static String reasonOf(Refusal failure) {
+    return failure.details().getOrDefault("waits_for", failure.sentence());
+  }
+
+  private void giveUpIfHopeless(@Nullable Refusal refusal) {
+    ExitCode exitCode = refusal == null ? null : MemberRefusals.exitCodeOf(refusal);
+    if (refusal != null && exitCode != null) {
+      gaveUp = true;
+      String sentence = "cannot join: " + refusal.sentence();
+      LOG.error("{} node={} exit={}", sentence, context.self(), exitCode.code());
+      ports.failures().accept(new NodeFailure(exitCode, sentence, null));
+    }
+  }
+
+  /** Logs the most telling attempt when it changes in kind, and now and then. */
+  private void report() {
+    Attempt top =
+        attempts.values().stream().max(Comparator.comparing(Attempt::result)).orElseThrow();
+    best = top;
+    boolean isNews = top.result() != logged || context.now() - quietUntilNanos >= 0;
+    boolean isPremature =
+        top.result() == Result.NO_CLUSTER && attempts.size() < settings.addresses().size();
+    if (isNews && awaitsCluster() && !isPremature && !gaveUp) {
+      logged = top.result();
+      quietUntilNanos = context.now() + REPEAT_LOG_NANOS;
+      if (top.result() == Result.ACCEPTED) {
+        LOG.info("joining: {} node={}", top.sentence(), context.self());
+      } else {
+        Level level = top.result() == Result.REFUSED ? Level.ERROR : Level.WARN;
+        LOG.log(level, "cannot join: {}; retrying node={}", top.sentence(), context.self());
+      }
+    }
+  }
+
+  private boolean isBlank() {
+    return context.raft.configuration().latest() == null;
+  }
+
+  private boolean isFounder() {
+    return context.config.raft().founders().contains(context.self());
+  }
+}

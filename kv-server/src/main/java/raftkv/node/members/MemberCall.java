@@ -1,0 +1,97 @@
+package raftkv.node.members;
+
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.MemberRequest;
+import raftkv.node.contract.MemberResult;
+import raftkv.node.turn.DeadlineQueue.Deadline;
+import raftkv.ports.Outcome;
+import raftkv.ports.Probe;
+import raftkv.ports.Refusal;
+
+/**
+ * A membership request on its way through this node. Owned by the loop.
+ *
+ * <pre>
+ *   route --another node leads--> forwarded --reply--> done, or route if it had no effect
+ *     |
+ *     +--leadership confirmed--> plan --> satisfied or refused --> done
+ *                                  |----> probe or wait ---------> route
+ *                                  +----> proposed --committed---> done
+ *                                             +------replaced----> route
+ * </pre>
+ */
+final class MemberCall {
+  final Operation operation;
+  final long deadlineNanos;
+
+  /** Whether another node has forwarded it, so that it is not forwarded again. */
+  final boolean leaderOnly;
+
+  /** What the probes for this request have found, by address. */
+  final Map<String, Probe> probes = new TreeMap<>();
+
+  private final Consumer<Outcome<MemberResult>> answer;
+
+  @Nullable Deadline deadline;
+
+  /** Why it has not succeeded so far; the refusal at the deadline. Null if it seeks a leader. */
+  @Nullable Refusal obstacle;
+
+  /** Whether it was proposed or forwarded, and its outcome is not known yet. */
+  boolean undecided;
+
+  /** Whether its CONFIG entry is committed, so that only the admission is outstanding. */
+  boolean committed;
+
+  private boolean done;
+
+  MemberCall(
+      Operation operation,
+      long deadlineNanos,
+      boolean leaderOnly,
+      Consumer<Outcome<MemberResult>> answer) {
+    this.operation = operation;
+    this.deadlineNanos = deadlineNanos;
+    this.leaderOnly = leaderOnly;
+    this.answer = answer;
+  }
+
+  boolean isDone() {
+    return done;
+  }
+
+  /** Whether the response waits until a promoted replica is a voter. */
+  boolean awaitsAdmission() {
+    return operation instanceof Operation.Change request
+        && request.change() instanceof MemberRequest.Promote promote
+        && promote.awaitsAdmission();
+  }
+
+  /** The refusal if it ends now: a change in flight may still be committed (safety rule 3.1). */
+  Refusal interrupted(Refusal.Cause cause, Refusal otherwise) {
+    if (!undecided || operation instanceof Operation.ListMembers) {
+      return otherwise;
+    }
+    boolean assignsId =
+        operation instanceof Operation.Change request
+            && request.change() instanceof MemberRequest.Add add
+            && add.node() == null;
+    return MemberRefusals.unknown(cause, !assignsId);
+  }
+
+  /** Delivers the outcome, corrected for a change that an earlier attempt committed. */
+  void answer(Outcome<MemberResult> outcome) {
+    done = true;
+    Refusal refusal = outcome.refusal();
+    if (!committed) {
+      answer.accept(outcome);
+    } else if (refusal != null) {
+      answer.accept(Outcome.refused(refusal.withFate(Refusal.Fate.APPLIED)));
+    } else {
+      answer.accept(Outcome.of(new MemberResult(outcome.get().node(), true, outcome.get().list())));
+    }
+  }
+}

@@ -1,0 +1,263 @@
+package raftkv.node.members;
+
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import raftkv.node.contract.MemberResult;
+import raftkv.node.contract.ReadRequest;
+import raftkv.node.contract.RequestDeadline;
+import raftkv.node.requests.ReadRouter;
+import raftkv.node.turn.NodeContext;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.ports.Refusal.Cause;
+import raftkv.ports.Refusal.Reason;
+import raftkv.ports.Transport;
+import raftkv.raft.Bytes;
+import raftkv.raft.LogPosition;
+import raftkv.raft.NodeId;
+
+/**
+ * Brings each membership request to the leader and waits until it is decided; {@link MemberCall}
+ * has the diagram. A request whose outcome is unknown is never sent again: another operator may
+ * have reverted the change meanwhile. Owned by the loop.
+ */
+final class MemberRouter {
+  /** The limit on open requests. Each has at most two probes in flight. */
+  static final int MAX_CALLS = 128;
+
+  /** Joiners retry by themselves, so they must leave capacity for operators. */
+  static final int MAX_CALLS_FOR_JOIN = MAX_CALLS / 2;
+
+  private final NodeContext context;
+  private final Transport transport;
+  private final ReadRouter reads;
+  private final ChangePlanner planner;
+  private final MemberReport report;
+  private final Set<MemberCall> calls = new LinkedHashSet<>();
+  private final Map<MemberCall, Step.Proposed> proposals = new LinkedHashMap<>();
+
+  MemberRouter(
+      NodeContext context,
+      Transport transport,
+      ReadRouter reads,
+      ChangePlanner planner,
+      MemberReport report) {
+    this.context = context;
+    this.transport = transport;
+    this.reads = reads;
+    this.planner = planner;
+    this.report = report;
+  }
+
+  void begin(MemberCall call) {
+    int limit = call.operation instanceof Operation.Join ? MAX_CALLS_FOR_JOIN : MAX_CALLS;
+    if (calls.size() >= limit) {
+      call.answer(Outcome.refused(Refusal.overloaded("membership requests in flight")));
+      return;
+    }
+    calls.add(call);
+    call.deadline = context.deadlines.at(call.deadlineNanos, () -> onDeadline(call));
+    route(call);
+  }
+
+  private void route(MemberCall call) {
+    Refusal closed = context.refusal();
+    NodeId leader = context.raft.leader();
+    if (closed != null) {
+      refuse(call, closed);
+    } else if (context.raft.isLeader()) {
+      confirmLeadership(call);
+    } else if (call.leaderOnly) {
+      refuse(call, Refusal.notLeader());
+    } else if (leader != null && hasTimeToForward(call)) {
+      forward(call, leader);
+    } else {
+      retry(call);
+    }
+  }
+
+  private boolean hasTimeToForward(MemberCall call) {
+    return call.deadlineNanos - context.now() >= context.config.rerouteNanos();
+  }
+
+  private void retry(MemberCall call) {
+    after(context.config.rerouteNanos(), call, () -> route(call));
+  }
+
+  /** Continues in a later turn, before its Ready is taken. */
+  private void after(long delayNanos, MemberCall call, Runnable step) {
+    context.deadlines.at(
+        context.now() + delayNanos,
+        () -> {
+          if (!call.isDone()) {
+            step.run();
+          }
+        });
+    context.wake();
+  }
+
+  // On the leader.
+
+  /** A deposed leader would otherwise report success or refuse by an outdated membership. */
+  private void confirmLeadership(MemberCall call) {
+    long term = context.raft.term();
+    reads.begin(
+        new ReadRequest(new ReadRequest.Linearizable(), call.deadlineNanos),
+        read -> {
+          if (read.refusal() != null) {
+            refuse(call, read.refusal());
+          } else {
+            after(0, call, () -> onConfirmed(call, term));
+          }
+        });
+  }
+
+  private void onConfirmed(MemberCall call, long term) {
+    if (!context.raft.isLeader() || context.raft.term() != term) {
+      route(call);
+      return;
+    }
+    Step step = planner.next(call);
+    if (step instanceof Step.Satisfied satisfied) {
+      succeed(call, satisfied.node(), false);
+    } else if (step instanceof Step.Proposed proposed) {
+      call.undecided = true;
+      proposals.put(call, proposed);
+    } else if (step instanceof Step.Refused refused) {
+      refuse(call, refused.refusal());
+    } else if (step instanceof Step.Wait wait) {
+      call.obstacle = wait.obstacle();
+      retry(call);
+    } else {
+      probe(call, ((Step.NeedsProbes) step).addresses());
+    }
+  }
+
+  private void probe(MemberCall call, List<String> addresses) {
+    call.obstacle = MemberRefusals.probeTimedOut(addresses);
+    for (String address : addresses) {
+      transport.probe(
+          address,
+          found -> {
+            call.probes.put(address, found);
+            if (call.probes.keySet().containsAll(addresses)) {
+              call.obstacle = null;
+              after(0, call, () -> route(call));
+            }
+          });
+    }
+  }
+
+  /** The entry that is committed at a proposal's index decides it (safety rule 3.1). */
+  void onApplied(LogPosition applied) {
+    if (proposals.isEmpty()) {
+      return;
+    }
+    for (MemberCall call : List.copyOf(proposals.keySet())) {
+      Step.Proposed proposal = proposals.get(call);
+      if (proposal != null && proposal.position().index() <= applied.index()) {
+        proposals.remove(call);
+        onDecided(call, proposal, applied);
+      }
+    }
+  }
+
+  private void onDecided(MemberCall call, Step.Proposed proposal, LogPosition applied) {
+    if (proposal.position().index() < applied.index()) {
+      refuse(call, call.interrupted(Cause.SNAPSHOT, Refusal.noLeader()));
+      return;
+    }
+    call.undecided = false;
+    call.obstacle = null;
+    call.committed |= proposal.position().equals(applied);
+    if (call.committed && !call.awaitsAdmission()) {
+      succeed(call, proposal.node(), true);
+    } else {
+      retry(call);
+    }
+  }
+
+  // On other nodes.
+
+  private void forward(MemberCall call, NodeId leader) {
+    long timeout = call.deadlineNanos - context.now();
+    Bytes request =
+        MemberCodec.encode(
+            new MemberCodec.Request(call.operation, RequestDeadline.shortened(timeout)));
+    call.undecided = true;
+    transport.forwardMemberRequest(leader, request, timeout, reply -> onReply(call, reply));
+  }
+
+  private void onReply(MemberCall call, Outcome<Bytes> reply) {
+    Outcome<MemberResult> outcome = reply.isDone() ? MemberCodec.decodeOutcome(reply.get()) : null;
+    if (outcome != null && !isNotTaken(outcome)) {
+      finish(call, outcome);
+    } else if (outcome != null
+        || reply.isRefusedFor(Reason.NOT_READY)
+        || call.operation instanceof Operation.ListMembers) {
+      Refusal refusal = outcome == null ? null : outcome.refusal();
+      call.committed |= refusal != null && refusal.fate() == Refusal.Fate.APPLIED;
+      call.undecided = false;
+      call.obstacle = null;
+      retry(call);
+    } else {
+      refuse(call, call.interrupted(Cause.LINK_LOST, Refusal.noLeader()));
+    }
+  }
+
+  /** Whether the other node has let go of the request, and the next leader may serve it. */
+  private static boolean isNotTaken(Outcome<MemberResult> outcome) {
+    return outcome.isRefusedFor(Reason.NOT_LEADER)
+        || outcome.isRefusedFor(Reason.NO_LEADER)
+        || outcome.isRefusedFor(Reason.NOT_READY);
+  }
+
+  // Outcomes.
+
+  private void onDeadline(MemberCall call) {
+    Refusal refusal = call.obstacle;
+    if (refusal == null) {
+      String notReady = context.notReady();
+      refusal = notReady == null ? Refusal.noLeader() : Refusal.notReady(notReady);
+    }
+    refuse(call, call.interrupted(Cause.DEADLINE, refusal));
+  }
+
+  /**
+   * Ends this node's own proposals, whose entries it will not see. A forwarded request still gets
+   * the leader's reply: it may be the one that has removed this node.
+   */
+  void onSuspended(Refusal refusal) {
+    for (MemberCall call : List.copyOf(proposals.keySet())) {
+      refuse(call, call.interrupted(Cause.REMOVED, refusal));
+    }
+  }
+
+  /** Ends all requests because the process ends. */
+  void endAll(Refusal refusal) {
+    for (MemberCall call : List.copyOf(calls)) {
+      refuse(call, call.interrupted(Cause.STOPPING, refusal));
+    }
+  }
+
+  private void succeed(MemberCall call, NodeId node, boolean changed) {
+    finish(call, Outcome.of(new MemberResult(node, changed, report.list(context.raft.view()))));
+  }
+
+  private void refuse(MemberCall call, Refusal refusal) {
+    finish(call, Outcome.refused(refusal));
+  }
+
+  private void finish(MemberCall call, Outcome<MemberResult> outcome) {
+    if (calls.remove(call)) {
+      proposals.remove(call);
+      if (call.deadline != null) {
+        context.deadlines.cancel(call.deadline);
+      }
+      call.answer(outcome);
+    }
+  }
+}

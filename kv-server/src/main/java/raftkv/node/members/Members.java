@@ -1,0 +1,153 @@
+package raftkv.node.members;
+
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.MemberList;
+import raftkv.node.contract.MemberRequest;
+import raftkv.node.contract.MemberResult;
+import raftkv.node.contract.RequestDeadline;
+import raftkv.node.contract.Requests;
+import raftkv.node.requests.RequestRouters;
+import raftkv.node.snapshots.SnapshotSending;
+import raftkv.node.turn.Inbox;
+import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.raft.Bytes;
+import raftkv.raft.LogPosition;
+import raftkv.raft.NodeId;
+import raftkv.raft.NodeView;
+
+/** The entry points of this package for the rest of the node. Owned by the loop. */
+public final class Members {
+  public final ConfigurationUpdates updates;
+
+  private final NodeContext context;
+  private final MemberReport report;
+  private final MemberRouter router;
+  private final Joiner joiner;
+  private final Suspension suspension;
+
+  /**
+   * @param levelHeldBack why this leader does not raise the level of the state, or empty
+   */
+  public Members(
+      NodeContext context,
+      NodePorts ports,
+      Inbox inbox,
+      RequestRouters routers,
+      SnapshotSending snapshots,
+      Supplier<String> levelHeldBack) {
+    ChangePlanner planner = new ChangePlanner(context, ports, levelHeldBack);
+    this.context = context;
+    this.updates = new ConfigurationUpdates(context, ports.transport());
+    this.report = new MemberReport(context.self(), ports.transport(), snapshots, planner);
+    this.router = new MemberRouter(context, ports.transport(), routers.reads, planner, report);
+    this.joiner = new Joiner(context, ports);
+    this.suspension = new Suspension(context, inbox, joiner);
+  }
+
+  /** Called once the transport has started. */
+  public void start() {
+    joiner.start();
+    suspension.start();
+  }
+
+  /** Starts or stops serving if this node's standing has changed. */
+  public void checkStanding() {
+    suspension.check();
+  }
+
+  /** See {@link Requests#onSuspension}. Can be called from any thread. */
+  public void onSuspension(Consumer<@Nullable Refusal> listener) {
+    suspension.subscribe(listener);
+  }
+
+  /** The members as this node sees them. */
+  public MemberList localView(NodeView view) {
+    return report.list(view);
+  }
+
+  public void change(MemberRequest request, Consumer<Outcome<MemberResult>> answer) {
+    Operation change = new Operation.Change(request.change(), request.expectedIndex());
+    router.begin(new MemberCall(change, request.deadlineNanos(), false, answer));
+  }
+
+  public void list(long deadlineNanos, Consumer<Outcome<MemberList>> answer) {
+    Consumer<Outcome<MemberResult>> listed =
+        outcome ->
+            answer.accept(
+                outcome.refusal() == null
+                    ? Outcome.of(outcome.get().list())
+                    : Outcome.refused(outcome.refusal()));
+    router.begin(new MemberCall(new Operation.ListMembers(), deadlineNanos, false, listed));
+  }
+
+  /** Serves a request that a member has forwarded. */
+  public void onForwarded(NodeId from, Bytes message, Consumer<Outcome<Bytes>> answer) {
+    MemberCodec.Request request = MemberCodec.decodeRequest(message);
+    Consumer<Outcome<MemberResult>> reply =
+        outcome -> answer.accept(Outcome.of(MemberCodec.encode(outcome)));
+    if (request == null) {
+      reply.accept(Outcome.refused(MemberRefusals.unreadable()));
+    } else if (!context.members().isMember(from)) {
+      answer.accept(Outcome.refused(Refusal.notReady("node " + from + " is not a member")));
+    } else {
+      router.begin(new MemberCall(request.operation(), deadlineOf(request), true, reply));
+    }
+  }
+
+  /** Serves a node that may ask for nothing but to join under its own id (safety rule 13.16). */
+  public void onJoin(NodeId from, Bytes message, Consumer<Outcome<Bytes>> answer) {
+    MemberCodec.Request request = MemberCodec.decodeRequest(message);
+    Consumer<Outcome<MemberResult>> reply =
+        outcome -> {
+          JoinResponse response =
+              new JoinResponse(context.raft.commitIndex() > 0, outcome.refusal());
+          answer.accept(Outcome.of(MemberCodec.encode(response)));
+        };
+    if (request == null) {
+      reply.accept(Outcome.refused(MemberRefusals.unreadable()));
+    } else if (!(request.operation() instanceof Operation.Join join && join.node().equals(from))) {
+      reply.accept(
+          Outcome.refused(Refusal.invalid("a node may only ask to join under its own id")));
+    } else if (context.raft.leader() == null) {
+      // The joiner retries by itself, and a founder is waiting to learn whether a cluster exists.
+      reply.accept(Outcome.refused(Refusal.noLeader()));
+    } else {
+      router.begin(new MemberCall(join, deadlineOf(request), false, reply));
+    }
+  }
+
+  private long deadlineOf(MemberCodec.Request request) {
+    return context.now()
+        + Math.max(0, Math.min(request.remainingNanos(), RequestDeadline.MAX_NANOS));
+  }
+
+  /** A node that is not among this node's founders has shown a cluster id. */
+  public void onClusterSeen(NodeId from) {
+    joiner.onClusterSeen("node " + from);
+  }
+
+  /** A peer knows that the committed entry at that index removed this node's id. */
+  public void onRemovalReported(long index) {
+    context.raft.removalReported(index);
+  }
+
+  /** Called after each applied entry. */
+  public void onApplied(LogPosition position) {
+    router.onApplied(position);
+  }
+
+  /** Called when this node stops serving because it is not a member. */
+  public void onSuspended(Refusal refusal) {
+    router.onSuspended(refusal);
+  }
+
+  /** Answers all requests because the process ends. */
+  public void endAll(Refusal refusal) {
+    router.endAll(refusal);
+  }
+}

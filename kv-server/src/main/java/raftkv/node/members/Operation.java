@@ -1,0 +1,28 @@
+package raftkv.node.members;
+
+import raftkv.node.contract.MemberRequest;
+import raftkv.raft.Incarnation;
+import raftkv.raft.NodeId;
+
+/** A membership request that only the leader can serve. */
+sealed interface Operation {
+  /** Requests the leader's view. */
+  record ListMembers() implements Operation {}
+
+  /** An operator's {@link MemberRequest}. */
+  record Change(MemberRequest.Change change, long expectedIndex) implements Operation {}
+
+  /**
+   * A node's request to become a member (safety rule 13.15).
+   *
+   * @param incarnation identifies the sender when the leader probes an address
+   */
+  record Join(
+      NodeId node,
+      String address,
+      boolean replica,
+      boolean replace,
+      Incarnation incarnation,
+      long heapBytes)
+      implements Operation {}
+}

@@ -1,0 +1,115 @@
+package raftkv.node.members;
+
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.NodeStatus;
+import raftkv.node.turn.Inbox;
+import raftkv.node.turn.NodeContext;
+import raftkv.ports.Refusal;
+import raftkv.raft.Standing;
+
+/**
+ * Keeps a node from serving while its state does not follow the cluster's: before it has joined and
+ * caught up, and after its removal (safety rules 13.17 and 13.18). Owned by the loop.
+ *
+ * <pre>
+ *   joining --caught up, or a voter--> serving --no longer listed--> removed or suspended
+ *      ^                                                                   |
+ *      +---------------------------listed again---------------------------+
+ * </pre>
+ */
+final class Suspension {
+  private static final Logger LOG = LogManager.getLogger("raftkv.node");
+
+  /** A learner has caught up once its state is at most this old. */
+  private static final long CAUGHT_UP_NANOS = 1_000_000_000L;
+
+  private static final String CATCHING_UP = NodeStatus.JOINING + ": catching up with the leader";
+
+  private final NodeContext context;
+  private final Inbox inbox;
+  private final Joiner joiner;
+  private final List<Consumer<@Nullable Refusal>> listeners = new CopyOnWriteArrayList<>();
+
+  /** What the listeners were last given. Written by the loop, read by threads that subscribe. */
+  private volatile @Nullable Refusal announced;
+
+  private boolean catchesUp;
+  private long loggedRemoval;
+
+  Suspension(NodeContext context, Inbox inbox, Joiner joiner) {
+    this.context = context;
+    this.inbox = inbox;
+    this.joiner = joiner;
+  }
+
+  /** Can be called from any thread. */
+  void subscribe(Consumer<@Nullable Refusal> listener) {
+    listeners.add(listener);
+    if (announced != null) {
+      inbox.onLoop(() -> listener.accept(announced));
+    }
+  }
+
+  void start() {
+    Standing standing = context.raft.standing();
+    boolean hasLog = context.raft.configuration().latest() != null;
+    catchesUp = standing == Standing.LEARNER || (standing == Standing.JOINING && hasLog);
+    check();
+  }
+
+  /** Called once a turn. */
+  void check() {
+    String condition = condition(context.raft.standing());
+    Refusal refusal = condition == null ? null : Refusal.notReady(condition);
+    if (!Objects.equals(refusal, announced)) {
+      context.absence(condition);
+      announced = refusal;
+      listeners.forEach(listener -> listener.accept(refusal));
+    }
+  }
+
+  private @Nullable String condition(Standing standing) {
+    if (standing.isExcluded()) {
+      catchesUp = true;
+      return excluded(standing, context.raft.removedAt());
+    } else if (joiner.awaitsCluster()) {
+      catchesUp = true;
+      return context.hasLeaderContact()
+          ? CATCHING_UP
+          : NodeStatus.JOINING + ": " + joiner.obstacle();
+    }
+    if (catchesUp && (standing == Standing.VOTER || hasCaughtUp(standing))) {
+      catchesUp = false;
+      // A new voter has the log, but may not have applied it yet.
+      context.replayTo(context.raft.commitIndex());
+    }
+    return catchesUp ? CATCHING_UP : null;
+  }
+
+  private boolean hasCaughtUp(Standing standing) {
+    if (standing == Standing.JOINING || context.loadsState()) {
+      return false;
+    }
+    long freshAsOf = context.raft.view().freshAsOfNanos();
+    return freshAsOf >= 0 && context.now() - freshAsOf <= CAUGHT_UP_NANOS;
+  }
+
+  private String excluded(Standing standing, long index) {
+    String fact = "node " + context.self() + " was removed from the cluster at index " + index;
+    if (index != loggedRemoval) {
+      loggedRemoval = index;
+      LOG.warn(
+          "{} and does not serve: stop it, or add it again with kv-cli member add node={}",
+          fact,
+          context.self());
+    }
+    String word = standing == Standing.REMOVED ? NodeStatus.REMOVED : NodeStatus.SUSPENDED;
+    return word + ": " + fact + "; use another endpoint";
+  }
+}

@@ -1,0 +1,45 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.node.VirtualTime.MILLI;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import raftkv.node.contract.NodeFailure;
+import raftkv.node.turn.NodeConfig;
+import raftkv.raft.NodeId;
+
+/** The base of tests with {@link KvNode}s, in virtual time. */
+abstract class KvCluster {
+  final VirtualTime time = new VirtualTime();
+  final MemoryNetwork network = new MemoryNetwork(time);
+  final List<NodeFailure> failures = new ArrayList<>();
+
+  abstract NodeConfig configOf(NodeId self);
+
+  @AfterEach
+  void noNodeHasFailed() {
+    assertThat(failures).isEmpty();
+  }
+
+  long deadline() {
+    return time.nowNanos() + 30_000 * MILLI;
+  }
+
+  void pass(long millis) {
+    time.pass(millis * MILLI);
+  }
+
+  void until(BooleanSupplier holds) {
+    assertThat(time.passUntil(holds, 40_000 * MILLI))
+        .as("reached; failures: %s", failures)
+        .isTrue();
+  }
+
+  <T> T await(Answer<T> answer) {
+    until(answer::isThere);
+    return answer.get();
+  }
+}
