@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.ports.EventLoop;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
@@ -130,7 +131,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
     }
   }
 
-  private Peer peer(NodeId peer, PeerAddress address, Receiver receiver) {
+  private Peer peer(NodeId peer, NodeAddress address, Receiver receiver) {
     PeerSettings.Limits limits = settings.limits();
     Supplier<ManagedChannel> channels =
         netty.channelsTo(peer, address, limits, () -> linkState(peer).equals(Transport.CONNECTED));

@@ -229,7 +229,7 @@ public final class NettyLoop implements AutoCloseable {
   }
 
   /** A channel to a node's own port; a supplier for the same reason as {@link #server}. */
-  public Supplier<ManagedChannel> channelTo(NodeId node, PeerAddress address) {
+  public Supplier<ManagedChannel> channelTo(NodeId node, NodeAddress address) {
     return () -> channel(node, address, PeerSettings.Limits.DEFAULT, tls != null);
   }
 
@@ -240,7 +240,7 @@ public final class NettyLoop implements AutoCloseable {
    * @param isConnected whether the link is up; then all channels go the same way
    */
   Supplier<ManagedChannel> channelsTo(
-      NodeId node, PeerAddress address, PeerSettings.Limits limits, BooleanSupplier isConnected) {
+      NodeId node, NodeAddress address, PeerSettings.Limits limits, BooleanSupplier isConnected) {
     boolean isOptional = tls != null && tls.isOptional();
     return new Supplier<>() {
       /** The first attempt uses TLS if this node has it. */
@@ -259,10 +259,8 @@ public final class NettyLoop implements AutoCloseable {
    * other side has to prove that it is this node.
    */
   private ManagedChannel channel(
-      NodeId node, PeerAddress address, PeerSettings.Limits limits, boolean secured) {
-    NettyChannelBuilder builder =
-        NodeResolver.channelTo(
-            new NodeAddress(address.host(), address.port()), NettyChannelBuilder::forTarget);
+      NodeId node, NodeAddress address, PeerSettings.Limits limits, boolean secured) {
+    NettyChannelBuilder builder = NodeResolver.channelTo(address, NettyChannelBuilder::forTarget);
     return (tls == null || !secured ? builder.usePlaintext() : builder.sslContext(tls.to(node)))
         .eventLoopGroup(group)
         .channelFactory(this::outgoing, InetSocketAddress.class)

@@ -3,6 +3,7 @@ package raftkv.peers;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import raftkv.address.NodeAddress;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
 
@@ -21,7 +22,7 @@ import raftkv.raft.NodeId;
  */
 public record PeerSettings(
     NodeId self,
-    SortedMap<NodeId, PeerAddress> peers,
+    SortedMap<NodeId, NodeAddress> peers,
     long run,
     String version,
     int newestLevel,

@@ -5,7 +5,7 @@ import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
 
-/** What {@link Transport#probe} found at an address (safety rules 11.6 and 11.8). */
+/** What {@link Transport#probe} found at an address (safety rules 13.6 and 13.8). */
 public sealed interface Probe {
   /**
    * A node answered.

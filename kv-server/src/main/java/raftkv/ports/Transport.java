@@ -17,7 +17,7 @@ import raftkv.raft.NodeId;
  *
  * <p>Links to the members are kept open; until there is a membership, those to the founders. Any
  * other node can be addressed too, such as a departing member or one that this node has not heard
- * of yet (safety rule 11.5): the first message to it is dropped and opens a link, which is closed
+ * of yet (safety rule 13.5): the first message to it is dropped and opens a link, which is closed
  * again when it is idle. Addresses are written as {@code host:port}.
  */
 public interface Transport {
@@ -49,28 +49,28 @@ public interface Transport {
   void clusterIdKnown(ClusterId clusterId);
 
   /**
-   * Sets this node's incarnation, whenever it changes (safety rule 11.8). Called on the loop, also
+   * Sets this node's incarnation, whenever it changes (safety rule 13.8). Called on the loop, also
    * before {@link #start}.
    */
   default void incarnationKnown(Incarnation incarnation) {}
 
   /**
    * Sets the latest membership in the log, committed or not. The links follow it (safety rule
-   * 11.11). Called on the loop, also before {@link #start}.
+   * 13.11). Called on the loop, also before {@link #start}.
    */
   default void membershipChanged(Membership latest) {}
 
   /**
    * Sets the latest membership that is known to be committed. A node that it lists as removed, and
-   * that the latest membership does not list again, is notified (safety rule 11.10), and its
-   * forwarded writes and requests for log entries are refused (11.16). Called on the loop, also
+   * that the latest membership does not list again, is notified (safety rule 13.10), and its
+   * forwarded writes and requests for log entries are refused (13.16). Called on the loop, also
    * before {@link #start}.
    */
   default void membershipCommitted(Membership committed) {}
 
   /**
    * The addresses from this node's options, including its own, for the first CONFIG entry (safety
-   * rule 11.11).
+   * rule 13.11).
    */
   default SortedMap<NodeId, String> startupAddresses() {
     return new TreeMap<>();
@@ -78,7 +78,7 @@ public interface Transport {
 
   /**
    * The address at which the peer was dialled, spelled as in the membership if it is that one
-   * (safety rule 11.15). Null if there is no link, or if the latest messages from that id came from
+   * (safety rule 13.15). Null if there is no link, or if the latest messages from that id came from
    * another process. Called on the loop.
    */
   default @Nullable String reachedAt(NodeId peer) {
@@ -95,7 +95,7 @@ public interface Transport {
   }
 
   /**
-   * Asks the node at an address, whatever its id, to let this node join (safety rule 11.15). It
+   * Asks the node at an address, whatever its id, to let this node join (safety rule 13.15). It
    * arrives at {@link Receiver#joinRequested}. {@code answer} is called on the loop, exactly once:
    * with the response, or with a refusal that says why none arrived in time.
    */
@@ -193,7 +193,7 @@ public interface Transport {
 
     /**
      * A node asks to join. With TLS its certificate has proven {@code from}, and authorizes nothing
-     * but joining under that id (safety rule 11.16). {@code answer} is called exactly once, on any
+     * but joining under that id (safety rule 13.16). {@code answer} is called exactly once, on any
      * thread; of a refusal, only the sentence reaches the sender. A node that is not running
      * refuses.
      */
@@ -212,13 +212,13 @@ public interface Transport {
 
     /**
      * A peer knows that this node's id was removed by the committed entry at that index (safety
-     * rule 11.10). May be repeated.
+     * rule 13.10). May be repeated.
      */
     default void removedAt(NodeId from, long index) {}
 
     /**
      * A node that is not among this node's founders has shown a cluster id, so the cluster has
-     * formed already (safety rule 11.6). May be repeated.
+     * formed already (safety rule 13.6). May be repeated.
      */
     default void formedClusterSeen(NodeId from, ClusterId clusterId) {}
   }

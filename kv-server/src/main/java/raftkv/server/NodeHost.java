@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
+import raftkv.address.NodeAddress;
 import raftkv.api.ApiServer;
 import raftkv.api.etcd.EtcdServices;
 import raftkv.api.kv.KvServices;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.peers.NettyLoop;
-import raftkv.peers.PeerAddress;
 import raftkv.ports.ExitCode;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.ValueStore;
@@ -148,11 +148,8 @@ final class NodeHost implements AutoCloseable {
   void listen(ApiServer api) {
     ClientLimit.set(config, netty, startup.directory().values());
     try {
-      boolean anywhere = config.listen().equals("0.0.0.0") || config.listen().equals("::");
-      api.start(
-          netty.channelTo(
-              config.self(),
-              new PeerAddress(anywhere ? "127.0.0.1" : config.listen(), config.port())));
+      String host = NodeAddress.isWildcard(config.listen()) ? Addresses.LOOPBACK : config.listen();
+      api.start(netty.channelTo(config.self(), new NodeAddress(host, config.port())));
     } catch (IOException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new StartFailure(

@@ -3,7 +3,6 @@ package raftkv.server;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +11,6 @@ import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.peers.NettyLoop;
-import raftkv.peers.PeerAddress;
 import raftkv.peers.PeerSettings;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.ExitCode;
@@ -71,13 +69,9 @@ final class NodeSettings {
   }
 
   static PeerSettings peerSettings(ServerConfig config, String version, int newestLevel, long run) {
-    SortedMap<NodeId, PeerAddress> peers = new TreeMap<>();
-    for (Map.Entry<NodeId, HostPort> peer : config.peers().entrySet()) {
-      peers.put(peer.getKey(), new PeerAddress(peer.getValue().host(), peer.getValue().port()));
-    }
     return new PeerSettings(
         config.self(),
-        peers,
+        config.peers(),
         run,
         version,
         newestLevel,

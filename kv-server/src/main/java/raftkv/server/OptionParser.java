@@ -94,13 +94,14 @@ public final class OptionParser {
   private static ServerConfig config(Options options) {
     int id = required(options.id, "--id");
     int port = required(options.port, "--port");
-    PeerList members = PeerList.parse(id, port, options.peers);
+    MemberOptions members = new MemberOptions(options, id, port);
     return new ServerConfig(
-        members.self(),
+        members.peers().self(),
         port,
-        members.peers(),
-        HostPort.parseHost(options.listen),
-        advertise(options, port, members),
+        members.peers().peers(),
+        members.joining(),
+        members.listen(),
+        members.advertise(),
         directory(options, id),
         level(options.logLevel),
         target(options.logTo),
@@ -119,7 +120,10 @@ public final class OptionParser {
     return options.httpPort == null
         ? null
         : new ServerConfig.Http(
-            options.httpPort, HostPort.parseHost(options.httpListen), options.httpHosts, isSecured);
+            options.httpPort,
+            Addresses.parseHost(options.httpListen),
+            options.httpHosts,
+            isSecured);
   }
 
   private static ServerConfig.@Nullable Tls tls(Options options) {
@@ -144,13 +148,14 @@ public final class OptionParser {
   private static void checkPlaintext(Options options) {
     try {
       NodeAddress.checkPlaintext(options.peers);
+      NodeAddress.checkPlaintext(options.join);
       NodeAddress.checkPlaintext(Stream.ofNullable(options.advertise).toList());
     } catch (IllegalArgumentException needsTls) {
       throw new UsageError(String.valueOf(needsTls.getMessage()));
     }
   }
 
-  private static boolean isYes(String option, String word) {
+  static boolean isYes(String option, String word) {
     return switch (word.toLowerCase(Locale.ROOT)) {
       case "yes", "true", "on", "1" -> true;
       case "no", "false", "off", "0" -> false;
@@ -175,19 +180,6 @@ public final class OptionParser {
       throw new UsageError(option + " is missing (or the variable " + variable + ")");
     }
     return value;
-  }
-
-  /** The address for clients. An unspecified address such as 0.0.0.0 cannot be used for that. */
-  private static HostPort advertise(Options options, int port, PeerList members) {
-    if (options.advertise != null) {
-      return HostPort.parse(options.advertise);
-    }
-    if (members.listedSelf() != null) {
-      return members.listedSelf();
-    }
-    String listen = HostPort.parseHost(options.listen);
-    boolean anywhere = listen.equals("0.0.0.0") || listen.equals("::");
-    return new HostPort(anywhere ? HostPort.LOOPBACK : listen, port);
   }
 
   private static Path directory(Options options, int id) {

@@ -28,12 +28,23 @@ final class OptionSources implements CommandLine.IDefaultValueProvider {
     if (!(argument instanceof OptionSpec option) || isForHelp(option)) {
       return null;
     }
-    String value = environment.get(variable(option));
-    if (value != null && !value.isBlank()) {
-      return value.strip();
+    String value = fromEnvironment(option);
+    if (value != null) {
+      return value;
     }
     ConfigFile.Setting setting = file.settings().get(name(option));
     return setting == null ? null : setting.value();
+  }
+
+  /**
+   * The option's variable, or null if it is not set. For a service named {@code kv} or {@code
+   * kv-http}, Kubernetes sets KV_PORT or KV_HTTP_PORT to a URL, which is not meant as an option.
+   */
+  private @Nullable String fromEnvironment(OptionSpec option) {
+    String variable = variable(option);
+    String value = environment.getOrDefault(variable, "").strip();
+    boolean isServiceLink = variable.endsWith("_PORT") && value.matches("(tcp|udp|sctp)://.*");
+    return value.isEmpty() || isServiceLink ? null : value;
   }
 
   /** The file and line that set an option, as the start of an error message; empty if none does. */
@@ -71,10 +82,8 @@ final class OptionSources implements CommandLine.IDefaultValueProvider {
     if (parsed.hasMatchedOption(option.longestName())) {
       return option.longestName();
     }
-    String variable = variable(option);
-    String value = environment.get(variable);
-    if (value != null && !value.isBlank()) {
-      return variable;
+    if (fromEnvironment(option) != null) {
+      return variable(option);
     }
     ConfigFile.Setting setting = file.settings().get(name(option));
     return setting == null ? "default" : file.path() + " line " + setting.line();

@@ -21,6 +21,8 @@ import picocli.CommandLine.Option;
       "  kv-server --id 1 --port 9001 --peers 9002,9003        three nodes on this machine",
       "  kv-server --id 1 --port 9001 --listen 0.0.0.0 \\",
       "      --peers 1=kv1:9001,2=kv2:9001,3=kv3:9001          three machines",
+      "  kv-server --id 4 --port 9001 --listen 0.0.0.0 \\",
+      "      --join kv1:9001                                   join a running cluster",
       ""
     },
     footerHeading = "%n",
@@ -30,6 +32,7 @@ import picocli.CommandLine.Option;
       "shows each value and where it comes from.",
       "",
       "A new cluster forms when all its members are up; afterwards any minority may be missing.",
+      "To list, add or remove members: kv-cli member --help.",
       "Talk to it with kv-cli. Stop it with SIGTERM or Ctrl-C: leadership is handed over first.",
       "",
       "Certificates for a cluster with TLS:",
@@ -71,10 +74,35 @@ final class Options {
       paramLabel = "LIST",
       split = ",",
       description =
-          "The other members: ports on this machine, whose numeric order together with --port"
+          "The other founders: ports on this machine, whose numeric order together with --port"
               + " gives the ids, or id=host:port for each. May contain this node. Without it:"
               + " a cluster of one.")
   List<String> peers = new ArrayList<>();
+
+  @Option(
+      names = "--join",
+      paramLabel = "LIST",
+      split = ",",
+      description =
+          "Join a running cluster through any of these members, each host:port or a port on this"
+              + " machine. With --peers too, only the nodes listed there may form a new cluster.")
+  List<String> join = new ArrayList<>();
+
+  @Option(
+      names = "--replace",
+      arity = "0..1",
+      fallbackValue = "yes",
+      paramLabel = "yes|no",
+      description = "With --join: take over the id of a dead member at a new address.")
+  String replace = "no";
+
+  @Option(
+      names = "--replica",
+      arity = "0..1",
+      fallbackValue = "yes",
+      paramLabel = "yes|no",
+      description = "With --join: join as a read replica, which never votes.")
+  String replica = "no";
 
   @Option(
       names = "--data-dir",
@@ -87,14 +115,14 @@ final class Options {
       paramLabel = "ADDRESS",
       description =
           "Address to listen on. Default: 127.0.0.1. Without TLS, everybody there may do all.")
-  String listen = HostPort.LOOPBACK;
+  String listen = Addresses.LOOPBACK;
 
   @Option(
       names = "--advertise",
-      paramLabel = "HOST:PORT",
+      paramLabel = "HOST[:PORT]",
       description =
-          "Where clients are sent when this node leads. Default: its address in --peers,"
-              + " else the listen address.")
+          "Where clients and other members reach this node. Default: its address in --peers,"
+              + " else the listen address, or the host name for 0.0.0.0.")
   @Nullable String advertise;
 
   @Option(
@@ -195,7 +223,7 @@ final class Options {
       names = "--http-listen",
       paramLabel = "ADDRESS",
       description = "Address of that port. Default: 127.0.0.1.")
-  String httpListen = HostPort.LOOPBACK;
+  String httpListen = Addresses.LOOPBACK;
 
   @Option(
       names = "--http-host",

@@ -1,63 +1,59 @@
 package raftkv.server;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.raft.NodeId;
 
 /**
- * The members according to the options: this node's id and port, and {@code --peers}, which may
+ * The founders according to the options: this node's id and port, and {@code --peers}, which may
  * contain this node.
  *
  * @param self this node
- * @param peers the other members and their addresses
+ * @param peers the other founders and their addresses
  * @param listedSelf this node's address in the list, or null if it is not listed
  */
-record PeerList(NodeId self, SortedMap<NodeId, HostPort> peers, @Nullable HostPort listedSelf) {
+record PeerList(
+    NodeId self, SortedMap<NodeId, NodeAddress> peers, @Nullable NodeAddress listedSelf) {
 
   /**
    * Parses the list: either ports only, whose numeric order gives the ids, or {@code id=host:port}
    * for each member.
+   *
+   * @param joins whether the node has {@code --join}; then it is a founder only if it is listed
    */
-  static PeerList parse(int id, int port, List<String> list) {
-    HostPort.checkPort(port);
+  static PeerList parse(int id, int port, List<String> list, boolean joins) {
+    Addresses.checkPort(port);
     NodeId self = nodeId(Integer.toString(id));
-    List<String> items = new ArrayList<>();
-    for (String item : list) {
-      if (!item.isBlank()) {
-        items.add(item.strip());
-      }
-    }
-    boolean bare = items.stream().allMatch(PeerList::isBare);
-    return bare ? byPorts(self, port, items) : byIds(self, port, items);
+    List<String> items = NodeAddress.items(list);
+    boolean bare = items.stream().allMatch(Addresses::isBarePort);
+    return bare ? byPorts(self, port, items, joins) : byIds(self, port, items);
   }
 
-  private static boolean isBare(String item) {
-    return item.chars().allMatch(c -> c >= '0' && c <= '9');
-  }
-
-  private static PeerList byPorts(NodeId self, int port, List<String> items) {
+  private static PeerList byPorts(NodeId self, int port, List<String> items, boolean joins) {
     TreeSet<Integer> ports = new TreeSet<>();
     for (String item : items) {
-      int peerPort = HostPort.parsePort(item, item);
+      int peerPort = Addresses.parsePort(item);
       if (!ports.add(peerPort)) {
         throw new UsageError("--peers names port " + peerPort + " twice");
       }
     }
-    boolean listed = !ports.add(port);
-    SortedMap<NodeId, HostPort> members = new TreeMap<>();
-    for (int memberPort : ports) {
-      NodeId member = nodeId(Integer.toString(members.size() + 1));
-      members.put(member, new HostPort(HostPort.LOOPBACK, memberPort));
+    boolean listed = ports.contains(port);
+    if (joins && !listed) {
+      SortedMap<NodeId, NodeAddress> founders = numbered(ports);
+      founders.remove(self);
+      return new PeerList(self, founders, null);
     }
+    ports.add(port);
+    SortedMap<NodeId, NodeAddress> members = numbered(ports);
     if (members.size() == 1) {
       // The node of a cluster of one may have any id.
-      return new PeerList(self, new TreeMap<>(), null);
+      return new PeerList(self, new TreeMap<>(), joins ? members.get(members.firstKey()) : null);
     }
-    HostPort own = members.get(self);
+    NodeAddress own = members.get(self);
     if (own == null || own.port() != port) {
       throw new UsageError(
           "--id "
@@ -74,8 +70,17 @@ record PeerList(NodeId self, SortedMap<NodeId, HostPort> peers, @Nullable HostPo
     return new PeerList(self, members, listed ? own : null);
   }
 
+  private static SortedMap<NodeId, NodeAddress> numbered(TreeSet<Integer> ports) {
+    SortedMap<NodeId, NodeAddress> members = new TreeMap<>();
+    for (int port : ports) {
+      NodeId member = nodeId(Integer.toString(members.size() + 1));
+      members.put(member, new NodeAddress(Addresses.LOOPBACK, port));
+    }
+    return members;
+  }
+
   private static PeerList byIds(NodeId self, int port, List<String> items) {
-    SortedMap<NodeId, HostPort> members = new TreeMap<>();
+    SortedMap<NodeId, NodeAddress> members = new TreeMap<>();
     TreeSet<String> addresses = new TreeSet<>();
     for (String item : items) {
       int equals = item.indexOf('=');
@@ -86,7 +91,7 @@ record PeerList(NodeId self, SortedMap<NodeId, HostPort> peers, @Nullable HostPo
                 + "' in --peers has no id: as soon as one peer has a host, each is id=host:port");
       }
       NodeId member = nodeId(item.substring(0, equals).strip());
-      HostPort address = HostPort.parse(item.substring(equals + 1).strip());
+      NodeAddress address = Addresses.parse("--peers", item.substring(equals + 1).strip());
       if (members.put(member, address) != null) {
         throw new UsageError("--peers names node " + member + " twice");
       }
@@ -94,7 +99,7 @@ record PeerList(NodeId self, SortedMap<NodeId, HostPort> peers, @Nullable HostPo
         throw new UsageError("--peers names " + address + " twice");
       }
     }
-    HostPort own = members.remove(self);
+    NodeAddress own = members.remove(self);
     if (own != null && own.port() != port) {
       throw new UsageError(
           "--port " + port + " contradicts --peers, which says that node " + self + " is " + own);

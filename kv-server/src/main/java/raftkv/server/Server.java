@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.admin.http.NodeSource;
 import raftkv.api.ApiServer;
 import raftkv.node.NodeAssembly;
@@ -273,8 +274,7 @@ public final class Server {
       }
       return;
     }
-    boolean loopback = config.listen().startsWith("127.") || config.listen().equals("localhost");
-    if (!loopback && !config.listen().equals("::1")) {
+    if (!new NodeAddress(config.listen(), config.port()).isLoopback()) {
       LOG.warn("no authentication: everybody who can reach {} can read and write", config.listen());
     }
   }

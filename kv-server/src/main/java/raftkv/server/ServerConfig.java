@@ -4,8 +4,11 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.raft.NodeId;
 import raftkv.tls.TlsFiles;
 
@@ -14,9 +17,10 @@ import raftkv.tls.TlsFiles;
  *
  * @param self this node
  * @param port for clients and peers
- * @param peers the other members and their addresses; empty for a cluster of one
+ * @param peers the other founders and their addresses; empty for a cluster of one
+ * @param joining how this node becomes a member
  * @param listen the address to listen on
- * @param advertise the address that clients are sent to when this node leads
+ * @param advertise the address that clients are sent to, until the membership records one
  * @param dataDirectory the directory of log and snapshots
  * @param logLevel level of the program's log
  * @param logTarget target of the program's log
@@ -31,9 +35,10 @@ import raftkv.tls.TlsFiles;
 public record ServerConfig(
     NodeId self,
     int port,
-    SortedMap<NodeId, HostPort> peers,
+    SortedMap<NodeId, NodeAddress> peers,
+    Joining joining,
     String listen,
-    HostPort advertise,
+    NodeAddress advertise,
     Path dataDirectory,
     String logLevel,
     LogTarget logTarget,
@@ -53,6 +58,37 @@ public record ServerConfig(
     }
     if (http != null && http.isSecured() && tls == null) {
       throw new UsageError("--http-tls yes needs --tls-cert, --tls-key and --tls-ca");
+    }
+  }
+
+  /** The nodes with which this one forms a cluster, itself included; empty if it only joins. */
+  SortedSet<NodeId> founders() {
+    SortedSet<NodeId> founders = new TreeSet<>();
+    if (joining.isFounder()) {
+      founders.addAll(peers.keySet());
+      founders.add(self);
+    }
+    return founders;
+  }
+
+  /**
+   * How a node becomes a member.
+   *
+   * @param contacts the addresses in {@code --join}; empty without it
+   * @param address where the other members reach this node
+   * @param isFounder whether it may take part in forming a new cluster
+   * @param replace whether it takes over the id of a dead member
+   * @param replica whether it stays a learner
+   */
+  public record Joining(
+      List<NodeAddress> contacts,
+      NodeAddress address,
+      boolean isFounder,
+      boolean replace,
+      boolean replica) {
+    /** Whether the node was started with {@code --join}. */
+    boolean isRequested() {
+      return !contacts.isEmpty();
     }
   }
 
@@ -139,7 +175,7 @@ public record ServerConfig(
   public record Http(int port, String listen, List<String> hosts, boolean isSecured) {
     /** Checks the port. */
     public Http {
-      HostPort.checkPort(port);
+      Addresses.checkPort(port);
       hosts = List.copyOf(hosts);
     }
   }

@@ -29,6 +29,7 @@ final class StartupLog {
         + config.advertise()
         + " peers="
         + (peers.isEmpty() ? "none" : peers)
+        + joining(config.joining())
         + " data-dir="
         + config.dataDirectory().toAbsolutePath().normalize()
         + " election-timeout-ms="
@@ -42,6 +43,16 @@ final class StartupLog {
         + (Runtime.getRuntime().maxMemory() >> 20)
         + " java="
         + Runtime.version();
+  }
+
+  private static String joining(ServerConfig.Joining joining) {
+    if (!joining.isRequested()) {
+      return "";
+    }
+    return " join="
+        + joining.contacts().stream().map(String::valueOf).collect(Collectors.joining(","))
+        + (joining.replace() ? " replace=yes" : "")
+        + (joining.replica() ? " replica=yes" : "");
   }
 
   /** The snapshot from which the state was restored, and what happens to the log. */

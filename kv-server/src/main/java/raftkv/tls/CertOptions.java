@@ -17,6 +17,7 @@ import picocli.CommandLine.Parameters;
     synopsisHeading = "",
     customSynopsis = {
       "  kv-server cert init --nodes 1=kv1,2=kv2,3=kv3    authority, and all nodes",
+      "  kv-server cert node 4=kv4                        a node that joins later",
       "  kv-server cert client NAME                       a program that reads and writes",
       "  kv-server cert operator NAME                     somebody who runs the cluster",
       "  kv-server cert renew [FOLDER...]                 new keys and certificates, same names",

@@ -127,10 +127,11 @@ public final class CertTool {
     }
     switch (what) {
       case "init" -> init(words.subList(1, words.size()));
+      case "node" -> addNodes(words.subList(1, words.size()));
       case "client" -> single(Role.CLIENT, words);
       case "operator" -> single(Role.OPERATOR, words);
       case "renew" -> renew(words.subList(1, words.size()));
-      default -> throw new WrongWords("say what to make: init, client, operator or renew");
+      default -> throw new WrongWords("say what to make: init, node, client, operator or renew");
     }
   }
 
@@ -139,51 +140,72 @@ public final class CertTool {
       throw new WrongWords("unexpected after 'init': " + surplus);
     }
     String cluster = options.cluster == null ? DEFAULT_CLUSTER : options.cluster;
-    Map<Identity, Set<String>> nodes = nodes(cluster);
+    Map<Identity, Set<String>> nodes = nodes(cluster, options.nodes, "--nodes");
+    if (nodes.isEmpty()) {
+      throw new WrongWords("--nodes is missing, as in --nodes 1=kv1,2=kv2,3=kv3");
+    }
     refuseToReplace(authority);
-    for (Identity node : nodes.keySet()) {
-      refuseToReplace(folder(node));
-    }
     CertificateAuthority made = CertificateAuthority.create(cluster);
-    Map<Identity, CertificateAuthority.Credentials> issued = new TreeMap<>(BY_NUMBER);
-    for (Map.Entry<Identity, Set<String>> node : nodes.entrySet()) {
-      issued.put(node.getKey(), issue(made, node.getKey(), List.copyOf(node.getValue())));
-    }
+    Map<Identity, CertificateAuthority.Credentials> issued = issueAll(made, nodes);
     // Written last, so that a failure above leaves nothing behind.
     Files.createDirectories(options.directory);
     createPrivate(authority);
     PemFiles.writeKey(authority.resolve("ca.key"), made.credentials().key());
     writeAuthority(authority, made);
     out.println(authority + ": makes further certificates. Keep its key off the nodes.");
+    writeAll(made, issued);
+  }
+
+  /** Issues certificates for further nodes from the CA that exists (safety rule 13.16). */
+  private void addNodes(List<String> items) throws WrongWords, TlsFault, IOException {
+    if (NodeAddress.items(items).isEmpty()) {
+      throw new WrongWords("'node' needs an id and a host, as in: cert node 4=kv4");
+    }
+    CertificateAuthority known = authority();
+    writeAll(known, issueAll(known, nodes(clusterOfNodes(), items, "'node'")));
+  }
+
+  private Map<Identity, CertificateAuthority.Credentials> issueAll(
+      CertificateAuthority by, Map<Identity, Set<String>> nodes) throws WrongWords, TlsFault {
+    for (Identity node : nodes.keySet()) {
+      refuseToReplace(folder(node));
+    }
+    Map<Identity, CertificateAuthority.Credentials> issued = new TreeMap<>(BY_NUMBER);
+    for (Map.Entry<Identity, Set<String>> node : nodes.entrySet()) {
+      issued.put(node.getKey(), issue(by, node.getKey(), List.copyOf(node.getValue())));
+    }
+    return issued;
+  }
+
+  private void writeAll(
+      CertificateAuthority by, Map<Identity, CertificateAuthority.Credentials> issued)
+      throws IOException {
     for (Map.Entry<Identity, CertificateAuthority.Credentials> node : issued.entrySet()) {
-      write(folder(node.getKey()), made, node.getValue());
+      write(folder(node.getKey()), by, node.getValue());
       out.println(folder(node.getKey()) + ": for node " + node.getKey().name());
     }
   }
 
   /** The nodes and their hosts. A port is ignored, so that the list of --peers can be used. */
-  private Map<Identity, Set<String>> nodes(String cluster) throws WrongWords {
+  private static Map<Identity, Set<String>> nodes(String cluster, List<String> lists, String place)
+      throws WrongWords {
     Map<Identity, Set<String>> nodes = new TreeMap<>(BY_NUMBER);
-    for (String item : NodeAddress.items(options.nodes)) {
+    for (String item : NodeAddress.items(lists)) {
       int equals = item.indexOf('=');
       if (equals < 1) {
-        throw new WrongWords("'" + item + "' in --nodes is not id=host");
+        throw new WrongWords("'" + item + "' in " + place + " is not id=host");
       }
       Identity node = new Identity(cluster, Role.NODE, item.substring(0, equals).strip());
       nodes
           .computeIfAbsent(node, any -> new LinkedHashSet<>())
           .add(host(item.substring(equals + 1).strip()));
     }
-    if (nodes.isEmpty()) {
-      throw new WrongWords("--nodes is missing, as in --nodes 1=kv1,2=kv2,3=kv3");
-    }
     nodes.values().forEach(hosts -> hosts.addAll(LOCAL));
     return nodes;
   }
 
   private static String host(String text) throws WrongWords {
-    boolean hasPort = text.contains("://") || text.matches("(.*\\]|[^:]*):[0-9]+");
-    String host = hasPort ? NodeAddress.parse(text).host() : NodeAddress.host(text);
+    String host = NodeAddress.parse(text, NodeAddress.MAX_PORT).host();
     // Neither the final dot of a name nor the zone of an address is part of a certificate.
     String name = host.replaceFirst("\\.$|%.*", "");
     boolean isValid = name.contains(":") || name.matches(name.matches("[0-9.]+") ? IPV4 : DNS_NAME);
@@ -277,7 +299,8 @@ public final class CertTool {
 
   private static void refuseToReplace(Path folder) throws WrongWords {
     if (Files.exists(folder)) {
-      throw new WrongWords(folder + " exists already: use 'renew', or another --dir");
+      throw new WrongWords(
+          folder + " exists already: use 'renew', or another --dir, or move it away");
     }
   }
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.address.NodeAddress;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSink;
@@ -53,7 +54,7 @@ class BadSnapshotTest {
     two = new TestLink(TestLink.settings(2, 22, Map.of(1, TestLink.freePort())), port, RED).start();
     two.onSnapshot = answer -> answer.accept(new SnapshotAnswer.Take(new NotingSink()));
     netty = new NettyLoop("kv-test-net");
-    channel = netty.channelTo(new NodeId(1), new PeerAddress("127.0.0.1", port)).get();
+    channel = netty.channelTo(new NodeId(1), new NodeAddress("127.0.0.1", port)).get();
     call = channel.newCall(PeerMethods.INSTALL_SNAPSHOT, CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<>() {

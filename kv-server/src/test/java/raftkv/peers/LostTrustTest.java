@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import raftkv.address.NodeAddress;
 import raftkv.raft.NodeId;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TestCertificates;
@@ -112,7 +113,7 @@ class LostTrustTest {
     /** Opens a stream on a new connection, which resumes an earlier TLS session if it can. */
     Iterator<?> streamFrom(Node other) {
       ManagedChannel channel =
-          netty.channelTo(other.id, new PeerAddress("127.0.0.1", other.server.getPort())).get();
+          netty.channelTo(other.id, new NodeAddress("127.0.0.1", other.server.getPort())).get();
       channels.add(channel);
       Iterator<?> stream =
           HealthGrpc.newBlockingStub(channel)

@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
 import raftkv.ports.Outcome;
@@ -86,8 +87,8 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
       Map<Integer, Integer> peerPorts,
       PeerSettings.Limits limits,
       int newestLevel) {
-    TreeMap<NodeId, PeerAddress> peers = new TreeMap<>();
-    peerPorts.forEach((id, port) -> peers.put(new NodeId(id), new PeerAddress("127.0.0.1", port)));
+    TreeMap<NodeId, NodeAddress> peers = new TreeMap<>();
+    peerPorts.forEach((id, port) -> peers.put(new NodeId(id), new NodeAddress("127.0.0.1", port)));
     return new PeerSettings(
         new NodeId(self),
         peers,

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.address.NodeAddress;
 import raftkv.raft.NodeId;
 
 class OptionParserTest {
@@ -22,9 +23,9 @@ class OptionParserTest {
     assertThat(config.self()).isEqualTo(new NodeId(2));
     assertThat(config.peers())
         .containsExactly(
-            Map.entry(new NodeId(1), new HostPort("127.0.0.1", 9001)),
-            Map.entry(new NodeId(3), new HostPort("127.0.0.1", 9003)));
-    assertThat(config.advertise()).isEqualTo(new HostPort("127.0.0.1", 9002));
+            Map.entry(new NodeId(1), new NodeAddress("127.0.0.1", 9001)),
+            Map.entry(new NodeId(3), new NodeAddress("127.0.0.1", 9003)));
+    assertThat(config.advertise()).isEqualTo(new NodeAddress("127.0.0.1", 9002));
     assertThat(config.dataDirectory()).isEqualTo(Path.of("data/node2"));
   }
 
@@ -41,8 +42,8 @@ class OptionParserTest {
     ServerConfig config =
         config("--id 2 --port 9002 --listen 0.0.0.0 --peers 1=kv1:9001,2=kv2:9002,3=[::1]:9003");
 
-    assertThat(config.advertise()).isEqualTo(new HostPort("kv2", 9002));
-    assertThat(config.peers().get(new NodeId(3))).isEqualTo(new HostPort("::1", 9003));
+    assertThat(config.advertise()).isEqualTo(new NodeAddress("kv2", 9002));
+    assertThat(config.peers().get(new NodeId(3))).isEqualTo(new NodeAddress("::1", 9003));
     assertThat(config.peers().get(new NodeId(3))).hasToString("[::1]:9003");
   }
 
@@ -51,7 +52,7 @@ class OptionParserTest {
     assertThat(
             config("--id 1 --port 9001 --advertise gate:80 --peers 1=kv1:9001,2=kv2:9002")
                 .advertise())
-        .isEqualTo(new HostPort("gate", 80));
+        .isEqualTo(new NodeAddress("gate", 80));
   }
 
   @Test
@@ -62,9 +63,9 @@ class OptionParserTest {
             Map.of("KV_PEERS", " 1=kv_node1:9001, 2=kv.2.:9001,, 3=[fe80::3%eth0]:9001, "));
 
     assertThat(config.listen()).isEqualTo("::1");
-    assertThat(config.advertise()).isEqualTo(new HostPort("kv.1", 80));
+    assertThat(config.advertise()).isEqualTo(new NodeAddress("kv.1", 80));
     assertThat(config.peers().values())
-        .containsExactly(new HostPort("kv.2.", 9001), new HostPort("fe80::3%eth0", 9001));
+        .containsExactly(new NodeAddress("kv.2.", 9001), new NodeAddress("fe80::3%eth0", 9001));
   }
 
   /** picocli would replace such arguments by the contents of a file or variable. */
@@ -165,7 +166,7 @@ class OptionParserTest {
           --id 1 --port 9001 --peers 2=host:x                | 'host:x' needs a port
           --id 1 --port 9001 --peers 2=::1:9002              | write [::1] for that host
           --id 1 --port 9001 --peers 2=https://a:9002        | asks for TLS
-          --id 1 --port 9001 --advertise a                   | 'a' needs a port
+          --id 1 --port 9001 --advertise a:x                 | 'a:x' needs a port
           --id 1 --port 9001 --listen 127.0.0.1:9001         | without a port
           --id 1 --port 9001 -hello                          | unknown option
           --id 1 --port 9001 -Verbose                        | unknown option

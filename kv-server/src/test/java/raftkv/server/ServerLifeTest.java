@@ -175,6 +175,7 @@ class ServerLifeTest {
         two.self(),
         two.port(),
         two.peers(),
+        two.joining(),
         two.listen(),
         two.advertise(),
         Path.of(dataDirectory),

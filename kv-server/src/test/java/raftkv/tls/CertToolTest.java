@@ -71,6 +71,25 @@ final class CertToolTest {
   }
 
   @Test
+  void laterNodeGetsItsCertificateFromTheSameAuthority() throws Exception {
+    TestCertificates.Result run = TestCertificates.run(CERTS, "node", "14=kv14:9001,14=10.0.0.14");
+
+    assertThat(run.code()).isEqualTo(ExitCode.CLEAN);
+    certificate("node14/tls.crt").verify(certificate("authority/ca.crt").getPublicKey());
+    assertThat(names("node14/tls.crt"))
+        .startsWith("raftkv://raftkv/node/14", "kv14", "10.0.0.14", "localhost");
+  }
+
+  @Test
+  void noNodeIsAddedIfOneOfThemExists() {
+    TestCertificates.Result run = TestCertificates.run(CERTS, "node", "15=kv15", "2=other");
+
+    assertThat(run.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(run.err()).contains("node2 exists already");
+    assertThat(CERTS.resolve("node15")).doesNotExist();
+  }
+
+  @Test
   void nothingIsReplacedWithoutBeingAsked() throws Exception {
     byte[] key = Files.readAllBytes(CERTS.resolve("authority/ca.key"));
 
@@ -103,6 +122,7 @@ final class CertToolTest {
         "init --nodes 1=a --colour red      | Unknown option",
         "client                             | 'client' needs one name",
         "client web --cluster other         | belong to 'init' alone",
+        "node                               | 'node' needs an id and a host",
         "sign                               | say what to make",
       })
   void wrongWordsAreOneSentenceAndWriteNothing(String words, String sentence) {

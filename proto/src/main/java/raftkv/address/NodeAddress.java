@@ -44,6 +44,26 @@ public record NodeAddress(String host, int port) {
   }
 
   /**
+   * Like {@link #parse(String)}, but also reads a host alone.
+   *
+   * @throws IllegalArgumentException with a sentence for the user
+   */
+  public static NodeAddress parse(String text, int defaultPort) {
+    boolean hasPort = text.contains("://") || text.strip().matches("(.*\\]|[^:]*):[^:]*");
+    return hasPort ? parse(text) : new NodeAddress(host(text), defaultPort);
+  }
+
+  /** Whether a host stands for all interfaces of a machine, which cannot be dialled. */
+  public static boolean isWildcard(String host) {
+    return host.equals("0.0.0.0") || host.equals("::");
+  }
+
+  /** Whether this address reaches only the machine that dials it. No name is resolved. */
+  public boolean isLoopback() {
+    return host.matches("(?i)localhost\\.?|127(\\.[0-9]+){3}|[0:]*:0*1");
+  }
+
+  /**
    * Checks that no address in these lists asks for TLS, so that {@code https://} never results in a
    * plaintext connection.
    *

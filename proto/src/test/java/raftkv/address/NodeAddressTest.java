@@ -11,6 +11,26 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class NodeAddressTest {
   @ParameterizedTest
+  @CsvSource({"a, a:7", "a:1, a:1", "::1, [::1]:7", "[::1], [::1]:7", "[::1]:1, [::1]:1"})
+  void hostAloneGetsTheDefaultPort(String text, String address) {
+    assertThat(NodeAddress.parse(text, 7)).hasToString(address);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "LocalHost, true",
+    "127.0.1.1, true",
+    "::1, true",
+    "0:0:0:0:0:0:0:1, true",
+    "127.example, false",
+    "fd00::1, false",
+    "::11, false"
+  })
+  void loopbackIsRecognizedWithoutALookup(String host, boolean isLoopback) {
+    assertThat(new NodeAddress(host, 1).isLoopback()).isEqualTo(isLoopback);
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "a:1,                          a, 1",
     "' a:1 ',                      a, 1",
