@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.CallerIdentity;
+import raftkv.ports.Identity;
 import raftkv.ports.Identity.Role;
 import raftkv.proto.etcd.AuthGrpc;
 import raftkv.proto.etcd.ClusterGrpc;
@@ -20,19 +21,24 @@ import raftkv.proto.etcd.lock.LockGrpc;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.raft.v1.RaftPeerGrpc;
+import raftkv.raft.Membership;
+import raftkv.raft.NodeId;
 
 /**
  * Who may call which method, if connections use TLS. Each method has a row; one without a row is
  * refused, so that a new method is not open by accident.
  */
 enum AccessRules {
-  /** Only members: these calls write any command and read everything. */
+  /** Only nodes: these calls write any command and read everything. */
   MEMBER(
       List.of(
           RaftPeerGrpc.getExchangeMethod(),
           RaftPeerGrpc.getForwardMethod(),
           RaftPeerGrpc.getInstallSnapshotMethod(),
-          RaftPeerGrpc.getFetchLogMethod())),
+          RaftPeerGrpc.getFetchLogMethod(),
+          RaftPeerGrpc.getProbeMethod(),
+          RaftPeerGrpc.getJoinMethod(),
+          RaftPeerGrpc.getForwardMemberMethod())),
 
   /** Only operators: these calls change the cluster, copy all its data, or show logs. */
   OPERATOR(
@@ -136,6 +142,24 @@ enum AccessRules {
       case MEMBER -> caller.is(Role.NODE) ? null : needs(method, caller, "a node's");
       case OPERATOR -> caller.is(Role.OPERATOR) ? null : needs(method, caller, "an operator's");
     };
+  }
+
+  /**
+   * Why the holder of a removed node's certificate may not call the method, or null if that does
+   * not apply. Calls between nodes are left to the transport, since the id may be added again
+   * (safety rule 13.16).
+   */
+  static @Nullable String removalRefusal(
+      MethodDescriptor<?, ?> method, CallerIdentity caller, @Nullable Membership committed) {
+    Identity identity = caller.identity();
+    if (identity == null
+        || identity.role() != Role.NODE
+        || committed == null
+        || BY_METHOD.get(method.getFullMethodName()) == MEMBER) {
+      return null;
+    }
+    long index = committed.removedAt(new NodeId(Integer.parseInt(identity.name())));
+    return index == 0 ? null : caller + " was removed from the cluster at index " + index;
   }
 
   private static String needs(MethodDescriptor<?, ?> method, CallerIdentity caller, String whose) {

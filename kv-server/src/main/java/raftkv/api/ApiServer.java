@@ -100,7 +100,7 @@ public final class ApiServer {
     ServerBuilder<?> services =
         builder
             .get()
-            .intercept(new AccessGuard(node.callers(), errors, log))
+            .intercept(new AccessGuard(node.callers(), node.machine()::membership, errors, log))
             .intercept(new ConnectionGuard(node.connections(), errors))
             // Added last, so it runs first: it must see a call while its stream is the newest.
             .intercept(outbound)

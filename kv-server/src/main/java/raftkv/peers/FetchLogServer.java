@@ -13,11 +13,9 @@ import raftkv.raft.NodeId;
 final class FetchLogServer {
   private static final LogQuestion NONE = new LogQuestion(new raftkv.raft.LogPosition(1, 1), 1);
 
-  private final Handshake handshake;
   private final InboundLinks links;
 
-  FetchLogServer(Handshake handshake, InboundLinks links) {
-    this.handshake = handshake;
+  FetchLogServer(InboundLinks links) {
     this.links = links;
   }
 
@@ -43,7 +41,7 @@ final class FetchLogServer {
   private NodeId checked(FetchLogRequest request) {
     NodeId sender = MessageReader.node(request.getSender(), "sender");
     String refusal =
-        handshake.callRefusal(
+        links.dataCallRefusal(
             sender, request.getReceiver(), WireBytes.clusterId(request.getClusterId()));
     BadPeerMessage.unless(refusal == null, String.valueOf(refusal));
     return sender;

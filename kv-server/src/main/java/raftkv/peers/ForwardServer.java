@@ -17,15 +17,13 @@ import raftkv.raft.NodeId;
 /** Takes writes that peers pass on, and answers each with what became of it. */
 final class ForwardServer {
   private final EventLoop loop;
-  private final Handshake handshake;
   private final InboundLinks links;
 
   /** Filled by gRPC's thread; looked up by key alone. */
   private final ConcurrentHashMap<NodeId, Budget> inFlight = new ConcurrentHashMap<>();
 
-  ForwardServer(EventLoop loop, Handshake handshake, InboundLinks links) {
+  ForwardServer(EventLoop loop, InboundLinks links) {
     this.loop = loop;
-    this.handshake = handshake;
     this.links = links;
   }
 
@@ -40,7 +38,7 @@ final class ForwardServer {
   private @Nullable String refusal(ForwardRequest request) {
     try {
       NodeId sender = MessageReader.node(request.getSender(), "sender");
-      return handshake.callRefusal(
+      return links.dataCallRefusal(
           sender, request.getReceiver(), WireBytes.clusterId(request.getClusterId()));
     } catch (BadPeerMessage bad) {
       return bad.getMessage();

@@ -1,9 +1,7 @@
 package raftkv.peers;
 
-import io.grpc.ManagedChannel;
-import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.stub.ServerCalls;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -15,18 +13,16 @@ import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
 import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
+import raftkv.ports.Probe;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
-import raftkv.proto.raft.v1.ExchangeRequest;
-import raftkv.proto.raft.v1.ExchangeResponse;
-import raftkv.proto.raft.v1.FetchLogRequest;
-import raftkv.proto.raft.v1.InstallSnapshotRequest;
-import raftkv.proto.raft.v1.InstallSnapshotResponse;
-import raftkv.raft.Check;
+import raftkv.proto.raft.v1.Hello;
+import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
+import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 
 /**
@@ -34,28 +30,18 @@ import raftkv.raft.NodeId;
  * port that clients use too. Owned by the event loop, except {@link #service}.
  */
 public final class GrpcTransport implements Transport, AutoCloseable {
-  private final PeerSettings settings;
-  private final EventLoop loop;
-  private final NettyLoop netty;
+  private final LinkContext context;
+  private final KnownMembers members;
   private final Handshake handshake;
-  private final RateLimitedLog warnings;
   private final InboundLinks inbound;
-  private final ForwardServer forwardServer;
-  private final SnapshotServer snapshotServer;
-  private final FetchLogServer fetchLogServer;
-
-  /** Empty until the start. */
-  private final SortedMap<NodeId, Peer> peers = new TreeMap<>();
-
-  /** The outgoing link to a peer, and the clients that use it. */
-  private record Peer(
-      PeerLink link, ForwardClient forwards, SnapshotClient snapshots, FetchLogClient questions) {}
+  private final MemberClient calls;
+  private final OutboundLinks outbound;
 
   /**
    * Creates the links, without dialling.
    *
    * @param clusterId the cluster in this node's identity, or null if it is not known yet
-   * @param incarnation of this node's data, which peers log
+   * @param incarnation of this node's data
    */
   public GrpcTransport(
       PeerSettings settings,
@@ -63,18 +49,22 @@ public final class GrpcTransport implements Transport, AutoCloseable {
       NettyLoop netty,
       @Nullable ClusterId clusterId,
       Incarnation incarnation) {
-    this.settings = settings;
-    this.loop = loop;
-    this.netty = netty;
-    this.handshake = new Handshake(settings, clusterId);
+    this.members = new KnownMembers(settings.founders());
+    this.handshake = new Handshake(settings, members, clusterId);
     this.handshake.incarnationKnown(incarnation);
-    this.warnings = new RateLimitedLog(loop::nowNanos);
+    this.context =
+        new LinkContext(
+            settings,
+            loop,
+            netty,
+            members,
+            new AddressBook(members, settings.addresses()),
+            handshake,
+            new RateLimitedLog(loop::nowNanos));
     this.inbound =
-        new InboundLinks(
-            settings, handshake, warnings, peer -> loop.execute(() -> peerHeard(peer)));
-    this.forwardServer = new ForwardServer(loop, handshake, inbound);
-    this.snapshotServer = new SnapshotServer(settings, handshake, inbound);
-    this.fetchLogServer = new FetchLogServer(handshake, inbound);
+        new InboundLinks(context, (sender, hello) -> loop.execute(() -> peerHeard(sender, hello)));
+    this.calls = new MemberClient(context);
+    this.outbound = new OutboundLinks(context, inbound, calls);
   }
 
   /**
@@ -82,143 +72,168 @@ public final class GrpcTransport implements Transport, AutoCloseable {
    * supplier so that {@code server} can pass it on without using gRPC.
    */
   public Supplier<ServerServiceDefinition> service() {
-    return this::definition;
-  }
-
-  private ServerServiceDefinition definition() {
-    SenderCheck senders = new SenderCheck(netty.callers(), warnings);
-    return ServerServiceDefinition.builder(PeerMethods.SERVICE)
-        .addMethod(
-            PeerMethods.EXCHANGE,
-            senders.before(
-                (call, headers) ->
-                    ServerCalls.<ExchangeRequest, ExchangeResponse>asyncBidiStreamingCall(
-                            responses -> inbound.open(responses, () -> markAsMember(call)))
-                        .startCall(call, headers),
-                frame -> frame.hasHello() ? frame.getHello().getSender() : SenderCheck.UNNAMED))
-        .addMethod(
-            PeerMethods.FORWARD,
-            senders.before(
-                ServerCalls.asyncBidiStreamingCall(forwardServer::open),
-                raftkv.proto.raft.v1.ForwardRequest::getSender))
-        .addMethod(
-            PeerMethods.INSTALL_SNAPSHOT,
-            senders.before(
-                (call, headers) ->
-                    ServerCalls
-                        .<InstallSnapshotRequest, InstallSnapshotResponse>asyncBidiStreamingCall(
-                            responses -> snapshotServer.open(responses, () -> markAsMember(call)))
-                        .startCall(call, headers),
-                frame -> frame.hasOffer() ? frame.getOffer().getSender() : SenderCheck.UNNAMED))
-        .addMethod(
-            PeerMethods.FETCH_LOG,
-            senders.before(
-                ServerCalls.asyncUnaryCall(fetchLogServer::fetch), FetchLogRequest::getSender))
-        .build();
-  }
-
-  private void markAsMember(ServerCall<?, ?> call) {
-    netty.markAsMember(call.getAttributes());
+    return new PeerService(context, inbound)::definition;
   }
 
   @Override
   public void start(Receiver receiver) {
-    Check.that(peers.isEmpty(), "links are started once");
-    settings.peers().forEach((peer, address) -> peers.put(peer, peer(peer, address, receiver)));
     inbound.start(receiver);
-    for (Peer peer : peers.values()) {
-      peer.link().dial();
-    }
-  }
-
-  private Peer peer(NodeId peer, NodeAddress address, Receiver receiver) {
-    PeerSettings.Limits limits = settings.limits();
-    Supplier<ManagedChannel> channels =
-        netty.channelsTo(peer, address, limits, () -> linkState(peer).equals(Transport.CONNECTED));
-    PeerLink link = new PeerLink(peer, loop, handshake, channels, limits, receiver, warnings);
-    return new Peer(
-        link,
-        new ForwardClient(settings.self(), peer, loop, handshake, link),
-        new SnapshotClient(settings.self(), peer, loop, channels, link, limits),
-        new FetchLogClient(settings.self(), peer, loop, handshake, link));
+    outbound.start(receiver);
   }
 
   @Override
   public void send(NodeId to, PeerMessage message) {
-    peer(to).link().send(message);
+    if (handshake.clusterId() == null && members.ids().isEmpty()) {
+      // A joiner keeps the cluster id of the first node that it replies to (safety rule 13.6).
+      ClusterId shown = inbound.clusterIdOf(to);
+      if (shown != null) {
+        clusterIdKnown(shown);
+      }
+    }
+    outbound.use(to).link.send(message);
   }
 
   @Override
   public void clusterIdKnown(ClusterId clusterId) {
-    ClusterId before = handshake.clusterId();
-    if (clusterId.equals(before)) {
+    if (clusterId.equals(handshake.clusterId())) {
       return;
     }
     handshake.clusterIdKnown(clusterId);
-    for (Peer peer : peers.values()) {
-      peer.link().announce(clusterId);
-    }
+    outbound.forEach(link -> link.announce(clusterId));
     inbound.announce(clusterId);
+  }
+
+  @Override
+  public void incarnationKnown(Incarnation incarnation) {
+    handshake.incarnationKnown(incarnation);
+  }
+
+  @Override
+  public void membershipChanged(Membership latest) {
+    context.addresses().keepDeparting(latest);
+    members.changed(latest);
+    outbound.followMembers();
+    inbound.notifyRemoved();
+  }
+
+  @Override
+  public void membershipCommitted(Membership committed) {
+    members.committed(committed);
+    inbound.notifyRemoved();
+  }
+
+  @Override
+  public SortedMap<NodeId, String> startupAddresses() {
+    SortedMap<NodeId, String> addresses = new TreeMap<>();
+    context.settings().addresses().forEach((node, at) -> addresses.put(node, at.toString()));
+    return addresses;
+  }
+
+  @Override
+  public @Nullable String reachedAt(NodeId peer) {
+    OutboundLinks.Peer known = outbound.find(peer);
+    Remote reached = known == null ? null : known.link.remote();
+    if (reached == null || !inbound.hasDeliveredFrom(reached)) {
+      return null;
+    }
+    return Objects.equals(reached.address(), members.recordedAddress(peer))
+        ? members.recordedText(peer)
+        : String.valueOf(reached.address());
+  }
+
+  @Override
+  public void probe(String address, Consumer<Probe> answer) {
+    withAddress(
+        address,
+        reason -> answer.accept(new Probe.Unanswered(reason)),
+        parsed -> calls.probe(parsed, probe -> answer.accept(noted(parsed, probe))));
+  }
+
+  private Probe noted(NodeAddress address, Probe probe) {
+    if (probe instanceof Probe.Answered found
+        && handshake.clusterRefusal(found.node().value(), found.clusterId()) == null) {
+      context.addresses().probed(found.node(), address);
+    }
+    return probe;
+  }
+
+  @Override
+  public void join(
+      String address, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer) {
+    withAddress(
+        address,
+        reason -> answer.accept(MemberClient.refused(reason)),
+        parsed -> calls.join(parsed, request, timeoutNanos, answer));
+  }
+
+  /** Addresses come from operators and other nodes, so a malformed one is no broken invariant. */
+  private void withAddress(String text, Consumer<String> ifMalformed, Consumer<NodeAddress> call) {
+    NodeAddress address;
+    try {
+      address = NodeAddress.parse(text);
+    } catch (IllegalArgumentException malformed) {
+      context.loop().execute(() -> ifMalformed.accept(String.valueOf(malformed.getMessage())));
+      return;
+    }
+    call.accept(address);
+  }
+
+  @Override
+  public void forwardMemberRequest(
+      NodeId to, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer) {
+    calls.forward(outbound.use(to).link, request, timeoutNanos, answer);
   }
 
   @Override
   public void requireLevel(int level) {
     handshake.requireLevel(level);
-    for (Peer peer : peers.values()) {
-      peer.link().checkLevel();
-    }
+    outbound.forEach(PeerLink::checkLevel);
     inbound.checkLevels();
   }
 
   @Override
   public void forward(NodeId to, ForwardRequest request, Consumer<Outcome<Written>> answer) {
-    peer(to).forwards().forward(request, answer);
+    outbound.use(to).forwards.forward(request, answer);
   }
 
   @Override
   public void sendSnapshot(
       NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Boolean> done) {
-    peer(to).snapshots().send(term, file, source, done);
+    outbound.use(to).snapshots.send(term, file, source, done);
   }
 
   @Override
   public void abandonSnapshot(NodeId to) {
-    peer(to).snapshots().abandon("given up");
+    OutboundLinks.Peer known = outbound.find(to);
+    if (known != null) {
+      known.snapshots.abandon("given up");
+    }
   }
 
   @Override
   public void fetchLog(NodeId to, LogQuestion question, Consumer<LogPage> answer) {
-    peer(to).questions().ask(question, answer);
+    outbound.use(to).questions.ask(question, answer);
   }
 
   @Override
   public String linkState(NodeId peer) {
-    Peer known = peers.get(peer);
-    return known == null ? "not dialled" : known.link().state();
+    OutboundLinks.Peer known = outbound.find(peer);
+    return known == null ? "not dialled" : known.link.state();
   }
 
   /** Closes all links in both directions. Called on the loop. */
   @Override
   public void close() {
     inbound.close();
-    for (Peer peer : peers.values()) {
-      peer.link().close();
-    }
+    outbound.close();
+    calls.close();
   }
 
-  private void peerHeard(NodeId peer) {
-    Peer known = peers.get(peer);
+  private void peerHeard(Remote sender, Hello hello) {
+    context.addresses().heard(sender, hello.getConfigurationIndex());
+    OutboundLinks.Peer known = outbound.find(sender.node());
     if (known != null) {
-      known.link().peerHeard();
+      known.link.peerHeard(sender);
     }
-  }
-
-  private Peer peer(NodeId to) {
-    Peer known = peers.get(to);
-    if (known == null) {
-      throw new IllegalArgumentException(
-          "node " + to + " is not a peer, or the transport was not started");
-    }
-    return known;
   }
 }

@@ -1,8 +1,8 @@
 package raftkv.peers;
 
+import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.proto.raft.v1.Hello;
 import raftkv.raft.ClusterId;
@@ -20,8 +20,11 @@ import raftkv.raft.NodeId;
 final class Handshake {
   private static final long MILLISECOND = 1_000_000;
 
+  /** The level from which the membership can change (safety rule 13.14). */
+  private static final int MEMBERSHIP_LEVEL = 3;
+
   private final PeerSettings settings;
-  private final List<Integer> members;
+  private final KnownMembers members;
 
   /** Written on the loop, read by gRPC's thread; null until it is known. */
   private volatile @Nullable ClusterId clusterId;
@@ -32,12 +35,10 @@ final class Handshake {
   /** The level of this node's data. Written on the loop, read by gRPC's thread. */
   private volatile int level = 1;
 
-  Handshake(PeerSettings settings, @Nullable ClusterId clusterId) {
+  Handshake(PeerSettings settings, KnownMembers members, @Nullable ClusterId clusterId) {
     this.settings = settings;
+    this.members = members;
     this.clusterId = clusterId;
-    TreeSet<NodeId> all = new TreeSet<>(settings.peers().keySet());
-    all.add(settings.self());
-    this.members = all.stream().map(NodeId::value).toList();
   }
 
   void clusterIdKnown(ClusterId known) {
@@ -52,6 +53,10 @@ final class Handshake {
     incarnation = known;
   }
 
+  ByteString incarnation() {
+    return WireBytes.ofIncarnation(incarnation);
+  }
+
   void requireLevel(int required) {
     level = required;
   }
@@ -62,17 +67,23 @@ final class Handshake {
         .setClusterId(WireBytes.ofClusterId(clusterId))
         .setSender(settings.self().value())
         .setReceiver(receiver.value())
-        .addAllMembers(members)
+        .addAllMembers(memberIds())
         .setMinProtocol(level)
         .setMaxProtocol(settings.newestLevel())
         .setRun(settings.run())
         .setLinkNumber(linkNumber)
-        .setIncarnation(WireBytes.ofIncarnation(incarnation))
+        .setIncarnation(incarnation())
         .setElectionTimeoutMinMs((int) (settings.electionTimeoutMinNanos() / MILLISECOND))
         .setElectionTimeoutMaxMs((int) (settings.electionTimeoutMaxNanos() / MILLISECOND))
         .setHeartbeatMs((int) (settings.heartbeatNanos() / MILLISECOND))
         .setVersion(settings.version())
+        .setAddress(String.valueOf(settings.addresses().get(settings.self())))
+        .setConfigurationIndex(members.configurationIndex())
         .build();
+  }
+
+  private List<Integer> memberIds() {
+    return members.ids().stream().map(NodeId::value).toList();
   }
 
   /**
@@ -83,23 +94,59 @@ final class Handshake {
   @Nullable String refusal(Hello hello, @Nullable NodeId expected) {
     int self = settings.self().value();
     if (hello.getReceiver() != self) {
-      return "node %d was taken for node %d by node %d: the addresses in --peers are mixed up"
+      return "node %d was taken for node %d by node %d: an address is outdated, or mixed up in --peers"
           .formatted(self, hello.getReceiver(), hello.getSender());
     }
     if (expected != null && hello.getSender() != expected.value()) {
-      return "node %d answered where node %s was expected: the addresses in --peers are mixed up"
+      return "node %d answered where node %s was expected: an address is outdated, or mixed up in --peers"
           .formatted(hello.getSender(), expected);
     }
-    if (!hello.getMembersList().equals(members)) {
-      return "node %d has members %s, node %d has members %s: --peers must name the same members"
-          .formatted(hello.getSender(), hello.getMembersList(), self, members);
+    if (hello.getSender() == self) {
+      return notAPeer(hello);
     }
-    if (hello.getSender() == self || !members.contains(hello.getSender())) {
-      return "node %d is not a peer of node %d".formatted(hello.getSender(), self);
+    String refusal = foundersRefusal(hello);
+    if (refusal == null) {
+      refusal = clusterRefusal(hello.getSender(), WireBytes.clusterId(hello.getClusterId()));
     }
-    String clusterRefusal =
-        clusterRefusal(hello.getSender(), WireBytes.clusterId(hello.getClusterId()));
-    return clusterRefusal == null ? levelRefusal(hello) : clusterRefusal;
+    return refusal == null ? levelRefusal(hello) : refusal;
+  }
+
+  /**
+   * Compares the lists of members while they cannot have changed. Later they may differ, and the
+   * cluster id alone decides who is heard (safety rule 13.5). A joiner has no list to compare.
+   */
+  private @Nullable String foundersRefusal(Hello hello) {
+    List<Integer> own = memberIds();
+    // A node that is repairing its log may know a CONFIG entry but not its level.
+    boolean mayHaveChanged =
+        Math.max(level, hello.getMinProtocol()) >= MEMBERSHIP_LEVEL
+            || members.configurationIndex() > 0
+            || hello.getConfigurationIndex() > 0;
+    if (mayHaveChanged || own.isEmpty()) {
+      return null;
+    }
+    if (hello.getMembersCount() > 0 && !hello.getMembersList().equals(own)) {
+      return "node %d has members %s, node %s has members %s: --peers must name the same members"
+          .formatted(hello.getSender(), hello.getMembersList(), settings.self(), own);
+    }
+    return own.contains(hello.getSender()) ? null : notAPeer(hello);
+  }
+
+  private String notAPeer(Hello hello) {
+    return "node %d is not a peer of node %s".formatted(hello.getSender(), settings.self());
+  }
+
+  /** Advice for a blank founder that meets a formed cluster without it, else null. */
+  @Nullable String unlistedWarning(Hello hello) {
+    boolean isUnlisted =
+        members.isBlank()
+            && members.isMember(settings.self())
+            && !hello.getClusterId().isEmpty()
+            && !hello.getMembersList().contains(settings.self().value());
+    return isUnlisted
+        ? "node %d is in a cluster of nodes %s: --peers cannot add node %s to it, use --join"
+            .formatted(hello.getSender(), hello.getMembersList(), settings.self())
+        : null;
   }
 
   /** Why one of the two programs cannot read the other node's data, or null if both can. */
@@ -117,17 +164,6 @@ final class Handshake {
     return ("the cluster's data has level %d, and node %d runs a program that knows level %d: install"
             + " a newer version there")
         .formatted(needed, node, known);
-  }
-
-  /** Why a call outside the link's stream is refused, or null if it is valid. */
-  @Nullable String callRefusal(NodeId sender, int receiver, @Nullable ClusterId theirs) {
-    if (!settings.peers().containsKey(sender)) {
-      return "node " + sender + " is not a member";
-    }
-    if (receiver != settings.self().value()) {
-      return "the call is for node " + receiver;
-    }
-    return clusterRefusal(sender.value(), theirs);
   }
 
   /** Why a cluster id is refused, or null. An unknown id is not refused, only a different one. */

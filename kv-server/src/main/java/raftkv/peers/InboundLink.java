@@ -9,7 +9,10 @@ import raftkv.proto.raft.v1.ClusterIdKnown;
 import raftkv.proto.raft.v1.ExchangeRequest;
 import raftkv.proto.raft.v1.ExchangeResponse;
 import raftkv.proto.raft.v1.Hello;
+import raftkv.proto.raft.v1.Ping;
 import raftkv.proto.raft.v1.Pong;
+import raftkv.proto.raft.v1.Removed;
+import raftkv.raft.Check;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 
@@ -19,6 +22,7 @@ import raftkv.raft.NodeId;
  */
 final class InboundLink implements StreamObserver<ExchangeRequest> {
   private final InboundLinks links;
+  private final LinkContext context;
   private final StreamObserver<ExchangeResponse> responses;
   private final Runnable whenMembers;
 
@@ -30,14 +34,47 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
 
   private @Nullable MessageReader reader;
 
-  /** Guarded by this. */
+  // Written by gRPC's thread, read by the loop too.
+  private volatile @Nullable Remote remote;
+  private volatile long pingedNanos;
+  private volatile long usedNanos;
+  private volatile boolean hasDelivered;
+
+  // Guarded by this.
   private boolean closed;
+  private boolean greeted;
+  private long notifiedRemoval;
 
   InboundLink(
-      InboundLinks links, StreamObserver<ExchangeResponse> responses, Runnable whenMembers) {
+      InboundLinks links, LinkContext context, StreamObserver<ExchangeResponse> responses, Runnable whenMembers) {
     this.links = links;
+    this.context = context;
     this.responses = responses;
     this.whenMembers = whenMembers;
+  }
+
+  /** The process that has opened the stream. Called after its Hello. */
+  Remote remote() {
+    return Check.present(remote, "the Hello has arrived");
+  }
+
+  /** Whether pings still arrive: a cut network does not close the stream. */
+  boolean isAlive() {
+    PeerSettings.Limits limits = context.settings().limits();
+    return context.loop().nowNanos() - pingedNanos <= limits.pingsUnanswered() * limits.pingNanos();
+  }
+
+  boolean hasDelivered() {
+    return hasDelivered;
+  }
+
+  /** When the Hello or the last message arrived; pings do not count. */
+  long lastUsedNanos() {
+    return usedNanos;
+  }
+
+  synchronized @Nullable ClusterId clusterId() {
+    return hello == null ? null : WireBytes.clusterId(hello.getClusterId());
   }
 
   /** Whether this stream is at least as new as that Hello, which is of the same run. */
@@ -68,7 +105,8 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
   private void onHello(ExchangeRequest frame) {
     BadPeerMessage.unless(frame.hasHello(), "the first message is not a Hello");
     Hello theirs = frame.getHello();
-    NodeId peer = MessageReader.node(theirs.getSender(), "sender");
+    Remote sender = Remote.of(theirs);
+    NodeId peer = sender.node();
     if (!links.isOpen()) {
       end(Status.UNAVAILABLE.withDescription("starting or stopping"));
       return;
@@ -76,19 +114,34 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     synchronized (this) {
       hello = theirs;
     }
-    String refusal = links.accept(this, theirs);
+    remote = sender;
+    pingedNanos = context.loop().nowNanos();
+    usedNanos = pingedNanos;
+    String refusal = links.accept(this, theirs, sender);
     if (refusal != null) {
       links.warn("refused node " + peer, refusal);
       end(Status.FAILED_PRECONDITION.withDescription(refusal));
       return;
     }
     whenMembers.run();
-    reader = new MessageReader(peer, links.self());
-    respond(
-        ExchangeResponse.newBuilder()
-            .setHello(links.handshake().hello(peer, theirs.getLinkNumber()))
-            .build());
-    links.opened(peer);
+    reader = new MessageReader(peer, context.settings().self());
+    greet(context.handshake().hello(peer, theirs.getLinkNumber()));
+    links.opened(sender, theirs);
+  }
+
+  private synchronized void greet(Hello own) {
+    respond(ExchangeResponse.newBuilder().setHello(own).build());
+    greeted = true;
+    notifyIfRemoved();
+  }
+
+  /** Tells the peer about its committed removal, once. */
+  synchronized void notifyIfRemoved() {
+    long index = context.members().removedAt(remote().node());
+    if (greeted && index > notifiedRemoval) {
+      notifiedRemoval = index;
+      respond(ExchangeResponse.newBuilder().setRemoved(Removed.newBuilder().setIndex(index)).build());
+    }
   }
 
   private void onFrame(ExchangeRequest frame, MessageReader from) {
@@ -108,20 +161,24 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
       case SNAPSHOT_WANTED ->
           deliver(
               MessageReader.snapshotWanted(frame.getSnapshotWanted()), frame.getSerializedSize());
-      case PING ->
-          respond(
-              ExchangeResponse.newBuilder()
-                  .setPong(Pong.newBuilder().setNumber(frame.getPing().getNumber()))
-                  .build());
+      case PING -> onPing(frame.getPing());
       case CLUSTER_ID_KNOWN -> onClusterId(frame.getClusterIdKnown());
       case HELLO -> throw new BadPeerMessage("a second Hello on one stream");
       case FRAME_NOT_SET -> throw new BadPeerMessage("a frame of an unknown kind");
     }
   }
 
+  private void onPing(Ping ping) {
+    remote = remote().withIncarnation(ping.getIncarnation());
+    pingedNanos = context.loop().nowNanos();
+    Pong.Builder pong =
+        Pong.newBuilder().setNumber(ping.getNumber()).setIncarnation(context.handshake().incarnation());
+    respond(ExchangeResponse.newBuilder().setPong(pong).build());
+  }
+
   private void onClusterId(ClusterIdKnown known) {
     String refusal =
-        links
+        context
             .handshake()
             .clusterRefusal(sender().value(), WireBytes.clusterId(known.getClusterId()));
     if (refusal != null) {
@@ -134,6 +191,8 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     Transport.Receiver receiver = links.receiver();
     if (receiver != null) {
       receiver.received(sender(), message, sizeBytes);
+      usedNanos = context.loop().nowNanos();
+      hasDelivered = true;
     }
   }
 
@@ -154,7 +213,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     if (theirs == null) {
       return;
     }
-    String refusal = links.handshake().levelRefusal(theirs);
+    String refusal = context.handshake().levelRefusal(theirs);
     if (refusal != null) {
       links.warn("refused node " + theirs.getSender(), refusal);
       end(Status.FAILED_PRECONDITION.withDescription(refusal));
@@ -163,6 +222,12 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
 
   void superseded() {
     end(Status.ABORTED.withDescription("superseded by a newer stream"));
+  }
+
+  void evicted() {
+    String sentence = "more than " + PeerSettings.MAX_GUESTS + " unlisted nodes are connected";
+    links.warn("closed the stream of an unlisted node", sentence);
+    end(Status.FAILED_PRECONDITION.withDescription(sentence));
   }
 
   void stopping() {
@@ -213,11 +278,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
   }
 
   private NodeId sender() {
-    Hello theirs = hello;
-    if (theirs == null) {
-      throw new IllegalStateException("before the Hello");
-    }
-    return new NodeId(theirs.getSender());
+    return remote().node();
   }
 
   private String peerName() {

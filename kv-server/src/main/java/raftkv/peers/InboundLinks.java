@@ -3,10 +3,13 @@ package raftkv.peers;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.ports.Transport;
 import raftkv.proto.raft.v1.ExchangeRequest;
 import raftkv.proto.raft.v1.ExchangeResponse;
@@ -16,13 +19,14 @@ import raftkv.raft.NodeId;
 
 /**
  * The streams that peers have opened to this node. Only the newest stream of each peer delivers
- * messages (safety rule 1.4).
+ * messages (safety rule 1.4). Nodes outside this node's membership, the guests, are heard too
+ * (safety rule 13.5); above {@link PeerSettings#MAX_GUESTS}, the quietest loses its stream.
  */
 final class InboundLinks {
-  private final PeerSettings settings;
+  private final LinkContext context;
+  private final KnownMembers members;
   private final Handshake handshake;
-  private final RateLimitedLog warnings;
-  private final Consumer<NodeId> peerHeard;
+  private final BiConsumer<Remote, Hello> peerHeard;
 
   /** Guarded by this: gRPC's thread opens and closes, the loop announces. */
   private final TreeMap<NodeId, InboundLink> current = new TreeMap<>();
@@ -35,14 +39,10 @@ final class InboundLinks {
    *
    * @param peerHeard called with each peer whose Hello was accepted
    */
-  InboundLinks(
-      PeerSettings settings,
-      Handshake handshake,
-      RateLimitedLog warnings,
-      Consumer<NodeId> peerHeard) {
-    this.settings = settings;
-    this.handshake = handshake;
-    this.warnings = warnings;
+  InboundLinks(LinkContext context, BiConsumer<Remote, Hello> peerHeard) {
+    this.context = context;
+    this.members = context.members();
+    this.handshake = context.handshake();
     this.peerHeard = peerHeard;
   }
 
@@ -59,14 +59,6 @@ final class InboundLinks {
     return receiver;
   }
 
-  Handshake handshake() {
-    return handshake;
-  }
-
-  NodeId self() {
-    return settings.self();
-  }
-
   /**
    * Handles a new stream. Its first message names the peer.
    *
@@ -74,7 +66,7 @@ final class InboundLinks {
    */
   StreamObserver<ExchangeRequest> open(
       StreamObserver<ExchangeResponse> responses, Runnable whenMembers) {
-    InboundLink link = new InboundLink(this, responses, whenMembers);
+    InboundLink link = new InboundLink(this, context, responses, whenMembers);
     // With a cancel handler, sending to a peer that has just closed the stream does not throw.
     ((ServerCallStreamObserver<ExchangeResponse>) responses).setOnCancelHandler(link::gone);
     return link;
@@ -85,12 +77,15 @@ final class InboundLinks {
    *
    * @return the reason for a refusal, or null
    */
-  @Nullable String accept(InboundLink link, Hello hello) {
-    NodeId peer = new NodeId(hello.getSender());
+  @Nullable String accept(InboundLink link, Hello hello, Remote sender) {
+    NodeId peer = sender.node();
     InboundLink before;
     synchronized (this) {
       // Under the lock: a stream is either checked against the new level here, or by checkLevels.
       String refusal = handshake.refusal(hello, null);
+      if (refusal == null) {
+        refusal = rivalRefusal(sender);
+      }
       if (refusal != null) {
         return refusal;
       }
@@ -103,16 +98,82 @@ final class InboundLinks {
     if (before != null) {
       before.superseded();
     }
+    limitGuests();
     String warning = handshake.warning(hello);
     if (warning != null) {
-      warnings.warn("times of node " + peer, warning);
+      warn("times of node " + peer, warning);
     }
     return null;
   }
 
+  /**
+   * Why a process may not use its id, or null: one with a stronger claim is running (safety rule
+   * 13.8). A stream that has gone silent protects nothing, so a wiped node soon takes its place.
+   */
+  @Nullable String rivalRefusal(Remote process) {
+    Remote holder = runningAs(process.node());
+    if (holder == null || !members.outranks(holder, process)) {
+      return null;
+    }
+    NodeAddress address = holder.address();
+    return "another process is running as node %s%s: each node needs an id of its own"
+        .formatted(process.node(), address == null ? "" : " at " + address);
+  }
+
+  /** The process whose stream is open under that id and has not gone silent, or null. */
+  @Nullable Remote runningAs(NodeId peer) {
+    InboundLink link = find(peer);
+    return link != null && link.isAlive() ? link.remote() : null;
+  }
+
+  /** Whether the latest messages under that process's id came from it. */
+  boolean hasDeliveredFrom(Remote process) {
+    InboundLink link = find(process.node());
+    return link != null && link.hasDelivered() && link.remote().run() == process.run();
+  }
+
+  /** The cluster id in the Hello of the peer's stream, or null. */
+  @Nullable ClusterId clusterIdOf(NodeId peer) {
+    InboundLink link = find(peer);
+    return link == null ? null : link.clusterId();
+  }
+
+  private void limitGuests() {
+    List<InboundLink> guests = links();
+    guests.removeIf(link -> members.isMember(link.remote().node()));
+    if (guests.size() > PeerSettings.MAX_GUESTS) {
+      Collections.min(guests, Comparator.comparingLong(InboundLink::lastUsedNanos)).evicted();
+    }
+  }
+
   /** Called when both sides have sent their Hello. */
-  void opened(NodeId peer) {
-    peerHeard.accept(peer);
+  void opened(Remote sender, Hello hello) {
+    peerHeard.accept(sender, hello);
+    Transport.Receiver target = receiver;
+    ClusterId shown = WireBytes.clusterId(hello.getClusterId());
+    if (target != null && shown != null && members.isBlank() && !members.isMember(sender.node())) {
+      target.formedClusterSeen(sender.node(), shown);
+    }
+  }
+
+  /** Why a call beside the stream is refused, or null. A guest must have an open stream. */
+  @Nullable String callRefusal(NodeId sender, int addressee, @Nullable ClusterId theirs) {
+    NodeId self = context.settings().self();
+    if (sender.equals(self) || (!members.isMember(sender) && find(sender) == null)) {
+      return "node " + sender + " is not a member";
+    }
+    if (addressee != self.value()) {
+      return "the call is for node " + addressee;
+    }
+    return handshake.clusterRefusal(sender.value(), theirs);
+  }
+
+  /** Like {@link #callRefusal}, for calls that a removed node may not make (safety rule 13.16). */
+  @Nullable String dataCallRefusal(NodeId sender, int addressee, @Nullable ClusterId theirs) {
+    long removedAt = members.removedAt(sender);
+    return removedAt > 0
+        ? "node " + sender + " was removed at index " + removedAt
+        : callRefusal(sender, addressee, theirs);
   }
 
   /**
@@ -131,7 +192,7 @@ final class InboundLinks {
   }
 
   void warn(String subject, String sentence) {
-    warnings.warn(subject, sentence);
+    context.warnings().warn(subject, sentence);
   }
 
   /** Sends the cluster id to every open stream, since it was not known at the Hello. */
@@ -148,12 +209,21 @@ final class InboundLinks {
     }
   }
 
+  /** Tells the connected nodes whose removal is committed (safety rule 13.10). */
+  void notifyRemoved() {
+    links().forEach(InboundLink::notifyIfRemoved);
+  }
+
   /** Ends all streams because the node stops. */
   void close() {
     receiver = null;
     for (InboundLink link : links()) {
       link.stopping();
     }
+  }
+
+  private synchronized @Nullable InboundLink find(NodeId peer) {
+    return current.get(peer);
   }
 
   private synchronized List<InboundLink> links() {

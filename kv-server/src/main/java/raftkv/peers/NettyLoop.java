@@ -21,9 +21,9 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
@@ -233,33 +233,19 @@ public final class NettyLoop implements AutoCloseable {
     return () -> channel(node, address, PeerSettings.Limits.DEFAULT, tls != null);
   }
 
-  /**
-   * Makes the channels of a link. While TLS is optional, each attempt after a failure goes the
-   * other way, because the member may use TLS or not.
-   *
-   * @param isConnected whether the link is up; then all channels go the same way
-   */
-  Supplier<ManagedChannel> channelsTo(
-      NodeId node, NodeAddress address, PeerSettings.Limits limits, BooleanSupplier isConnected) {
-    boolean isOptional = tls != null && tls.isOptional();
-    return new Supplier<>() {
-      /** The first attempt uses TLS if this node has it. */
-      private boolean secured = tls != null && !isOptional;
-
-      @Override
-      public ManagedChannel get() {
-        secured ^= isOptional && !isConnected.getAsBoolean();
-        return channel(node, address, limits, secured);
-      }
-    };
+  /** Whether to dial with TLS, for each attempt in turn: both ways while TLS is optional. */
+  List<Boolean> tlsModes() {
+    return tls != null && tls.isOptional() ? List.of(true, false) : List.of(tls != null);
   }
 
   /**
    * A channel to a node. Connects when it is first used, and never retries by itself. With TLS, the
    * other side has to prove that it is this node.
+   *
+   * @param node null for any node of the cluster
    */
-  private ManagedChannel channel(
-      NodeId node, NodeAddress address, PeerSettings.Limits limits, boolean secured) {
+  ManagedChannel channel(
+      @Nullable NodeId node, NodeAddress address, PeerSettings.Limits limits, boolean secured) {
     NettyChannelBuilder builder = NodeResolver.channelTo(address, NettyChannelBuilder::forTarget);
     return (tls == null || !secured ? builder.usePlaintext() : builder.sslContext(tls.to(node)))
         .eventLoopGroup(group)

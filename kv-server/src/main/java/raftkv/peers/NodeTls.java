@@ -16,10 +16,12 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
@@ -64,7 +66,7 @@ final class NodeTls implements AutoCloseable {
    * their settings, so that a link that is made again needs only a short handshake.
    */
   private record Used(
-      NodeCertificate own, SslContext incoming, ConcurrentHashMap<NodeId, SslContext> outgoing) {}
+      NodeCertificate own, SslContext incoming, ConcurrentHashMap<Optional<NodeId>, SslContext> outgoing) {}
 
   private Used used(NodeCertificate own) {
     return new Used(
@@ -93,16 +95,16 @@ final class NodeTls implements AutoCloseable {
     }
   }
 
-  /** For a connection to that member, which has to prove that it is this one. */
-  SslContext to(NodeId member) {
+  /** For a connection to that node, which has to prove its id; null for any node. */
+  SslContext to(@Nullable NodeId member) {
     Used now = used;
     return now.outgoing()
         .computeIfAbsent(
-            member,
+            Optional.ofNullable(member),
             id ->
                 context(
                     SslContextBuilder.forClient().keyManager(now.own().keys()),
-                    now.own().node(id)));
+                    now.own().node(member)));
   }
 
   /** Whether connections without TLS are accepted too. */

@@ -5,10 +5,11 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import java.util.function.Supplier;
+import java.util.Objects;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.ports.EventLoop;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Transport;
@@ -17,6 +18,7 @@ import raftkv.proto.raft.v1.ExchangeRequest;
 import raftkv.proto.raft.v1.ExchangeResponse;
 import raftkv.proto.raft.v1.Hello;
 import raftkv.proto.raft.v1.Ping;
+import raftkv.proto.raft.v1.Pong;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 
@@ -31,17 +33,22 @@ import raftkv.raft.NodeId;
  *      +------ refused, no answer, closed ------+------- closed --------+--> linkLost, once
  * </pre>
  *
- * <p>Each attempt has its own channel: that resolves the host name again, has no backoff, and drops
+ * <p>The {@link Dialer} chooses the address of each attempt. Each has its own channel: that resolves the host name again, has no backoff, and drops
  * the queued messages when it ends (safety rule 1.4).
  */
 final class PeerLink {
   private static final Logger LOG = LogManager.getLogger(PeerLink.class);
   private static final int QUICK_ATTEMPTS = 40;
 
+  /** Enough failures to have tried every address, with and without TLS. */
+  private static final int ATTEMPTS_BEFORE_WARNING = 6;
+
   private final NodeId peer;
   private final EventLoop loop;
   private final Handshake handshake;
-  private final Supplier<ManagedChannel> channels;
+  private final KnownMembers members;
+  private final Dialer dialer;
+  private final InboundLinks inbound;
   private final PeerSettings.Limits limits;
   private final Transport.Receiver receiver;
   private final RateLimitedLog warnings;
@@ -60,21 +67,35 @@ final class PeerLink {
   /** The Hello of the connected peer, or null. */
   private @Nullable Hello hello;
 
+  /** The connected process, or null. */
+  private @Nullable Remote remote;
+
+  private @Nullable NodeAddress preferred;
+
   PeerLink(
       NodeId peer,
-      EventLoop loop,
-      Handshake handshake,
-      Supplier<ManagedChannel> channels,
-      PeerSettings.Limits limits,
-      Transport.Receiver receiver,
-      RateLimitedLog warnings) {
+      LinkContext context,
+      Dialer dialer,
+      InboundLinks inbound,
+      Transport.Receiver receiver) {
     this.peer = peer;
-    this.loop = loop;
-    this.handshake = handshake;
-    this.channels = channels;
-    this.limits = limits;
+    this.loop = context.loop();
+    this.handshake = context.handshake();
+    this.members = context.members();
+    this.dialer = dialer;
+    this.inbound = inbound;
+    this.limits = context.settings().limits();
     this.receiver = receiver;
-    this.warnings = warnings;
+    this.warnings = context.warnings();
+  }
+
+  NodeId peer() {
+    return peer;
+  }
+
+  /** The connected process and the address at which it was dialled; null if there is no link. */
+  @Nullable Remote remote() {
+    return remote;
   }
 
   String state() {
@@ -95,16 +116,34 @@ final class PeerLink {
     onDrop = task;
   }
 
+  /**
+   * Sets the address in the membership, and starts to dial. An attempt in progress is abandoned if
+   * that address has changed; an established link stays.
+   */
+  void prefer(@Nullable NodeAddress recorded) {
+    boolean hasMoved = !Objects.equals(recorded, preferred);
+    preferred = recorded;
+    if (!closed && !isConnected() && (hasMoved || linkNumber == 0)) {
+      drop(state);
+      dialer.rewind();
+      dialAtOnce();
+    }
+  }
+
   /** Opens a stream with a new number, unless there is one. */
-  void dial() {
+  private void dial() {
     if (closed || call != null) {
+      return;
+    }
+    if (!dialer.advance()) {
+      fail("no known address");
       return;
     }
     long number = ++linkNumber;
     if (number == 1) {
       state = "dialling";
     }
-    ManagedChannel fresh = channels.get();
+    ManagedChannel fresh = dialer.channel();
     ClientCall<ExchangeRequest, ExchangeResponse> dialled =
         fresh.newCall(
             PeerMethods.EXCHANGE, CallOptions.DEFAULT.withOnReadyThreshold(limits.queuedBytes()));
@@ -117,13 +156,28 @@ final class PeerLink {
     setTimer(() -> fail("no answer"), 2 * limits.connectNanos());
   }
 
-  /** Called when the peer has connected to this node: dials without waiting any longer. */
-  void peerHeard() {
-    if (call == null) {
-      failures = 0;
-      cancelTimer();
-      dial();
+  /**
+   * Called when a process has connected under the peer's id. Dials without waiting any longer, or
+   * gives up a process with a weaker claim: both directions must lead to the same one.
+   */
+  void peerHeard(Remote sender) {
+    Remote reached = remote;
+    if (reached != null && members.outranks(sender, reached)) {
+      redial("superseded");
+    } else if (call == null) {
+      dialAtOnce();
     }
+  }
+
+  private void dialAtOnce() {
+    failures = 0;
+    cancelTimer();
+    dial();
+  }
+
+  /** Ends the link, and starts over with the preferred address. */
+  void redial(String reason) {
+    fail(reason);
   }
 
   /** Sends a message. Drops it if there is no link or its queue is full. */
@@ -155,6 +209,12 @@ final class PeerLink {
     }
   }
 
+  /** Closes the link for good while the node keeps running. */
+  void retire() {
+    fail("no longer needed");
+    close();
+  }
+
   /** Closes the link for good. */
   void close() {
     closed = true;
@@ -164,8 +224,9 @@ final class PeerLink {
 
   private void onFrame(ExchangeResponse frame) {
     switch (frame.getFrameCase()) {
-      case HELLO -> onHello(frame);
-      case PONG -> pingsAnswered = Math.max(pingsAnswered, frame.getPong().getNumber());
+      case HELLO -> onHello(frame.getHello());
+      case PONG -> onPong(frame.getPong());
+      case REMOVED -> onRemoved(frame.getRemoved().getIndex());
       case CLUSTER_ID_KNOWN -> {
         String refusal =
             handshake.clusterRefusal(
@@ -180,26 +241,46 @@ final class PeerLink {
     }
   }
 
-  private void onHello(ExchangeResponse frame) {
+  private void onPong(Pong pong) {
+    pingsAnswered = Math.max(pingsAnswered, pong.getNumber());
+    remote = remote == null ? null : remote.withIncarnation(pong.getIncarnation());
+  }
+
+  private void onRemoved(long index) {
+    BadPeerMessage.unless(isConnected() && index > 0, "an invalid notice of removal");
+    receiver.removedAt(peer, index);
+  }
+
+  private void onHello(Hello theirs) {
+    Remote reached = Remote.of(theirs).at(dialer.address());
     String refusal =
-        isConnected() ? "a second Hello on one stream" : handshake.refusal(frame.getHello(), peer);
+        isConnected() ? "a second Hello on one stream" : handshake.refusal(theirs, peer);
+    if (refusal == null) {
+      refusal = inbound.rivalRefusal(reached);
+    }
     if (refusal != null) {
       refuse(refusal);
       return;
     }
-    String warning = handshake.warning(frame.getHello());
-    if (warning != null) {
-      warnings.warn("times of node " + peer, warning);
-    }
+    warnIfPresent("times of node " + peer, handshake.warning(theirs));
+    warnIfPresent("not a member", handshake.unlistedWarning(theirs));
     state = Transport.CONNECTED;
-    hello = frame.getHello();
+    hello = theirs;
+    remote = reached;
+    dialer.rewind();
     failures = 0;
     pingsSent = 0;
     pingsAnswered = 0;
     LOG.info(
-        "connected to node {} version={} link={}", peer, frame.getHello().getVersion(), linkNumber);
+        "connected to node {} version={} link={}", peer, theirs.getVersion(), linkNumber);
     setTimer(this::ping, limits.pingNanos());
     receiver.linkEstablished(peer);
+  }
+
+  private void warnIfPresent(String subject, @Nullable String warning) {
+    if (warning != null) {
+      warnings.warn(subject, warning);
+    }
   }
 
   private void refuse(String sentence) {
@@ -220,8 +301,8 @@ final class PeerLink {
       fail("silent");
       return;
     }
-    current.sendMessage(
-        ExchangeRequest.newBuilder().setPing(Ping.newBuilder().setNumber(++pingsSent)).build());
+    Ping.Builder ping = Ping.newBuilder().setNumber(++pingsSent).setIncarnation(handshake.incarnation());
+    current.sendMessage(ExchangeRequest.newBuilder().setPing(ping).build());
     setTimer(this::ping, limits.pingNanos());
   }
 
@@ -245,6 +326,11 @@ final class PeerLink {
     if (wasConnected) {
       LOG.info("connection to node {} lost: {} link={}", peer, reason, linkNumber);
       receiver.linkLost(peer);
+    } else if (failures >= ATTEMPTS_BEFORE_WARNING && inbound.runningAs(peer) != null) {
+      warnings.warn(
+          "cannot reach node " + peer,
+          "it connects to this node, but dialling it fails (%s): check its --advertise and --listen"
+              .formatted(reason));
     }
   }
 
@@ -254,6 +340,7 @@ final class PeerLink {
     call = null;
     channel = null;
     hello = null;
+    remote = null;
     state = reason;
     onDrop.run();
     if (old != null) {

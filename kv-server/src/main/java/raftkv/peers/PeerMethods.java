@@ -56,6 +56,9 @@ final class PeerMethods {
           .addMethod(FORWARD)
           .addMethod(INSTALL_SNAPSHOT)
           .addMethod(FETCH_LOG)
+          .addMethod(RaftPeerGrpc.getProbeMethod())
+          .addMethod(RaftPeerGrpc.getJoinMethod())
+          .addMethod(RaftPeerGrpc.getForwardMemberMethod())
           .build();
 
   private PeerMethods() {}

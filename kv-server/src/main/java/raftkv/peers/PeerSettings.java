@@ -1,6 +1,7 @@
 package raftkv.peers;
 
 import java.util.Collections;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import raftkv.address.NodeAddress;
@@ -11,10 +12,12 @@ import raftkv.raft.NodeId;
  * The settings of a node's links. Times are in nanoseconds, sizes in bytes.
  *
  * @param self this node
- * @param peers the addresses of the other members
+ * @param addresses the addresses in the options, including the one that this node advertises
+ * @param founders the nodes to link with until the log has a membership; empty for a joiner
  * @param run a random number that identifies this process
  * @param version of this program, which peers log
  * @param newestLevel the newest level of the replicated state that this program knows
+ * @param heapBytes the maximum heap, which a leader checks before it adds this node
  * @param electionTimeoutMinNanos sent to peers, which warn if theirs differs
  * @param electionTimeoutMaxNanos likewise
  * @param heartbeatNanos likewise
@@ -22,19 +25,28 @@ import raftkv.raft.NodeId;
  */
 public record PeerSettings(
     NodeId self,
-    SortedMap<NodeId, NodeAddress> peers,
+    SortedMap<NodeId, NodeAddress> addresses,
+    List<NodeId> founders,
     long run,
     String version,
     int newestLevel,
+    long heapBytes,
     long electionTimeoutMinNanos,
     long electionTimeoutMaxNanos,
     long heartbeatNanos,
     Limits limits) {
 
-  /** Copies the map. */
+  /** The most streams that are open from nodes outside the membership. */
+  static final int MAX_GUESTS = 16;
+
+  /** A link to a node outside the membership is closed after this many ping intervals unused. */
+  static final int IDLE_PINGS = 15;
+
+  /** Copies the collections. */
   public PeerSettings {
-    peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
-    Check.that(!peers.containsKey(self), "a node is not its own peer");
+    addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
+    founders = founders.stream().sorted().toList();
+    Check.that(addresses.containsKey(self), "a node has an address");
   }
 
   /**

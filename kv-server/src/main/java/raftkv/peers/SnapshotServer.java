@@ -12,12 +12,10 @@ import raftkv.raft.NodeId;
 /** Receives snapshots from peers, on gRPC's thread. */
 final class SnapshotServer {
   private final PeerSettings settings;
-  private final Handshake handshake;
   private final InboundLinks links;
 
-  SnapshotServer(PeerSettings settings, Handshake handshake, InboundLinks links) {
+  SnapshotServer(PeerSettings settings, InboundLinks links) {
     this.settings = settings;
-    this.handshake = handshake;
     this.links = links;
   }
 
@@ -48,6 +46,6 @@ final class SnapshotServer {
 
   /** Why an offer is refused, or null. */
   @Nullable String refusal(SnapshotCodec.Route route, ClusterId clusterId) {
-    return handshake.callRefusal(route.sender(), route.receiver().value(), clusterId);
+    return links.callRefusal(route.sender(), route.receiver().value(), clusterId);
   }
 }

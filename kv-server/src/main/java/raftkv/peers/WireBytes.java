@@ -70,6 +70,14 @@ final class WireBytes {
     return new ClusterId(id[0], id[1]);
   }
 
+  static Incarnation incarnation(ByteString string) {
+    if (string.isEmpty()) {
+      return Incarnation.NONE;
+    }
+    long[] id = id(string, "incarnation");
+    return new Incarnation(id[0], id[1]);
+  }
+
   /** Gets the array of a {@link ByteString}, if there is only one. */
   private static final class Capture extends ByteOutput {
     private @Nullable Bytes whole;

@@ -9,6 +9,7 @@
  *     ForwardClient == Forward: clients' writes =====>   ForwardServer
  *     SnapshotClient == InstallSnapshot, on its own ==>  SnapshotServer
  *     FetchLogClient -- FetchLog: lost entries ------->  FetchLogServer
+ *     MemberClient -- Probe, Join, ForwardMember ---->  MemberServer
  *     InboundLinks &lt;=== Exchange: B's messages ======  PeerLink(A)
  * </pre>
  *
@@ -17,6 +18,9 @@
  * Invariants: a message is delivered only if it came on its sender's newest stream, after a valid
  * Hello (safety rules 1.4, 5.5); the queue of a link is bounded, and new messages are dropped when
  * it is full; everything that peers send is checked here, before the node sees it.
+ *
+ * <p>The links follow the membership: {@code KnownMembers} says who is a member, {@code
+ * AddressBook} where to find it, and {@code OutboundLinks} opens and closes the links.
  *
  * <p>With TLS ({@code NodeTls}), a peer that is dialled proves its id by its certificate, and
  * {@code SenderCheck} compares the sender in each message with the certificate of its connection.

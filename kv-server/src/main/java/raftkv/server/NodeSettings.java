@@ -1,12 +1,13 @@
 package raftkv.server;
 
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.api.Endpoints;
+import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
@@ -36,12 +37,10 @@ final class NodeSettings {
   }
 
   static RaftConfig raftConfig(ServerConfig config) {
-    List<NodeId> members = new ArrayList<>(config.peers().keySet());
-    members.add(config.self());
     RaftConfig defaults =
         RaftConfig.of(
             config.self(),
-            members,
+            List.copyOf(config.founders()),
             new EntryCodec(),
             ClusterSettings.limitsOfNewCluster(config.sessions()).encode());
     // The cache can grow to four times this size: a sixteenth of the heap.
@@ -64,17 +63,30 @@ final class NodeSettings {
     Long logBytes = config.snapshots().logBytes();
     return NodeConfig.of(raftConfig(config))
         .withLog(LogPolicy.DEFAULT.withRetainedBytes(config.snapshots().retainedLogBytes()))
+        .withJoin(joinSettings(config.joining()))
         .withUpgradeDelay(config.upgradeDelaySeconds() * 1_000L * MILLISECOND)
         .withSnapshots(logBytes == null ? fitting : fitting.withLogBytes(logBytes));
   }
 
+  private static JoinSettings joinSettings(ServerConfig.Joining joining) {
+    return new JoinSettings(
+        joining.contacts().stream().map(NodeAddress::toString).toList(),
+        joining.address().toString(),
+        joining.replace(),
+        joining.replica());
+  }
+
   static PeerSettings peerSettings(ServerConfig config, String version, int newestLevel, long run) {
+    SortedMap<NodeId, NodeAddress> addresses = new TreeMap<>(config.peers());
+    addresses.put(config.self(), config.joining().address());
     return new PeerSettings(
         config.self(),
-        config.peers(),
+        addresses,
+        List.copyOf(config.founders()),
         run,
         version,
         newestLevel,
+        Runtime.getRuntime().maxMemory(),
         config.times().electionTimeoutMinMs() * MILLISECOND,
         config.times().electionTimeoutMaxMs() * MILLISECOND,
         config.times().heartbeatMs() * MILLISECOND,

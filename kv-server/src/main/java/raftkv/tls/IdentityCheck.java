@@ -19,17 +19,19 @@ import raftkv.raft.NodeId;
 public class IdentityCheck extends X509ExtendedTrustManager {
   private final X509TrustManager authority;
   private final String cluster;
+  private final boolean onlyNodes;
   private final @Nullable NodeId expected;
 
-  IdentityCheck(X509TrustManager authority, String cluster, @Nullable NodeId expected) {
+  IdentityCheck(X509TrustManager authority, String cluster, boolean onlyNodes, @Nullable NodeId expected) {
     this.authority = authority;
     this.cluster = cluster;
+    this.onlyNodes = onlyNodes;
     this.expected = expected;
   }
 
   /** Copies a check, for subclasses that adapt it to a TLS library. */
   protected IdentityCheck(IdentityCheck original) {
-    this(original.authority, original.cluster, original.expected);
+    this(original.authority, original.cluster, original.onlyNodes, original.expected);
   }
 
   /**
@@ -67,6 +69,9 @@ public class IdentityCheck extends X509ExtendedTrustManager {
     }
     if (expected != null && !who.isNode(expected)) {
       throw new CertificateException(who + " answered where node " + expected + " was expected");
+    }
+    if (onlyNodes && who.role() != Identity.Role.NODE) {
+      throw new CertificateException(who + " answered where a node was expected");
     }
   }
 

@@ -14,6 +14,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
 import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
@@ -38,12 +39,12 @@ public record NodeCertificate(
 
   /** Accepts everybody of this cluster who calls this node. */
   public IdentityCheck callers() {
-    return new IdentityCheck(authority(), identity.cluster(), null);
+    return new IdentityCheck(authority(), identity.cluster(), false, null);
   }
 
-  /** Accepts only that node of this cluster, whatever its address is. */
-  public IdentityCheck node(NodeId expected) {
-    return new IdentityCheck(authority(), identity.cluster(), expected);
+  /** Accepts only that node of this cluster, whatever its address is; null for any node. */
+  public IdentityCheck node(@Nullable NodeId expected) {
+    return new IdentityCheck(authority(), identity.cluster(), true, expected);
   }
 
   /** For Java's own servers: shows this certificate, and accepts those of its cluster. */

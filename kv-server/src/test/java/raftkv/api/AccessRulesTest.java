@@ -18,7 +18,10 @@ final class AccessRulesTest {
           "raft.v1.RaftPeer/Exchange",
           "raft.v1.RaftPeer/Forward",
           "raft.v1.RaftPeer/InstallSnapshot",
-          "raft.v1.RaftPeer/FetchLog");
+          "raft.v1.RaftPeer/FetchLog",
+          "raft.v1.RaftPeer/Probe",
+          "raft.v1.RaftPeer/Join",
+          "raft.v1.RaftPeer/ForwardMember");
 
   private static final Set<String> OF_OPERATORS =
       Set.of(

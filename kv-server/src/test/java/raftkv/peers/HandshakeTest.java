@@ -20,9 +20,9 @@ class HandshakeTest {
   private static final NodeId TWO = new NodeId(2);
 
   private final Handshake one =
-      new Handshake(TestLink.settings(1, 11, Map.of(2, 9002, 3, 9003)), RED);
+      handshake(TestLink.settings(1, 11, Map.of(2, 9002, 3, 9003)), RED);
   private final Handshake two =
-      new Handshake(TestLink.settings(2, 22, Map.of(1, 9001, 3, 9003)), RED);
+      handshake(TestLink.settings(2, 22, Map.of(1, 9001, 3, 9003)), RED);
 
   static Stream<Arguments> differences() {
     return Stream.of(
@@ -60,7 +60,7 @@ class HandshakeTest {
 
   private static Handshake program(int self, int newestLevel) {
     int peer = 3 - self;
-    return new Handshake(
+    return handshake(
         TestLink.settings(
             self, self, Map.of(peer, 9000 + peer), PeerSettings.Limits.DEFAULT, newestLevel),
         RED);
@@ -139,6 +139,10 @@ class HandshakeTest {
     assertThat(one.warning(hello))
         .contains("election timeout 150-900 ms there, 150-300 ms here")
         .contains("heartbeat 70 ms there, 50 ms here");
+  }
+
+  private static Handshake handshake(PeerSettings settings, ClusterId clusterId) {
+    return new Handshake(settings, new KnownMembers(settings.founders()), clusterId);
   }
 
   private static Arguments different(String part, Consumer<Hello.Builder> change) {

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
@@ -35,6 +36,7 @@ import raftkv.server.runtime.ExecutorEventLoop;
 /** The transport of one node on loopback sockets. Puts everything that it receives into a queue. */
 final class TestLink implements AutoCloseable, Transport.Receiver {
   static final long PATIENCE_SECONDS = 20;
+  static final long HEAP_BYTES = 1 << 30;
 
   final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   final BlockingQueue<PeerMessage> messages = new LinkedBlockingQueue<>();
@@ -89,12 +91,15 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
       int newestLevel) {
     TreeMap<NodeId, NodeAddress> peers = new TreeMap<>();
     peerPorts.forEach((id, port) -> peers.put(new NodeId(id), new NodeAddress("127.0.0.1", port)));
+    peers.put(new NodeId(self), new NodeAddress("127.0.0.1", 1));
     return new PeerSettings(
         new NodeId(self),
         peers,
+        List.copyOf(peers.keySet()),
         run,
         "test",
         newestLevel,
+        HEAP_BYTES,
         150_000_000,
         300_000_000,
         50_000_000,

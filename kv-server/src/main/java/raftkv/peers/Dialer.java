@@ -1,0 +1,58 @@
+package raftkv.peers;
+
+import io.grpc.ManagedChannel;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
+import raftkv.raft.Check;
+import raftkv.raft.NodeId;
+
+/**
+ * Opens the channels to one peer. Successive attempts go through its addresses; while TLS is
+ * optional, each is tried with and without it, because the peer may use either. Owned by the loop.
+ */
+final class Dialer {
+  private final NodeId peer;
+  private final NettyLoop netty;
+  private final AddressBook addresses;
+  private final PeerSettings.Limits limits;
+  private int attempts;
+  private @Nullable NodeAddress address;
+  private boolean secured;
+
+  Dialer(NodeId peer, NettyLoop netty, AddressBook addresses, PeerSettings.Limits limits) {
+    this.peer = peer;
+    this.netty = netty;
+    this.addresses = addresses;
+    this.limits = limits;
+  }
+
+  /** Selects the route of the next attempt. Returns false if no address is known. */
+  boolean advance() {
+    List<NodeAddress> candidates = addresses.candidates(peer);
+    if (candidates.isEmpty()) {
+      return false;
+    }
+    List<Boolean> modes = netty.tlsModes();
+    int route = attempts % (candidates.size() * modes.size());
+    attempts = route + 1;
+    address = candidates.get(route / modes.size());
+    secured = modes.get(route % modes.size());
+    return true;
+  }
+
+  /** Makes the next attempt use the preferred address. */
+  void rewind() {
+    attempts = 0;
+  }
+
+  /** The address of the selected route. */
+  NodeAddress address() {
+    return Check.present(address, "a route is selected");
+  }
+
+  /** A new channel on the selected route. */
+  ManagedChannel channel() {
+    return netty.channel(peer, address(), limits, secured);
+  }
+}

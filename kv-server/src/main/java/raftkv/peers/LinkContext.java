@@ -1,0 +1,13 @@
+package raftkv.peers;
+
+import raftkv.ports.EventLoop;
+
+/** What the links and calls of one node share. */
+record LinkContext(
+    PeerSettings settings,
+    EventLoop loop,
+    NettyLoop netty,
+    KnownMembers members,
+    AddressBook addresses,
+    Handshake handshake,
+    RateLimitedLog warnings) {}
