@@ -45,7 +45,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   private final InboundControl inbound;
   private int clients;
 
-  /** Written before the server starts. */
+  /** Written on any thread. */
   private volatile int maxClients = Integer.MAX_VALUE;
 
   /**

@@ -218,7 +218,7 @@ public final class NettyLoop implements AutoCloseable {
     }
   }
 
-  /** Sets the highest number of connected clients. Called before the server starts. */
+  /** Sets the highest number of connected clients. Those that are connected stay. */
   public void limitClients(int max) {
     connections.limitClients(max);
   }

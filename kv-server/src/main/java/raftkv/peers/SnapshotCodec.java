@@ -2,6 +2,7 @@ package raftkv.peers;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateHash;
 import raftkv.proto.raft.v1.NamedMember;
@@ -9,8 +10,10 @@ import raftkv.proto.raft.v1.SnapshotOffer;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
 import raftkv.raft.LogPosition;
+import raftkv.raft.MalformedBody;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.raft.Roster;
 import raftkv.raft.SnapshotMeta;
 
 /** Encodes the offer of a snapshot, and decodes and checks offers from peers. */
@@ -40,6 +43,10 @@ final class SnapshotCodec {
               .setNode(named.node().value())
               .setIncarnation(WireBytes.ofIncarnation(named.incarnation()))
               .setByAdmission(named.byAdmission()));
+    }
+    Roster roster = file.meta().membership().roster();
+    if (roster != null) {
+      offer.setRoster(WireBytes.wrap(roster.encode()));
     }
     return offer.build();
   }
@@ -71,8 +78,16 @@ final class SnapshotCodec {
               member.getByAdmission()));
     }
     return new SnapshotFile(
-        new SnapshotMeta(last, new Membership(new ClusterId(cluster[0], cluster[1]), members)),
+        new SnapshotMeta(last, new Membership(new ClusterId(cluster[0], cluster[1]), members, roster(offer))),
         new StateHash(hash[0], hash[1]),
         offer.getSizeBytes());
+  }
+
+  private static @Nullable Roster roster(SnapshotOffer offer) {
+    try {
+      return offer.getRoster().isEmpty() ? null : Roster.decode(WireBytes.unwrap(offer.getRoster()));
+    } catch (MalformedBody malformed) {
+      throw new BadPeerMessage("roster: " + malformed.getMessage());
+    }
   }
 }

@@ -5,14 +5,18 @@ import java.lang.management.ManagementFactory;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.peers.NettyLoop;
+import raftkv.ports.EventLoop;
+import raftkv.raft.Membership;
+import raftkv.state.KvStateMachine;
 import raftkv.storage.values.ValueFiles;
 
 /**
  * Limits the number of client connections to the file descriptors that the node does not need
- * itself.
+ * itself. The limit follows the number of members.
  */
 final class ClientLimit {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
+  private static final long INTERVAL_NANOS = 1_000_000_000L;
 
   /**
    * Descriptors for files that are opened later, and for new connections that may be from members.
@@ -27,22 +31,44 @@ final class ClientLimit {
 
   private static final int FEW = 50;
 
-  private ClientLimit() {}
+  private final NettyLoop netty;
+
+  /** The descriptors that clients and peers share. */
+  private final int shared;
+
+  private ClientLimit(NettyLoop netty, int shared) {
+    this.netty = netty;
+    this.shared = shared;
+  }
 
   /** Sets the limit. Called just before the server listens, when the node's own files are open. */
-  static void set(ServerConfig config, NettyLoop netty, ValueFiles values) {
+  static void start(NodeHost host, int startupPeers, ValueFiles values) {
     int left = freeDescriptors();
     int valueFiles = Math.min(MAX_VALUE_FILES, left / 8);
     values.configure(values.fileBytes(), valueFiles);
-    if (left == Integer.MAX_VALUE) {
+    if (left != Integer.MAX_VALUE) {
+      ClientLimit limit = new ClientLimit(host.netty, left - valueFiles - RESERVED);
+      limit.reserveFor(startupPeers);
+      host.loop.execute(() -> limit.follow(host.loop, host.machine));
+    }
+  }
+
+  private void follow(EventLoop loop, KvStateMachine machine) {
+    Membership applied = machine.membership();
+    if (applied != null) {
+      reserveFor(applied.allMembers().size() - 1);
+    }
+    loop.schedule(() -> follow(loop, machine), INTERVAL_NANOS);
+  }
+
+  private void reserveFor(int peers) {
+    int clients = Math.max(1, shared - OF_A_PEER * peers);
+    if (clients == netty.connections().maxClients()) {
       return;
     }
-    int clients = Math.max(1, left - valueFiles - RESERVED - OF_A_PEER * config.peers().size());
     netty.limitClients(clients);
     if (clients < FEW) {
-      LOG.warn(
-          "at most {} clients can connect: the limit of open files is low" + " (ulimit -n)",
-          clients);
+      LOG.warn("at most {} clients can connect: the limit of open files is low (ulimit -n)", clients);
     }
   }
 

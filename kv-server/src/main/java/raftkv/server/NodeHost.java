@@ -146,7 +146,7 @@ final class NodeHost implements AutoCloseable {
    * @throws StartFailure if it cannot be used
    */
   void listen(ApiServer api) {
-    ClientLimit.set(config, netty, startup.directory().values());
+    ClientLimit.start(this, config.peers().size(), startup.directory().values());
     try {
       String host = NodeAddress.isWildcard(config.listen()) ? Addresses.LOOPBACK : config.listen();
       api.start(netty.channelTo(config.self(), new NodeAddress(host, config.port())));

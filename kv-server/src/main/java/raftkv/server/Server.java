@@ -185,6 +185,7 @@ public final class Server {
     whenLocked.run();
     LOG.info(StartupLog.configuration(config, dependencies.version()));
     warnIfOpen(config);
+    warnIfUnreachable(config.joining());
     DiskProbe.run(monitoring.disk);
     HealthFile health =
         new HealthFile(
@@ -241,7 +242,7 @@ public final class Server {
       machine.restore(image);
       LOG.info(StartupLog.snapshot(config, newest, machine.summary(), durable));
     }
-    ClusterSettings.check(machine, recovered.entries().controlEntries(), config);
+    ClusterSettings.check(machine, recovered.entries().controlEntries(), config, LOG::warn);
     return new Storage(recovered, durable, machine, found.stored());
   }
 
@@ -276,6 +277,16 @@ public final class Server {
     }
     if (!new NodeAddress(config.listen(), config.port()).isLoopback()) {
       LOG.warn("no authentication: everybody who can reach {} can read and write", config.listen());
+    }
+  }
+
+  private static void warnIfUnreachable(ServerConfig.Joining joining) {
+    if (joining.isRequested()
+        && joining.address().isLoopback()
+        && joining.contacts().stream().noneMatch(NodeAddress::isLoopback)) {
+      LOG.warn(
+          "members on other machines cannot reach this node at {}: set --listen or --advertise",
+          joining.address());
     }
   }
 

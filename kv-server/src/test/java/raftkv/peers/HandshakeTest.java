@@ -127,6 +127,38 @@ class HandshakeTest {
         .contains("node 1 is not a peer of node 1");
   }
 
+  /** Safety rule 13.5. */
+  @Test
+  void listsAreNotComparedOnceTheMembersMayHaveChanged() {
+    Handshake blank = program(1, 3);
+    Hello stranger =
+        program(2, 3).hello(new NodeId(1), 1).toBuilder().setSender(4).addMembers(4).build();
+
+    assertThat(blank.refusal(stranger, null)).contains("--peers must name the same members");
+    assertThat(blank.refusal(stranger.toBuilder().setMinProtocol(3).build(), null)).isNull();
+    assertThat(blank.refusal(stranger.toBuilder().setConfigurationIndex(9).build(), null)).isNull();
+    blank.requireLevel(3);
+    assertThat(blank.refusal(stranger, null)).isNull();
+  }
+
+  /** Released versions compare this list with their own, also after a rollback. */
+  @Test
+  void helloListsTheFoundersOfTheDataEvenWithoutPeers() {
+    KnownMembers members = new KnownMembers(List.of());
+    members.changed(Hosts.founded(1, 2, 3));
+    Handshake joined = new Handshake(TestLink.settings(2, 22, Map.of()), members, RED);
+
+    assertThat(joined.hello(new NodeId(1), 1).getMembersList()).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void blankNodeThatAFormedClusterDoesNotListIsAdvisedToJoin() {
+    Handshake four = handshake(TestLink.settings(4, 44, Map.of(1, 9001, 2, 9002)), RED);
+
+    assertThat(four.unlistedWarning(two.hello(new NodeId(4), 1))).endsWith("use --join");
+    assertThat(one.unlistedWarning(two.hello(new NodeId(1), 1))).isNull();
+  }
+
   @Test
   void differentTimeoutsAreOnlyAWarning() {
     Hello hello =

@@ -28,6 +28,7 @@ import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
+import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
@@ -49,11 +50,27 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
   volatile Consumer<Consumer<SnapshotAnswer>> onSnapshot =
       answer -> answer.accept(new SnapshotAnswer.Declined("not expected"));
 
+
+  /** The response to joins and membership requests. */
+  volatile Consumer<Consumer<Outcome<Bytes>>> onMemberRequest =
+      answer -> answer.accept(Outcome.of(Bytes.wrap(new byte[] {42})));
+
+  /** What has arrived about the membership; kept apart from the events of the links. */
+  final BlockingQueue<String> notices = new LinkedBlockingQueue<>();
+
   private final NettyLoop netty;
   private final Server server;
 
   TestLink(PeerSettings settings, int port, @Nullable ClusterId clusterId) {
-    netty = new NettyLoop("kv-" + settings.self() + "-loop");
+    this(settings, port, clusterId, null);
+  }
+
+  TestLink(
+      PeerSettings settings,
+      int port,
+      @Nullable ClusterId clusterId,
+      NettyLoop.@Nullable Security security) {
+    netty = new NettyLoop("kv-" + settings.self() + "-loop", security);
     loop = new ExecutorEventLoop(netty.executor(), (thread, failure) -> failures.add(failure));
     transport = new GrpcTransport(settings, loop, netty, clusterId, new Incarnation(7, 7));
     ServerBuilder<?> builder =
@@ -126,6 +143,17 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
     return result.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
   }
 
+  /** Makes a call on the loop, and waits for its answer. */
+  <T> T await(Consumer<Consumer<T>> call) throws Exception {
+    CompletableFuture<T> answer = new CompletableFuture<>();
+    loop.execute(() -> call.accept(answer::complete));
+    return answer.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+  }
+
+  @Nullable String nextNotice() throws InterruptedException {
+    return notices.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+  }
+
   void send(int to, PeerMessage message) {
     loop.execute(() -> transport.send(new NodeId(to), message));
   }
@@ -174,6 +202,28 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
   @Override
   public void logAsked(NodeId from, LogQuestion question, Consumer<LogPage> answer) {
     answer.accept(pages.apply(question));
+  }
+
+  @Override
+  public void joinRequested(NodeId from, Bytes request, Consumer<Outcome<Bytes>> answer) {
+    notices.add("join of " + from + ", " + request.length() + " bytes");
+    onMemberRequest.accept(answer);
+  }
+
+  @Override
+  public void memberRequested(NodeId from, Bytes request, Consumer<Outcome<Bytes>> answer) {
+    notices.add("request of " + from + ", " + request.length() + " bytes");
+    onMemberRequest.accept(answer);
+  }
+
+  @Override
+  public void removedAt(NodeId from, long index) {
+    notices.add("removed at " + index + ", says " + from);
+  }
+
+  @Override
+  public void formedClusterSeen(NodeId from, ClusterId clusterId) {
+    notices.add("formed cluster of " + from);
   }
 
   /** Closes everything at once, like a killed process. */
