@@ -19,7 +19,11 @@ final class AccessGuard implements ServerInterceptor {
   private final Errors errors;
   private final RefusalLog log;
 
-  AccessGuard(CallerIdentity.Lookup callers, Supplier<@Nullable Membership> committed, Errors errors, RefusalLog log) {
+  AccessGuard(
+      CallerIdentity.Lookup callers,
+      Supplier<@Nullable Membership> committed,
+      Errors errors,
+      RefusalLog log) {
     this.callers = callers;
     this.committed = committed;
     this.errors = errors;

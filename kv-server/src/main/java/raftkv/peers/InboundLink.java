@@ -46,7 +46,10 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
   private long notifiedRemoval;
 
   InboundLink(
-      InboundLinks links, LinkContext context, StreamObserver<ExchangeResponse> responses, Runnable whenMembers) {
+      InboundLinks links,
+      LinkContext context,
+      StreamObserver<ExchangeResponse> responses,
+      Runnable whenMembers) {
     this.links = links;
     this.context = context;
     this.responses = responses;
@@ -140,7 +143,8 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     long index = context.members().removedAt(remote().node());
     if (greeted && index > notifiedRemoval) {
       notifiedRemoval = index;
-      respond(ExchangeResponse.newBuilder().setRemoved(Removed.newBuilder().setIndex(index)).build());
+      respond(
+          ExchangeResponse.newBuilder().setRemoved(Removed.newBuilder().setIndex(index)).build());
     }
   }
 
@@ -172,7 +176,9 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     remote = remote().withIncarnation(ping.getIncarnation());
     pingedNanos = context.loop().nowNanos();
     Pong.Builder pong =
-        Pong.newBuilder().setNumber(ping.getNumber()).setIncarnation(context.handshake().incarnation());
+        Pong.newBuilder()
+            .setNumber(ping.getNumber())
+            .setIncarnation(context.handshake().incarnation());
     respond(ExchangeResponse.newBuilder().setPong(pong).build());
   }
 

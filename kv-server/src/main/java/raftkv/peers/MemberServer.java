@@ -48,7 +48,9 @@ final class MemberServer {
         answer,
         receiver ->
             receiver.joinRequested(
-                MessageReader.node(request.getSender(), "sender"), body(request.getBody()), answer));
+                MessageReader.node(request.getSender(), "sender"),
+                body(request.getBody()),
+                answer));
   }
 
   void forward(ForwardMemberRequest request, StreamObserver<ForwardMemberResponse> responses) {

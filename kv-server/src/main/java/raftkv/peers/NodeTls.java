@@ -66,7 +66,9 @@ final class NodeTls implements AutoCloseable {
    * their settings, so that a link that is made again needs only a short handshake.
    */
   private record Used(
-      NodeCertificate own, SslContext incoming, ConcurrentHashMap<Optional<NodeId>, SslContext> outgoing) {}
+      NodeCertificate own,
+      SslContext incoming,
+      ConcurrentHashMap<Optional<NodeId>, SslContext> outgoing) {}
 
   private Used used(NodeCertificate own) {
     return new Used(

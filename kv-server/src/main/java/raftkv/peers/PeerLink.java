@@ -33,8 +33,9 @@ import raftkv.raft.NodeId;
  *      +------ refused, no answer, closed ------+------- closed --------+--> linkLost, once
  * </pre>
  *
- * <p>The {@link Dialer} chooses the address of each attempt. Each has its own channel: that resolves the host name again, has no backoff, and drops
- * the queued messages when it ends (safety rule 1.4).
+ * <p>The {@link Dialer} chooses the address of each attempt. Each has its own channel: that
+ * resolves the host name again, has no backoff, and drops the queued messages when it ends (safety
+ * rule 1.4).
  */
 final class PeerLink {
   private static final Logger LOG = LogManager.getLogger(PeerLink.class);
@@ -271,8 +272,7 @@ final class PeerLink {
     failures = 0;
     pingsSent = 0;
     pingsAnswered = 0;
-    LOG.info(
-        "connected to node {} version={} link={}", peer, theirs.getVersion(), linkNumber);
+    LOG.info("connected to node {} version={} link={}", peer, theirs.getVersion(), linkNumber);
     setTimer(this::ping, limits.pingNanos());
     receiver.linkEstablished(peer);
   }
@@ -301,7 +301,8 @@ final class PeerLink {
       fail("silent");
       return;
     }
-    Ping.Builder ping = Ping.newBuilder().setNumber(++pingsSent).setIncarnation(handshake.incarnation());
+    Ping.Builder ping =
+        Ping.newBuilder().setNumber(++pingsSent).setIncarnation(handshake.incarnation());
     current.sendMessage(ExchangeRequest.newBuilder().setPing(ping).build());
     setTimer(this::ping, limits.pingNanos());
   }

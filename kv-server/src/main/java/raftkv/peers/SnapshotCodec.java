@@ -78,14 +78,17 @@ final class SnapshotCodec {
               member.getByAdmission()));
     }
     return new SnapshotFile(
-        new SnapshotMeta(last, new Membership(new ClusterId(cluster[0], cluster[1]), members, roster(offer))),
+        new SnapshotMeta(
+            last, new Membership(new ClusterId(cluster[0], cluster[1]), members, roster(offer))),
         new StateHash(hash[0], hash[1]),
         offer.getSizeBytes());
   }
 
   private static @Nullable Roster roster(SnapshotOffer offer) {
     try {
-      return offer.getRoster().isEmpty() ? null : Roster.decode(WireBytes.unwrap(offer.getRoster()));
+      return offer.getRoster().isEmpty()
+          ? null
+          : Roster.decode(WireBytes.unwrap(offer.getRoster()));
     } catch (MalformedBody malformed) {
       throw new BadPeerMessage("roster: " + malformed.getMessage());
     }

@@ -68,7 +68,8 @@ final class ClientLimit {
     }
     netty.limitClients(clients);
     if (clients < FEW) {
-      LOG.warn("at most {} clients can connect: the limit of open files is low (ulimit -n)", clients);
+      LOG.warn(
+          "at most {} clients can connect: the limit of open files is low (ulimit -n)", clients);
     }
   }
 

@@ -40,7 +40,11 @@ final class ClusterSettings {
    * @throws StorageFailure with {@link ExitCode#NEWER_FORMAT} if the log's settings have a newer
    *     format
    */
-  static void check(KvStateMachine machine, List<LogEntry> entries, ServerConfig config, Consumer<String> warnings) {
+  static void check(
+      KvStateMachine machine,
+      List<LogEntry> entries,
+      ServerConfig config,
+      Consumer<String> warnings) {
     Membership restored = machine.membership();
     LogEntry settings = settingsIn(entries);
     if (restored != null) {
@@ -94,7 +98,8 @@ final class ClusterSettings {
           ExitCode.USAGE, contradiction + "; to add a node, start that node with --join");
     }
     if (!config.peers().isEmpty()) {
-      warnings.accept("--peers does not list the current members and only supplies addresses: " + data);
+      warnings.accept(
+          "--peers does not list the current members and only supplies addresses: " + data);
     }
   }
 

@@ -22,7 +22,8 @@ public class IdentityCheck extends X509ExtendedTrustManager {
   private final boolean onlyNodes;
   private final @Nullable NodeId expected;
 
-  IdentityCheck(X509TrustManager authority, String cluster, boolean onlyNodes, @Nullable NodeId expected) {
+  IdentityCheck(
+      X509TrustManager authority, String cluster, boolean onlyNodes, @Nullable NodeId expected) {
     this.authority = authority;
     this.cluster = cluster;
     this.onlyNodes = onlyNodes;

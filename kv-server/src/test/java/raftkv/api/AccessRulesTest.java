@@ -3,6 +3,7 @@ package raftkv.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.MethodDescriptor;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -10,6 +11,11 @@ import raftkv.ports.CallerIdentity;
 import raftkv.ports.Identity;
 import raftkv.ports.Identity.Role;
 import raftkv.proto.kv.v1.KvServiceGrpc;
+import raftkv.proto.raft.v1.RaftPeerGrpc;
+import raftkv.raft.ClusterId;
+import raftkv.raft.Membership;
+import raftkv.raft.NodeId;
+import raftkv.raft.Roster;
 
 /** Every method of every service, with every kind of certificate. */
 final class AccessRulesTest {
@@ -61,6 +67,25 @@ final class AccessRulesTest {
   @Test
   void membersMakeNoCallsOfOperators() {
     assertThat(refused(with(Role.NODE, "1"))).isEqualTo(OF_OPERATORS);
+  }
+
+  /** Safety rule 13.16: refusing everything would shut out a node that is added again. */
+  @Test
+  void removedNodeMakesNoClientCallsButStillReachesTheTransport() {
+    Roster roster =
+        new Roster(
+            812,
+            List.of(new Roster.Member(new NodeId(1), "kv1:9001", false)),
+            List.of(new Roster.Removal(new NodeId(4), 812)));
+    Membership committed = new Membership(new ClusterId(1, 1), List.of(), roster);
+    CallerIdentity removed = with(Role.NODE, "4");
+    MethodDescriptor<?, ?> get = KvServiceGrpc.getGetMethod();
+
+    assertThat(AccessRules.removalRefusal(get, removed, committed)).endsWith("at index 812");
+    assertThat(AccessRules.removalRefusal(RaftPeerGrpc.getExchangeMethod(), removed, committed))
+        .isNull();
+    assertThat(AccessRules.removalRefusal(get, with(Role.NODE, "1"), committed)).isNull();
+    assertThat(AccessRules.removalRefusal(get, with(Role.CLIENT, "4"), committed)).isNull();
   }
 
   @Test

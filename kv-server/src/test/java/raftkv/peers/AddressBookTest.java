@@ -17,7 +17,8 @@ final class AddressBookTest {
       new Remote(TWO, 1, Incarnation.NONE, new NodeAddress("hello", 1));
 
   private final KnownMembers members = new KnownMembers(List.of(new NodeId(1), TWO));
-  private final AddressBook book = new AddressBook(members, Map.of(TWO, new NodeAddress("peers", 1)));
+  private final AddressBook book =
+      new AddressBook(members, Map.of(TWO, new NodeAddress("peers", 1)));
 
   @Test
   void recordedAddressComesBeforeTheHellosAndThatBeforePeers() {

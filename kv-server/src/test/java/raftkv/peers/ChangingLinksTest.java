@@ -71,7 +71,8 @@ final class ChangingLinksTest {
     hosts.deliver(joiner, 1, one);
 
     Membership foreign = new Membership(new ClusterId(2, 2), founded(3).members());
-    TestLink other = hosts.node(3, spare).data(listing(foreign, 5, Map.of(2, port2, 3, spare))).start();
+    TestLink other =
+        hosts.node(3, spare).data(listing(foreign, 5, Map.of(2, port2, 3, spare))).start();
     until(() -> other.linkState(2).equals(REFUSED));
   }
 
@@ -286,6 +287,7 @@ final class ChangingLinksTest {
 
   private static Outcome<Written> forward(TestLink from) throws Exception {
     Transport.ForwardRequest write = new Transport.ForwardRequest(Bytes.EMPTY, true, 1L << 34);
-    return from.await((Consumer<Outcome<Written>> answer) -> from.transport.forward(ONE, write, answer));
+    return from.await(
+        (Consumer<Outcome<Written>> answer) -> from.transport.forward(ONE, write, answer));
   }
 }

@@ -19,10 +19,8 @@ class HandshakeTest {
   private static final ClusterId RED = new ClusterId(1, 1);
   private static final NodeId TWO = new NodeId(2);
 
-  private final Handshake one =
-      handshake(TestLink.settings(1, 11, Map.of(2, 9002, 3, 9003)), RED);
-  private final Handshake two =
-      handshake(TestLink.settings(2, 22, Map.of(1, 9001, 3, 9003)), RED);
+  private final Handshake one = handshake(TestLink.settings(1, 11, Map.of(2, 9002, 3, 9003)), RED);
+  private final Handshake two = handshake(TestLink.settings(2, 22, Map.of(1, 9001, 3, 9003)), RED);
 
   static Stream<Arguments> differences() {
     return Stream.of(

@@ -135,7 +135,8 @@ final class Hosts {
   /** The membership after a CONFIG entry that lists these ids and ports. */
   static Membership listing(Membership before, long index, Map<Integer, Integer> ports) {
     List<Roster.Member> members = new ArrayList<>();
-    ports.forEach((id, port) -> members.add(new Roster.Member(new NodeId(id), address(port), false)));
+    ports.forEach(
+        (id, port) -> members.add(new Roster.Member(new NodeId(id), address(port), false)));
     List<Roster.Removal> removed =
         before.allMembers().stream()
             .filter(node -> !ports.containsKey(node.value()))

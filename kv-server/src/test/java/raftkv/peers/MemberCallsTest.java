@@ -46,7 +46,8 @@ final class MemberCallsTest {
     TestLink blank = hosts.node(4, port2).start();
 
     assertThat(probe(one, address(port2)))
-        .isEqualTo(new Probe.Answered(new NodeId(4), null, Incarnation.NONE, TestLink.HEAP_BYTES, 3));
+        .isEqualTo(
+            new Probe.Answered(new NodeId(4), null, Incarnation.NONE, TestLink.HEAP_BYTES, 3));
     assertThat(probe(blank, address(port1)))
         .isEqualTo(new Probe.Answered(ONE, Hosts.RED, Hosts.original(1), TestLink.HEAP_BYTES, 3));
   }
@@ -73,8 +74,10 @@ final class MemberCallsTest {
     TestLink one = hosts.node(1, port1).data(founded(1)).start();
     TestLink joiner = hosts.node(4, port2).start();
 
-    assertThat(join(joiner, Transport.MAX_MEMBER_REQUEST_BYTES).get().toByteArray()).containsExactly(42);
-    assertThat(join(joiner, Transport.MAX_MEMBER_REQUEST_BYTES + 1).toString()).contains("too large");
+    assertThat(join(joiner, Transport.MAX_MEMBER_REQUEST_BYTES).get().toByteArray())
+        .containsExactly(42);
+    assertThat(join(joiner, Transport.MAX_MEMBER_REQUEST_BYTES + 1).toString())
+        .contains("too large");
 
     assertThat(one.notices).containsExactly("join of 4, 262144 bytes");
     assertThat(one.events).isEmpty();
@@ -130,7 +133,7 @@ final class MemberCallsTest {
   }
 
   private static NettyLoop.Security tls(int node, boolean isOptional) {
-    return new NettyLoop.Security(TestCertificates.node(node), true, isOptional);
+    return new NettyLoop.Security(TestCertificates.ofNode("node" + node, node), true, isOptional);
   }
 
   private static Probe probe(TestLink from, String address) throws Exception {

@@ -39,7 +39,9 @@ final class RawStream implements AutoCloseable, StreamObserver<ExchangeResponse>
 
   void sendMessage() {
     requests.onNext(
-        ExchangeRequest.newBuilder().setDigestWanted(DigestWanted.newBuilder().setIndex(1)).build());
+        ExchangeRequest.newBuilder()
+            .setDigestWanted(DigestWanted.newBuilder().setIndex(1))
+            .build());
   }
 
   @Override

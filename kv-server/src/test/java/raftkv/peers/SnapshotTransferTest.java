@@ -30,6 +30,7 @@ import raftkv.raft.Incarnation;
 import raftkv.raft.LogPosition;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.raft.Roster;
 import raftkv.raft.SnapshotMeta;
 
 /** Sends snapshots between two real transports on loopback sockets. */
@@ -318,7 +319,14 @@ class SnapshotTransferTest {
             RED,
             List.of(
                 new Membership.Named(new NodeId(1), new Incarnation(1, 2), false),
-                new Membership.Named(new NodeId(2), new Incarnation(3, 4), true)));
+                new Membership.Named(new NodeId(2), new Incarnation(3, 4), true)),
+            new Roster(
+                900,
+                List.of(
+                    new Roster.Member(new NodeId(1), "kv1:9001", false),
+                    new Roster.Member(new NodeId(2), "kv2:9001", false),
+                    new Roster.Member(new NodeId(4), "kv4:9001", true)),
+                List.of(new Roster.Removal(new NodeId(3), 812))));
     return new SnapshotFile(
         new SnapshotMeta(new LogPosition(1_024, 5), membership),
         new StateHash(8, 9),

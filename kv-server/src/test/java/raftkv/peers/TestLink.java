@@ -50,7 +50,6 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
   volatile Consumer<Consumer<SnapshotAnswer>> onSnapshot =
       answer -> answer.accept(new SnapshotAnswer.Declined("not expected"));
 
-
   /** The response to joins and membership requests. */
   volatile Consumer<Consumer<Outcome<Bytes>>> onMemberRequest =
       answer -> answer.accept(Outcome.of(Bytes.wrap(new byte[] {42})));
