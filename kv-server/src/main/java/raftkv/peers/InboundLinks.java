@@ -99,10 +99,7 @@ final class InboundLinks {
       before.superseded();
     }
     limitGuests();
-    String warning = handshake.warning(hello);
-    if (warning != null) {
-      warn("times of node " + peer, warning);
-    }
+    context.warnings().warnIfPresent("times of node " + peer, handshake.warning(hello));
     return null;
   }
 

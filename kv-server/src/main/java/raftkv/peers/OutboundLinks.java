@@ -147,7 +147,7 @@ final class OutboundLinks {
               && found.node().equals(node)
               && context.handshake().clusterRefusal(node.value(), found.clusterId()) == null
               && isElsewhere(peer.link.remote(), recorded)) {
-            peer.link.redial("moved to " + recorded);
+            peer.link.fail("moved to " + recorded);
           }
         });
   }

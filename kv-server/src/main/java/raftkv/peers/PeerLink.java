@@ -164,7 +164,7 @@ final class PeerLink {
   void peerHeard(Remote sender) {
     Remote reached = remote;
     if (reached != null && members.outranks(sender, reached)) {
-      redial("superseded");
+      fail("superseded");
     } else if (call == null) {
       dialAtOnce();
     }
@@ -174,11 +174,6 @@ final class PeerLink {
     failures = 0;
     cancelTimer();
     dial();
-  }
-
-  /** Ends the link, and starts over with the preferred address. */
-  void redial(String reason) {
-    fail(reason);
   }
 
   /** Sends a message. Drops it if there is no link or its queue is full. */
@@ -263,8 +258,8 @@ final class PeerLink {
       refuse(refusal);
       return;
     }
-    warnIfPresent("times of node " + peer, handshake.warning(theirs));
-    warnIfPresent("not a member", handshake.unlistedWarning(theirs));
+    warnings.warnIfPresent("times of node " + peer, handshake.warning(theirs));
+    warnings.warnIfPresent("not a member", handshake.unlistedWarning(theirs));
     state = Transport.CONNECTED;
     hello = theirs;
     remote = reached;
@@ -275,12 +270,6 @@ final class PeerLink {
     LOG.info("connected to node {} version={} link={}", peer, theirs.getVersion(), linkNumber);
     setTimer(this::ping, limits.pingNanos());
     receiver.linkEstablished(peer);
-  }
-
-  private void warnIfPresent(String subject, @Nullable String warning) {
-    if (warning != null) {
-      warnings.warn(subject, warning);
-    }
   }
 
   private void refuse(String sentence) {
@@ -317,7 +306,7 @@ final class PeerLink {
   }
 
   /** Ends the current attempt or link, and dials again later. */
-  private void fail(String reason) {
+  void fail(String reason) {
     boolean wasConnected = isConnected();
     cancelTimer();
     drop(reason);

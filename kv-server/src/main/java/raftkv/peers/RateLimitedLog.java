@@ -4,6 +4,7 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Logs warnings about peers, each subject at most once every ten seconds: a peer that is refused
@@ -27,6 +28,12 @@ final class RateLimitedLog {
   void warn(String subject, String sentence) {
     if (isDue(subject)) {
       LOG.warn("{}: {}", subject, sentence);
+    }
+  }
+
+  void warnIfPresent(String subject, @Nullable String sentence) {
+    if (sentence != null) {
+      warn(subject, sentence);
     }
   }
 

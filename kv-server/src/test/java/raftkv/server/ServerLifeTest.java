@@ -150,9 +150,9 @@ class ServerLifeTest {
       assertThat(alone.exitCode()).isEqualTo(ExitCode.USAGE);
       assertThat(alone)
           .hasMessageStartingWith("--peers is missing: " + directory)
-          .hasMessageEndingWith("a cluster of nodes 1, 2, 3");
+          .hasMessageContaining("a cluster of nodes 1, 2, 3;");
       assertThat(two.exitCode()).isEqualTo(ExitCode.USAGE);
-      assertThat(two).hasMessageEndingWith("a cluster of nodes 1, 2, 3, not of nodes 1, 2");
+      assertThat(two).hasMessageContaining("a cluster of nodes 1, 2, 3, not of nodes 1, 2;");
       assertThat(value(cluster, 1, "k")).isEqualTo("v");
     }
   }
