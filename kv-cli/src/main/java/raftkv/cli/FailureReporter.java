@@ -12,6 +12,8 @@ import raftkv.client.session.RequestId;
 
 /** Reports a failed request: what failed, why, and what the user can do. Returns the exit code. */
 final class FailureReporter {
+  private static final String MEMBER_COMMAND = "member";
+
   private final RootCommand root;
 
   FailureReporter(RootCommand root) {
@@ -23,7 +25,9 @@ final class FailureReporter {
     return report(
         what,
         failure,
-        what.equals("member") ? "repeat the command, which is safe" : unknown(failure.requestId()));
+        what.equals(MEMBER_COMMAND)
+            ? "repeat the command, which is safe"
+            : unknown(failure.requestId()));
   }
 
   /**
@@ -45,8 +49,9 @@ final class FailureReporter {
 
   private int reportOnStderr(String what, KvException failure, String ifUnknown) {
     var err = root.terminal().err();
-    err.println(
-        "kv-cli: " + Excerpt.of(what) + ": " + verdict(failure) + ": " + Excerpt.of(why(failure)));
+    // A refused membership change quotes no stored data, and needs its whole explanation.
+    String why = what.equals(MEMBER_COMMAND) ? why(failure) : Excerpt.of(why(failure));
+    err.println("kv-cli: " + Excerpt.of(what) + ": " + verdict(failure) + ": " + why);
     String now = whatNow(failure, ifUnknown);
     if (!now.isEmpty()) {
       err.println("  What now: " + now);

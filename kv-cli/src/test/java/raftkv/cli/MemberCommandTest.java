@@ -145,15 +145,16 @@ class MemberCommandTest {
   }
 
   @Test
-  void refusedChangeShowsTheReason() {
+  void refusedChangeShowsItsWholeExplanation() {
+    String reason = "LAST_VOTER" + "_X".repeat(100);
     cluster
         .node(1)
-        .next(Treatment.refuse(Refusal.of(Code.FAILED_PRECONDITION, "LAST_VOTER", "NOT_APPLIED")));
+        .next(Treatment.refuse(Refusal.of(Code.FAILED_PRECONDITION, reason, "NOT_APPLIED")));
 
     Call remove = fixture.call("member", "remove", "2");
 
     assertThat(remove.code()).isEqualTo(5);
-    assertThat(remove.err()).contains("member: not done: LAST_VOTER, told to answer LAST_VOTER");
+    assertThat(remove.err()).contains("member: not done: " + reason + ", told to answer " + reason);
   }
 
   @ParameterizedTest

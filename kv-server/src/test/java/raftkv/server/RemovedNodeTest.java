@@ -12,14 +12,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import java.util.function.Function;
-import raftkv.proto.kv.v1.WatchResponse;
-import raftkv.proto.etcd.lock.LockResponse;
 import raftkv.client.KvClient;
 import raftkv.client.MemberCalls;
 import raftkv.proto.etcd.ClusterGrpc;
@@ -33,6 +31,7 @@ import raftkv.proto.etcd.WatchCreateRequest;
 import raftkv.proto.etcd.WatchGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;
 import raftkv.proto.etcd.lock.LockRequest;
+import raftkv.proto.etcd.lock.LockResponse;
 import raftkv.proto.kv.v1.GetRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.Member;
@@ -41,6 +40,7 @@ import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.PipelineRequest;
 import raftkv.proto.kv.v1.PutRequest;
 import raftkv.proto.kv.v1.WatchRequest;
+import raftkv.proto.kv.v1.WatchResponse;
 
 /** A removed node sends the clients of both APIs elsewhere (safety rule 13.17). */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -83,7 +83,8 @@ class RemovedNodeTest {
     cluster = new LocalCluster(directory, 3).start();
     cluster.raise();
     client = KvClient.connect(cluster.ports.stream().map(String::valueOf).toArray(String[]::new));
-    third = ManagedChannelBuilder.forAddress("127.0.0.1", cluster.ports.get(2)).usePlaintext().build();
+    third =
+        ManagedChannelBuilder.forAddress("127.0.0.1", cluster.ports.get(2)).usePlaintext().build();
   }
 
   @AfterEach
@@ -140,7 +141,8 @@ class RemovedNodeTest {
   }
 
   private Stream<?> pipeline() {
-    PipelineCall get = PipelineCall.newBuilder().setGet(GetRequest.newBuilder().setKey("k")).build();
+    PipelineCall get =
+        PipelineCall.newBuilder().setGet(GetRequest.newBuilder().setKey("k")).build();
     PipelineRequest request = PipelineRequest.newBuilder().addCalls(get).build();
     return open(KvServiceGrpc.newStub(third)::pipeline, request);
   }
@@ -171,7 +173,8 @@ class RemovedNodeTest {
   }
 
   /** Opens a stream, sends one request, and waits for the first response. */
-  private static <Q, A> Stream<A> open(Function<StreamObserver<A>, StreamObserver<Q>> call, Q request) {
+  private static <Q, A> Stream<A> open(
+      Function<StreamObserver<A>, StreamObserver<Q>> call, Q request) {
     Stream<A> responses = new Stream<>();
     call.apply(responses).onNext(request);
     responses.first.join();
