@@ -23,7 +23,7 @@ final class DamagedNode {
   }
 
   void run() {
-    List<SimNode> others = new ArrayList<>(world.nodes());
+    List<SimNode> others = new ArrayList<>(world.voters());
     SimNode damaged = others.remove(draw(0, others.size() - 1));
     world.end(damaged, SimNode.End.KILLED);
     world.runFor(draw(500, 2_500) * Timeline.MILLI);
@@ -37,7 +37,7 @@ final class DamagedNode {
       return;
     }
     List<SimNode> lost = new ArrayList<>();
-    while (lost.size() < (world.nodes().size() - 1) / 2) {
+    while (lost.size() < (world.voters().size() - 1) / 2) {
       lost.add(others.remove(draw(0, others.size() - 1)));
     }
     boolean comeBackEmpty = draw(0, 1) == 0;

@@ -26,7 +26,7 @@ final class DivergedReplicas {
   }
 
   void run() {
-    List<SimNode> others = new ArrayList<>(world.nodes());
+    List<SimNode> others = new ArrayList<>(world.voters());
     SimNode third = others.remove(draw(0, others.size() - 1));
     boolean isAway = draw(0, 1) == 0 && others.size() == 2 && SeedPlan.TWO_STATES_DIFFER;
     if (isAway) {

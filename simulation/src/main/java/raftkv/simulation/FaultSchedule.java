@@ -65,7 +65,7 @@ final class FaultSchedule {
       return;
     }
     later();
-    SimNode node = world.nodes().get((int) draw(0, plan.nodes() - 1));
+    SimNode node = anyNode();
     long draw = draw(0, 99);
     if (draw < 30) {
       onProcess(node);
@@ -87,6 +87,10 @@ final class FaultSchedule {
     kinds[kind.ordinal()] = true;
     world.eventCounts().count(kind);
     return true;
+  }
+
+  private SimNode anyNode() {
+    return world.nodes().get((int) draw(0, world.nodes().size() - 1L));
   }
 
   private long severe(long shortNanos) {
@@ -178,7 +182,7 @@ final class FaultSchedule {
 
   private void onNetwork(SimNode node) {
     int self = node.id().value();
-    int other = (int) draw(1, plan.nodes());
+    int other = anyNode().id().value();
     switch ((int) draw(0, 5)) {
       case 0 -> isolate(self);
       case 1 -> cutOneWay(self, other);
@@ -188,15 +192,15 @@ final class FaultSchedule {
     }
   }
 
-  private void isolate(int node) {
+  void isolate(int node) {
     if (!happens(EventCounts.Kind.PARTITION)) {
       return;
     }
-    for (int other = 1; other <= plan.nodes(); other++) {
+    for (int other = 1; other <= world.machines().size(); other++) {
       cut(node, other);
       cut(other, node);
     }
-    look(world.nodes().get(node - 1));
+    look(world.node(node));
     healLater();
   }
 
@@ -214,7 +218,7 @@ final class FaultSchedule {
     if (!happens(EventCounts.Kind.ONE_WAY_CUT)) {
       return;
     }
-    for (int other = 1; other <= plan.nodes(); other++) {
+    for (int other = 1; other <= world.machines().size(); other++) {
       cut(other, node);
     }
     healLater();
@@ -236,7 +240,7 @@ final class FaultSchedule {
     }
   }
 
-  private void healLater() {
+  void healLater() {
     timeline.after(severe(300 * Timeline.MILLI), this::heal);
   }
 
@@ -278,7 +282,7 @@ final class FaultSchedule {
   }
 
   private void harmVolume(SimNode node) {
-    if (!world.mayDoubt(node)) {
+    if (!world.budget().mayDoubt(node)) {
       return;
     }
     long kind = draw(0, 3);

@@ -31,7 +31,7 @@ final class Figure8Fault {
     if (leader == 0 || !schedule.happens(EventCounts.Kind.PARTITION)) {
       return;
     }
-    for (int other = 1; other <= world.nodes().size(); other++) {
+    for (int other = 1; other <= world.machines().size(); other++) {
       schedule.cut(leader, other);
       schedule.cut(other, leader);
     }
@@ -61,7 +61,7 @@ final class Figure8Fault {
     if (schedule.isOver()) {
       return;
     }
-    SimNode successor = world.nodes().get(leader - 1);
+    SimNode successor = world.node(leader);
     if (successor.isUp()) {
       boolean power = draw(0, 1) == 0;
       schedule.end(

@@ -103,7 +103,7 @@ final class LevelThree {
   private void await(String otherwise, Predicate<SimNode> condition) {
     for (SimNode node : world.nodes()) {
       for (int seconds = 0;
-          !node.isServing() || !world.checker().counts(node.id()) || !condition.test(node);
+          !node.isServing() || !world.checker().isSettled(node.id()) || !condition.test(node);
           seconds++) {
         if (seconds == LIMIT_SECONDS) {
           throw LivenessFailure.violated(world, "node " + node.id() + " " + otherwise);

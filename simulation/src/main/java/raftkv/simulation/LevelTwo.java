@@ -78,9 +78,9 @@ final class LevelTwo {
               world.checker().leases(),
               world.checker().committed().reference()));
     }
-    Watcher.Servers servers = new Watcher.Servers(world.timeline(), random, world.nodes());
+    Watcher.Servers servers = new Watcher.Servers(world.timeline(), random, world.machines());
     this.lockChecker = world.checker().committed().lockChecker(LockContender.KEYS);
-    LockNodes lockNodes = new LockNodes(world.timeline(), random, world.nodes(), servers);
+    LockNodes lockNodes = new LockNodes(world.timeline(), random, world.machines(), servers);
     for (int i = 1; i <= CONTENDERS; i++) {
       SimClient client = new SimClient(150 + i, shared, behavior());
       LockContender.Side side = i % 2 == 0 ? LockContender.Side.CLIENT : LockContender.Side.SERVER;
@@ -135,7 +135,7 @@ final class LevelTwo {
       values.put(Limit.HISTORY_BYTES, historyBytes);
       values.put(Limit.LEASE_KEYS, (long) draw(4, 6));
       Map<Integer, Long> heaps =
-          Collections.singletonMap(draw(1, world.nodes().size()), (long) draw(64, 512) << 20);
+          Collections.singletonMap(draw(1, world.machines().size()), (long) draw(64, 512) << 20);
       probe(
               draw(0, 1) == 0
                   ? new TrimHistory(trimmed)
@@ -152,14 +152,14 @@ final class LevelTwo {
       if (leader > 0) {
         long nanos = draw(1_500, 5_000) * Timeline.MILLI;
         world.trace().add(TraceEvent.PAUSED, leader, nanos / Timeline.MICRO, 0, 0);
-        world.nodes().get(leader - 1).pause(nanos);
+        world.node(leader).pause(nanos);
       }
       world.timeline().after(draw(5, 20) * Timeline.SECOND, this::stopLeader);
     }
   }
 
   private WriteProbe probe(KvCommand command) {
-    int node = draw(1, world.nodes().size());
+    int node = world.nodes().get(draw(0, world.nodes().size() - 1)).id().value();
     return new WriteProbe(world.clientNetwork(), world.timeline(), node, command);
   }
 
@@ -202,8 +202,10 @@ final class LevelTwo {
     grant.begin();
     await(SILENT_NANOS, "a lease is not granted", grant::isServed);
     AtomicInteger renewed = new AtomicInteger();
-    for (int i = 0; i < world.nodes().size(); i++) {
-      world.clientNetwork().renewAtLast(i, LAST_LEASE, renewed::incrementAndGet);
+    for (SimNode node : world.nodes()) {
+      world
+          .clientNetwork()
+          .renewAtLast(node.id().value() - 1, LAST_LEASE, renewed::incrementAndGet);
     }
     await(RENEWED_NANOS, "a node does not renew", () -> renewed.get() == world.nodes().size());
     long limit = world.timeline().baseNanos() + CHANGING_NANOS;
@@ -212,7 +214,7 @@ final class LevelTwo {
         throw LivenessFailure.violated(world, "a silent lease does not end while leaders change");
       }
       world.runFor(LEADER_NANOS);
-      Requests leader = world.nodes().get(world.checker().leader() - 1).requests();
+      Requests leader = world.node(world.checker().leader()).requests();
       if (leader != null) {
         long deadline = leader.nowNanos() + 2 * Timeline.SECOND;
         leader.transfer(new TransferRequest(null, deadline), outcome -> {});

@@ -27,7 +27,7 @@ final class LivenessFailure {
       }
     }
     world.runFor(ANSWER_NANOS);
-    StringBuilder text = new StringBuilder(what);
+    StringBuilder text = new StringBuilder(what + "; " + world.checker().configuration());
     waiting.forEach((node, words) -> text.append("; node ").append(node).append(' ').append(words));
     return world.violations().violated("liveness", text.toString());
   }

@@ -68,7 +68,7 @@ public final class Main {
       take(
           new SimWorld(
                   seed,
-                  options.level(),
+                  options.scenario(),
                   options.limits(),
                   options.traced() ? System.out::println : null)
               .run());
@@ -123,13 +123,13 @@ public final class Main {
     RunResult shown = options.shrinks() ? shrink(failure) : failure;
     shown.lastLines().forEach(System.out::println);
     System.out.println("seed " + shown.seed() + " FAILED: " + shown.failure());
-    String level = " --level " + options.level();
-    System.out.println("again: simulation/run --seed " + shown.seed() + level + left + " --trace");
+    String rest = " " + options.scenario() + left + " --trace";
+    System.out.println("again: simulation/run --seed " + shown.seed() + rest);
     return false;
   }
 
   private RunResult shrink(RunResult failure) {
-    Shrinker shrinker = new Shrinker(failure, options.level(), System.out::println);
+    Shrinker shrinker = new Shrinker(failure, options.scenario(), System.out::println);
     RunResult smallest = shrinker.shrink();
     left = shrinker.limits();
     return smallest;

@@ -9,7 +9,7 @@ import raftkv.state.model.RaiseLevel;
 /**
  * What the seed runner is asked for.
  *
- * @param level the level to which the state is raised; the newest by default
+ * @param scenario the newest level without membership changes by default
  * @param jobs seeds at a time
  * @param traced whether each line of the trace is shown
  * @param shrinks whether a failing seed is made smaller
@@ -19,20 +19,21 @@ import raftkv.state.model.RaiseLevel;
 record Options(
     long fromSeed,
     long toSeed,
-    int level,
+    Scenario scenario,
     int jobs,
     boolean traced,
     boolean shrinks,
     boolean keepsGoing,
     RunLimits limits) {
   static final String USAGE =
-      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N] [--jobs N]\n"
+      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N | --members] [--jobs N]\n"
           + "       [--shrink] [--keep-going] [--faults N] [--clients N] [--without KIND,KIND...]";
 
   /** Reads the command line; null if it cannot be understood. */
   static @Nullable Options parse(String[] words) {
     String seeds = "";
     int level = RaiseLevel.NEWEST;
+    boolean members = false;
     int jobs = 1;
     boolean traced = false;
     boolean shrinks = false;
@@ -43,6 +44,7 @@ record Options(
         switch (words[i]) {
           case "--seed", "--seeds" -> seeds = words[++i];
           case "--level" -> level = Integer.parseInt(words[++i]);
+          case "--members" -> members = true;
           case "--jobs" -> jobs = Integer.parseInt(words[++i]);
           case "--trace" -> traced = true;
           case "--shrink" -> shrinks = true;
@@ -58,8 +60,10 @@ record Options(
       int dots = seeds.indexOf("..");
       long from = Long.parseLong(dots < 0 ? seeds : seeds.substring(0, dots));
       long to = dots < 0 ? from : Long.parseLong(seeds.substring(dots + 2));
-      boolean valid = jobs >= 1 && level >= 1 && level <= RaiseLevel.NEWEST;
-      return valid ? new Options(from, to, level, jobs, traced, shrinks, keepsGoing, limits) : null;
+      Scenario scenario = new Scenario(level, members);
+      return jobs < 1
+          ? null
+          : new Options(from, to, scenario, jobs, traced, shrinks, keepsGoing, limits);
     } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException unreadable) {
       return null;
     }

@@ -58,7 +58,7 @@ final class RareFaults {
   private void flipMemory() {
     SimNode node = anyNode();
     if (node.isServing()
-        && world.mayDoubt(node)
+        && world.budget().mayDoubt(node)
         && schedule.happens(EventCounts.Kind.FLIPPED_MEMORY)) {
       world.flipMemory(node);
     } else {
@@ -69,7 +69,7 @@ final class RareFaults {
   /** Mounts a volume again that a node had lost. */
   private void remount() {
     SimNode node = anyNode();
-    boolean may = node.disk().hasOldVolume() && world.mayDoubt(node);
+    boolean may = node.disk().hasOldVolume() && world.budget().mayDoubt(node);
     if (may && schedule.happens(EventCounts.Kind.OLD_VOLUME)) {
       world.remount(node);
     }
@@ -94,8 +94,8 @@ final class RareFaults {
    */
   private void stopUnderLoad() {
     int leader = world.checker().leader();
-    if (leader > 0 && world.nodes().get(leader - 1).isServing()) {
-      SimNode node = world.nodes().get(leader - 1);
+    if (leader > 0 && world.node(leader).isServing()) {
+      SimNode node = world.node(leader);
       node.disk().faults().slowDown(400 * Timeline.MILLI, 2 * Timeline.SECOND);
       world.writeBurst().begin(node.id(), 16, 500 * Timeline.MICRO);
       later(draw(2, 8) * Timeline.MILLI, () -> schedule.stop(node));

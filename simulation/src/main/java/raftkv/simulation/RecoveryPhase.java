@@ -6,6 +6,7 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
+import raftkv.simulation.check.ObservedConfiguration;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.TraceEvent;
@@ -31,6 +32,7 @@ final class RecoveryPhase {
   private final RandomGenerator random;
   private final BrokenMinority minority;
   private final List<SimNode> healed = new ArrayList<>();
+  private final List<SimNode> broken = new ArrayList<>();
 
   RecoveryPhase(SimWorld world, RandomGenerator random, BrokenMinority minority) {
     this.world = world;
@@ -47,20 +49,17 @@ final class RecoveryPhase {
     world.clientNetwork().lossRate(0);
     healed.forEach(this::heal);
     world.timeline().after(BREAK_NANOS, this::breakLinks);
-    new ServiceCheck(world, healed).expect("the healed majority");
+    List<SimNode> majority = new ArrayList<>(healed);
+    majority.retainAll(world.voters());
+    new ServiceCheck(world, majority).expect("the healed majority");
     minority.end();
     bringBackTheRest();
   }
 
-  /** Restarts the other nodes, some with an empty volume, and waits until they count again. */
+  /** Restarts the other nodes, some with an empty volume. */
   private void bringBackTheRest() {
-    for (SimNode node : world.nodes()) {
-      if (!healed.contains(node)) {
-        bringBack(node);
-      }
-    }
+    broken.forEach(this::bringBack);
     world.timeline().after(BREAK_NANOS, this::breakLinks);
-    expectAll(world);
   }
 
   /** Waits until every member has caught up, counts, and has the right state. */
@@ -73,7 +72,7 @@ final class RecoveryPhase {
         "a member that came back does not count",
         () ->
             world.checker().haveApplied(all, index)
-                && all.stream().allMatch(world.checker()::counts));
+                && all.stream().allMatch(world.checker()::isSettled));
     await(
         world,
         COMPARE_NANOS,
@@ -81,8 +80,7 @@ final class RecoveryPhase {
         () -> all.stream().allMatch(world.checker()::isRight));
   }
 
-  private static void await(
-      SimWorld world, long nanos, String otherwise, BooleanSupplier condition) {
+  static void await(SimWorld world, long nanos, String otherwise, BooleanSupplier condition) {
     long limit = world.timeline().baseNanos() + nanos;
     while (!condition.getAsBoolean()) {
       if (world.timeline().baseNanos() > limit) {
@@ -112,20 +110,32 @@ final class RecoveryPhase {
    * that keeps running and there are enough others.
    */
   private void chooseMajority() {
-    List<SimNode> counting = new ArrayList<>(world.nodes());
-    counting.removeIf(world::isInDoubt);
-    int needed = world.nodes().size() / 2 + 1;
+    List<SimNode> counting = new ArrayList<>(world.voters());
+    counting.removeIf(world.budget()::isInDoubt);
+    int needed = counting.size() - Math.max(0, world.budget().spare());
     if (minority.isTalking() && counting.size() > needed) {
       counting.removeIf(node -> node.id().value() == world.checker().leader());
     }
     while (healed.size() < needed) {
       healed.add(counting.remove((int) Xoshiro256.between(random, 0, counting.size() - 1)));
     }
+    sortTheRest();
     long bits = 0;
     for (SimNode node : healed) {
       bits |= 1L << node.id().value();
     }
     world.trace().add(TraceEvent.FAULTS_END, 0, bits, 0, 0);
+  }
+
+  /** The other voters stay broken, as do learners in doubt. All other nodes are healed too. */
+  private void sortTheRest() {
+    ObservedConfiguration configuration = world.checker().configuration();
+    for (SimNode node : world.nodes()) {
+      boolean inDoubt = configuration.isMember(node.id()) && world.budget().isInDoubt(node);
+      if (!healed.contains(node)) {
+        (configuration.isVoter(node.id()) || inDoubt ? broken : healed).add(node);
+      }
+    }
   }
 
   /** Breaks all links, so that the nodes have to repeat the messages under way. */
@@ -138,13 +148,11 @@ final class RecoveryPhase {
   }
 
   private void breakTheRest() {
-    for (SimNode node : world.nodes()) {
-      if (!healed.contains(node)) {
-        if (minority.isTalking()) {
-          heal(node);
-        }
-        minority.begin(node);
+    for (SimNode node : broken) {
+      if (minority.isTalking()) {
+        heal(node);
       }
+      minority.begin(node);
     }
   }
 

@@ -1,7 +1,8 @@
 package raftkv.simulation;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import raftkv.raft.NodeId;
 import raftkv.simulation.client.WriteProbe;
@@ -15,7 +16,7 @@ final class ServiceCheck {
 
   private final SimWorld world;
   private final List<SimNode> nodes;
-  private final List<WriteProbe> probes = new ArrayList<>();
+  private final SortedMap<NodeId, WriteProbe> probes = new TreeMap<>();
 
   /** The highest applied index of any node when all probes were answered. */
   private long target;
@@ -38,7 +39,7 @@ final class ServiceCheck {
   boolean expectUnless(BooleanSupplier excuse, String who) {
     for (SimNode node : nodes) {
       WriteProbe probe = new WriteProbe(world.clientNetwork(), world.timeline(), node.id().value());
-      probes.add(probe);
+      probes.put(node.id(), probe);
       probe.begin();
     }
     long limit = world.timeline().baseNanos() + LIMIT_NANOS;
@@ -55,7 +56,9 @@ final class ServiceCheck {
   }
 
   private boolean isThere() {
-    for (WriteProbe probe : probes) {
+    // A node whose removal was committed meanwhile need not serve.
+    probes.keySet().removeIf(node -> !world.checker().configuration().isMember(node));
+    for (WriteProbe probe : probes.values()) {
       if (!probe.isServed()) {
         return false;
       }
@@ -63,7 +66,6 @@ final class ServiceCheck {
     if (target == 0) {
       target = world.checker().committed().lastIndex();
     }
-    List<NodeId> ids = nodes.stream().map(SimNode::id).toList();
-    return world.checker().haveApplied(ids, target);
+    return world.checker().haveApplied(List.copyOf(probes.keySet()), target);
   }
 }

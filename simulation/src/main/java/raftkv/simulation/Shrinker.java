@@ -11,14 +11,14 @@ final class Shrinker {
   private static final int MOST_CLIENTS = 8;
 
   private final long seed;
-  private final int level;
+  private final Scenario scenario;
   private final Consumer<String> progress;
   private RunLimits limits = RunLimits.NONE;
   private RunResult failure;
 
-  Shrinker(RunResult failure, int level, Consumer<String> progress) {
+  Shrinker(RunResult failure, Scenario scenario, Consumer<String> progress) {
     this.seed = failure.seed();
-    this.level = level;
+    this.scenario = scenario;
     this.failure = failure;
     this.progress = progress;
   }
@@ -52,7 +52,7 @@ final class Shrinker {
   }
 
   private boolean attempt(RunLimits smaller) {
-    RunResult result = new SimWorld(seed, level, smaller, null).run();
+    RunResult result = new SimWorld(seed, scenario, smaller, null).run();
     if (result.isGood()) {
       return false;
     }

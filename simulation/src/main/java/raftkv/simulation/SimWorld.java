@@ -3,6 +3,8 @@ package raftkv.simulation;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.findings.Violation;
 import raftkv.simulation.findings.Violations;
+import raftkv.simulation.net.Launch;
 import raftkv.simulation.net.NetworkFaults;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.NodeEnvironment;
@@ -47,6 +50,7 @@ public final class SimWorld {
   private static final long STANDARD_OPERATIONS = 1_000;
   private static final int STANDARD_FAULTS = 10;
   private static final int STANDARD_KINDS = 3;
+  private static final int STANDARD_CHANGES = 5;
   private static final long LONGEST_NANOS = 600 * Timeline.SECOND;
   private static final int SHOWN_LINES = 60;
   private static final int COPIED_WRITES = 200;
@@ -66,7 +70,14 @@ public final class SimWorld {
   private final RandomGenerator valueRandom;
   private final ClusterChecker checker;
   private final SimNetwork network;
-  private final List<SimNode> nodes = new ArrayList<>();
+
+  /** One machine for each id that the run may use, in the order of the ids. */
+  private final List<SimNode> machines = new ArrayList<>();
+
+  /** The machines that are switched off until an operator needs them. */
+  private final Set<NodeId> unused = new TreeSet<>();
+
+  private final FaultBudget budget;
   private final List<SimClient> clients = new ArrayList<>();
   private final ClientNetwork clientNetwork;
   private final AnswerChecker answers;
@@ -81,8 +92,8 @@ public final class SimWorld {
   /** Null in a seed of level 1. */
   private final @Nullable LevelTwo levelTwo;
 
-  /** By node: whether its data may be lost or damaged. At most a minority may be so. */
-  private final boolean[] doubtful;
+  /** Null if the members never change. */
+  private final @Nullable MemberChanges memberChanges;
 
   /**
    * A run at the newest level that has not started yet.
@@ -90,17 +101,14 @@ public final class SimWorld {
    * @param lines receives each line of the trace; null if it is not printed
    */
   public SimWorld(long seed, @Nullable Consumer<String> lines) {
-    this(seed, RaiseLevel.NEWEST, RunLimits.NONE, lines);
+    this(seed, Scenario.ofLevel(RaiseLevel.NEWEST), RunLimits.NONE, lines);
   }
 
-  /**
-   * Likewise, without the faults and clients that the limits exclude.
-   *
-   * @param level the level to which the state is raised; clients use what it adds
-   */
-  public SimWorld(long seed, int level, RunLimits limits, @Nullable Consumer<String> lines) {
+  /** A run of that scenario, without the faults and clients that the limits exclude. */
+  public SimWorld(
+      long seed, Scenario scenario, RunLimits limits, @Nullable Consumer<String> lines) {
     this.seed = seed;
-    this.level = level;
+    this.level = scenario.level();
     this.limits = limits;
     Xoshiro256 seeds = new Xoshiro256(seed);
     RandomGenerator networkRandom = new Xoshiro256(seeds.nextLong());
@@ -114,16 +122,16 @@ public final class SimWorld {
     this.valuePlan = ValuePlan.draw(valueRandom, level);
     this.recoveryPlan = RecoveryPlan.draw(endingRandom);
     this.trace = new Trace(timeline, lines);
-    this.checker = new ClusterChecker(timeline, trace, eventCounts, violations, plan.nodes());
-    checker.leases().limitEntries(plan.tuning().appendBytes());
+    RandomGenerator memberRandom = new Xoshiro256(nodeSeeds + 1);
+    MemberPlan members = MemberPlan.draw(memberRandom, scenario, plan.nodes());
+    this.checker =
+        new ClusterChecker(
+            timeline, trace, eventCounts, violations, members.machines(), members.founders());
     this.network =
-        new SimNetwork(timeline, new NetworkFaults(networkRandom), checker, plan.nodes());
-    network.faults().distance(recoveryPlan.distanceNanos());
-    this.doubtful = new boolean[plan.nodes() + 1];
-    // Leases rely on clocks that run about equally fast.
-    buildNodes(nodeSeeds, level == 1 ? 51 : 10);
-    nodes.forEach(node -> node.installProgram(valuePlan.firstLevel()));
-    this.clientNetwork = new ClientNetwork(timeline, networkRandom, nodes);
+        new SimNetwork(timeline, new NetworkFaults(networkRandom), checker, members.machines());
+    this.budget = new FaultBudget(checker, machines);
+    buildMachines(members, nodeSeeds);
+    this.clientNetwork = new ClientNetwork(timeline, networkRandom, machines);
     this.answers = new AnswerChecker(timeline, violations, checker);
     this.readProbe = new ReadProbe(clientNetwork, timeline, answers);
     this.writeBurst = new WriteBurst(clientNetwork, timeline, answers);
@@ -134,6 +142,8 @@ public final class SimWorld {
     buildClients(shared, level == 1 ? 0 : TRANSACTION_RATE);
     this.levelTwo =
         level == 1 ? null : new LevelTwo(this, shared, new Xoshiro256(seeds.nextLong()));
+    this.memberChanges =
+        scenario.changesMembers() ? new MemberChanges(this, faults, memberRandom) : null;
   }
 
   /** Levels 1 and 2 keep the production limits, so their recorded seeds stay valid. */
@@ -141,18 +151,17 @@ public final class SimWorld {
     return level <= 2 ? Pressure.NONE : Pressure.draw(new Xoshiro256(~seed));
   }
 
-  private void buildNodes(long nodeSeeds, int maxDrift) {
-    List<NodeId> members = new ArrayList<>();
-    for (int i = 1; i <= plan.nodes(); i++) {
-      members.add(new NodeId(i));
-    }
-    for (NodeId id : members) {
+  private void buildMachines(MemberPlan members, long nodeSeeds) {
+    // Leases rely on clocks that run about equally fast.
+    int maxDrift = level == 1 ? 51 : 10;
+    for (int number = 1; number <= members.machines(); number++) {
+      NodeId id = new NodeId(number);
       DiskFaults diskFaults = new DiskFaults(timeline, diskRandom, plan.forceNanos());
       SimDisk disk = new SimDisk(timeline, diskFaults, diskRandom, "disk-" + id);
       NodeEnvironment environment =
           new NodeEnvironment(
               id,
-              members,
+              members.launch(id),
               timeline,
               disk,
               network,
@@ -162,8 +171,13 @@ public final class SimWorld {
               checkValues(id, disk),
               warning -> {});
       int drift = (int) Xoshiro256.between(faultRandom, -maxDrift, maxDrift);
-      nodes.add(
-          new SimNode(environment, nodeSeeds + id.value() * 1_000_003L, drift, this::onFailure));
+      SimNode node =
+          new SimNode(environment, nodeSeeds + number * 1_000_003L, drift, this::onFailure);
+      node.installProgram(number <= members.founders() ? valuePlan.firstLevel() : level);
+      machines.add(node);
+      if (number > members.founders()) {
+        unused.add(id);
+      }
     }
   }
 
@@ -218,30 +232,29 @@ public final class SimWorld {
   }
 
   private void play() {
+    checker.leases().limitEntries(plan.tuning().appendBytes());
+    network.faults().distance(recoveryPlan.distanceNanos());
     new RetryRulesTrial(endingRandom, violations).run(COPIED_WRITES);
-    nodes.forEach(this::start);
+    nodes().forEach(this::start);
     clients.forEach(SimClient::start);
     LevelThree levelThree = startLevels();
     faults.begin();
     new RareFaults(this, faults, endingRandom).begin();
-    while (!isStandard()) {
-      runFor(Timeline.SECOND);
-      if (timeline.baseNanos() > LONGEST_NANOS) {
-        throw violations.violated(
-            "standard seed", answers.completed() + " operations, " + faults.faults() + " faults");
-      }
+    if (memberChanges != null) {
+      memberChanges.begin();
     }
+    runUntilStandard();
     faults.end();
     BrokenMinority minority = new BrokenMinority(this, recoveryPlan.minority(), endingRandom);
     new RecoveryPhase(this, faultRandom, minority).run();
+    if (memberChanges != null) {
+      memberChanges.finish();
+    }
+    RecoveryPhase.expectAll(this);
     if (levelThree != null) {
       levelThree.afterRecovery();
     }
-    if (recoveryPlan.sequel() == RecoveryPlan.Sequel.DAMAGED_NODE_IS_NEEDED) {
-      new DamagedNode(this, endingRandom).run();
-    } else if (recoveryPlan.sequel() == RecoveryPlan.Sequel.STATES_DIFFER) {
-      new DivergedReplicas(this, endingRandom).run();
-    }
+    playSequel();
     clients.forEach(SimClient::stop);
     if (levelTwo != null) {
       levelTwo.finish();
@@ -249,6 +262,24 @@ public final class SimWorld {
     runFor(5 * Timeline.SECOND);
     if (levelThree != null) {
       levelThree.finish();
+    }
+  }
+
+  private void runUntilStandard() {
+    while (!isStandard()) {
+      runFor(Timeline.SECOND);
+      if (timeline.baseNanos() > LONGEST_NANOS) {
+        String reached = answers.completed() + " operations, " + faults.faults() + " faults, ";
+        throw violations.violated("standard seed", reached + checker.configuration());
+      }
+    }
+  }
+
+  private void playSequel() {
+    if (recoveryPlan.sequel() == RecoveryPlan.Sequel.DAMAGED_NODE_IS_NEEDED) {
+      new DamagedNode(this, endingRandom).run();
+    } else if (recoveryPlan.sequel() == RecoveryPlan.Sequel.STATES_DIFFER) {
+      new DivergedReplicas(this, endingRandom).run();
     }
   }
 
@@ -272,7 +303,8 @@ public final class SimWorld {
     return timeline.baseNanos() >= STANDARD_NANOS
         && answers.completed() >= STANDARD_OPERATIONS
         && faults.faults() >= STANDARD_FAULTS
-        && faults.kinds() >= STANDARD_KINDS;
+        && faults.kinds() >= STANDARD_KINDS
+        && (memberChanges == null || memberChanges.committedChanges() >= STANDARD_CHANGES);
   }
 
   /** Advances the virtual time; throws the first violation. */
@@ -290,7 +322,15 @@ public final class SimWorld {
 
   // What happens to nodes.
 
+  /** Starts a process, unless the machine is switched off. */
   void start(SimNode node) {
+    if (!isInUse(node)) {
+      return;
+    }
+    if (node.launch().founders().isEmpty()) {
+      node.launchWith(
+          node.launch().joining(voters().stream().map(voter -> voter.launch().address()).toList()));
+    }
     node.start();
     readProbe.readStale(node.id(), 5, 2 * Timeline.MILLI);
     RecoveredLog.Facts facts = node.facts();
@@ -314,6 +354,33 @@ public final class SimWorld {
     }
   }
 
+  /** Switches a machine on, with those options. It is restarted whenever it fails. */
+  void switchOn(SimNode node, Launch launch) {
+    trace.add(
+        TraceEvent.SWITCHED_ON,
+        node.id().value(),
+        launch.replace() ? 1 : 0,
+        launch.replica() ? 1 : 0,
+        0);
+    unused.remove(node.id());
+    node.launchWith(launch);
+    startLater(node, 0);
+  }
+
+  /** Switches a machine off until {@link #switchOn}, which finds its disk working again. */
+  void switchOff(SimNode node) {
+    trace.add(TraceEvent.SWITCHED_OFF, node.id().value(), 0, 0, 0);
+    unused.add(node.id());
+    if (node.isUp()) {
+      end(node, SimNode.End.POWER_CUT);
+    }
+    node.disk().faults().recover();
+  }
+
+  boolean isInUse(SimNode node) {
+    return !unused.contains(node.id());
+  }
+
   void startLater(SimNode node, long nanos) {
     int starts = node.starts();
     timeline.after(
@@ -328,7 +395,7 @@ public final class SimWorld {
   /** Handles a process that exited or could not start. Only expected failures are allowed. */
   private void onFailure(SimNode node, NodeFailure failure) {
     trace.add(TraceEvent.FAILED, node.id().value(), failure.exitCode().code(), 0, 0);
-    if (failure.exitCode() == ExitCode.DAMAGED && isInDoubt(node)) {
+    if (failure.exitCode() == ExitCode.DAMAGED && budget.isInDoubt(node)) {
       replaceVolume(node);
       return;
     }
@@ -345,33 +412,9 @@ public final class SimWorld {
     startLater(node, Xoshiro256.between(faultRandom, 50, 500) * Timeline.MILLI);
   }
 
-  /** Whether the data of this node may be lost too, so that at most a minority is affected. */
-  boolean mayDoubt(SimNode node) {
-    int inDoubt = 0;
-    for (SimNode other : nodes) {
-      inDoubt += isInDoubt(other) ? 1 : 0;
-    }
-    boolean formed = checker.committed().lastIndex() > 0;
-    return formed && !isInDoubt(node) && inDoubt < (plan.nodes() - 1) / 2;
-  }
-
-  /** Whether the node's data was lost or damaged, and its votes do not count again yet. */
-  boolean isInDoubt(SimNode node) {
-    int number = node.id().value();
-    boolean honest = !node.disk().hasWriteFault() && checker.isRight(node.id()) && !node.willFlip();
-    if (doubtful[number] && honest && node.isServing() && checker.counts(node.id())) {
-      doubtful[number] = node.values().hasDamage();
-    }
-    return doubtful[number];
-  }
-
-  void doubt(SimNode node) {
-    doubtful[node.id().value()] = true;
-  }
-
   /** Replaces the volume of a node by an empty one; {@link #remount} can restore it. */
   void loseVolume(SimNode node) {
-    doubt(node);
+    budget.doubt(node);
     if (node.isUp()) {
       end(node, SimNode.End.POWER_CUT);
     }
@@ -381,7 +424,7 @@ public final class SimWorld {
 
   /** Replaces the volume of a node by the one that it lost last. */
   void remount(SimNode node) {
-    doubt(node);
+    budget.doubt(node);
     if (node.isUp()) {
       end(node, SimNode.End.POWER_CUT);
     }
@@ -393,7 +436,7 @@ public final class SimWorld {
   /** Flips a bit of a node's state in memory. */
   void flipMemory(SimNode node) {
     trace.add(TraceEvent.FLIPPED, node.id().value(), 0, 0, 0);
-    doubt(node);
+    budget.doubt(node);
     node.flipMemory();
     writeBurst.begin(node.id(), 4, 100 * Timeline.MILLI);
   }
@@ -418,7 +461,7 @@ public final class SimWorld {
   /** Makes a node's disk lose or misdirect a write that it reports as done. */
   void faultNextWrite(SimNode node, DiskFaults.WriteFault kind) {
     trace.add(TraceEvent.FAULTY_WRITE, node.id().value(), kind.ordinal(), 0, 0);
-    doubt(node);
+    budget.doubt(node);
     checker.damaged(node.id());
     node.disk().faults().faultNextWrite(kind);
   }
@@ -430,7 +473,7 @@ public final class SimWorld {
     }
     int bits = (int) Xoshiro256.between(faultRandom, 1, 4);
     for (BitRot.Place place : new BitRot(node.disk(), faultRandom).flip(bits)) {
-      doubt(node);
+      budget.doubt(node);
       checker.damaged(node.id());
       trace.add(TraceEvent.DISK_DAMAGED, node.id().value(), place.offset(), place.segment(), 0);
     }
@@ -480,7 +523,26 @@ public final class SimWorld {
     return clientNetwork;
   }
 
+  FaultBudget budget() {
+    return budget;
+  }
+
+  /** All machines, in use or not. Clients know them all. */
+  List<SimNode> machines() {
+    return machines;
+  }
+
+  SimNode node(int id) {
+    return machines.get(id - 1);
+  }
+
+  /** The machines in use: the members, and nodes that are joining or were removed. */
   List<SimNode> nodes() {
-    return nodes;
+    return machines.stream().filter(this::isInUse).toList();
+  }
+
+  /** The voters of the committed configuration. */
+  List<SimNode> voters() {
+    return machines.stream().filter(node -> checker.configuration().isVoter(node.id())).toList();
   }
 }

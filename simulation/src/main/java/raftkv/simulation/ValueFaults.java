@@ -76,7 +76,7 @@ final class ValueFaults {
   }
 
   private void damage(SimNode node) {
-    if (!world.mayDoubt(node)) {
+    if (!world.budget().mayDoubt(node)) {
       return;
     }
     List<String> checkpoints = node.values().files().checkpoints();
@@ -139,7 +139,7 @@ final class ValueFaults {
   private boolean happens(SimNode node, EventCounts.Kind kind, long file) {
     boolean happens = schedule.happens(kind);
     if (happens) {
-      world.doubt(node);
+      world.budget().doubt(node);
       world
           .trace()
           .add(

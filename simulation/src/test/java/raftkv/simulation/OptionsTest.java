@@ -21,8 +21,9 @@ class OptionsTest {
 
     assertThat(options.fromSeed()).isEqualTo(7);
     assertThat(options.toSeed()).isEqualTo(19);
-    assertThat(options.level()).isEqualTo(RaiseLevel.NEWEST);
-    assertThat(parsed("--seed 7 --level 1").level()).isEqualTo(1);
+    assertThat(options.scenario()).isEqualTo(Scenario.ofLevel(RaiseLevel.NEWEST));
+    assertThat(parsed("--seed 7 --level 1").scenario()).isEqualTo(Scenario.ofLevel(1));
+    assertThat(parsed("--seed 7 " + Scenario.MEMBERS).scenario()).isEqualTo(Scenario.MEMBERS);
     assertThat(options.jobs()).isEqualTo(2);
     assertThat(options.limits()).isEqualTo(RunLimits.NONE);
   }
@@ -49,6 +50,7 @@ class OptionsTest {
         "--seeds 1..",
         "--jobs 0 --seed 1",
         "--level 4 --seed 1",
+        "--level 2 --members --seed 1",
         "--without WAR",
         "-v"
       })

@@ -33,38 +33,48 @@ class SeedsTest {
 
   @Test
   void standardSeedsPass() throws Exception {
-    run(RaiseLevel.NEWEST, Long.getLong("sim.seeds", 10));
+    run(Scenario.ofLevel(RaiseLevel.NEWEST), Long.getLong("sim.seeds", 6));
+  }
+
+  /** Each of these seeds fails unless it commits at least five CONFIG entries amid its faults. */
+  @Test
+  void seedsWithMembershipChangesPass() throws Exception {
+    EventCounts total = run(Scenario.MEMBERS, Long.getLong("sim.seeds", 3));
+
+    assertThat(total.of(EventCounts.Kind.LEARNER_PROMOTED)).isPositive();
+    assertThat(total.of(EventCounts.Kind.VOTER_REMOVED)).isPositive();
   }
 
   /** A cluster stays at an older level until its upgrade is finished. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void standardSeedsOfOlderLevelsPass(int level) throws Exception {
-    run(level, Long.getLong("sim.seeds", 4));
+    run(Scenario.ofLevel(level), Long.getLong("sim.seeds", 4));
   }
 
   /** Also checks coverage: each kind of event has to happen in at least one seed. */
   @Tag("long")
   @Test
-  void fiveHundredSeedsPassAndCoverAllEvents() throws Exception {
-    EventCounts total = run(RaiseLevel.NEWEST, 300);
-    total.add(run(2, 50));
-    total.add(run(1, 150));
+  void hundredsOfSeedsPassAndCoverAllEvents() throws Exception {
+    EventCounts total = run(Scenario.ofLevel(RaiseLevel.NEWEST), 210);
+    total.add(run(Scenario.MEMBERS, 60));
+    total.add(run(Scenario.ofLevel(2), 50));
+    total.add(run(Scenario.ofLevel(1), 150));
 
     for (EventCounts.Kind kind : EventCounts.Kind.values()) {
       assertThat(total.of(kind)).as("%s happens in some seed", kind).isPositive();
     }
   }
 
-  private static EventCounts run(int level, long seeds) throws Exception {
+  private static EventCounts run(Scenario scenario, long seeds) throws Exception {
     String range = FIRST_SEED + ".." + (FIRST_SEED + seeds - 1);
-    System.out.println("standard seeds " + range + " of level " + level);
+    System.out.println("standard seeds " + range + " with " + scenario);
     List<String> failures = new ArrayList<>();
     EventCounts total = new EventCounts();
     long virtualNanos = 0;
     long begun = System.nanoTime();
 
-    for (RunResult result : runAll(level, seeds)) {
+    for (RunResult result : runAll(scenario, seeds)) {
       total.add(result.eventCounts());
       virtualNanos += result.virtualNanos();
       if (!result.isGood()) {
@@ -112,7 +122,7 @@ class SeedsTest {
         19_356
       })
   void seedsThatOnceFoundABugPass(long seed) {
-    RunResult result = new SimWorld(seed, 1, RunLimits.NONE, null).run();
+    RunResult result = new SimWorld(seed, Scenario.ofLevel(1), RunLimits.NONE, null).run();
 
     assertThat(result.failure()).isNull();
   }
@@ -121,18 +131,18 @@ class SeedsTest {
   @ParameterizedTest
   @ValueSource(longs = {4741, 8476})
   void seedsOfLevel2ThatOnceFoundABugPass(long seed) {
-    RunResult result = new SimWorld(seed, 2, RunLimits.NONE, null).run();
+    RunResult result = new SimWorld(seed, Scenario.ofLevel(2), RunLimits.NONE, null).run();
 
     assertThat(result.failure()).isNull();
   }
 
-  private static List<RunResult> runAll(int level, long seeds) throws Exception {
+  private static List<RunResult> runAll(Scenario scenario, long seeds) throws Exception {
     ExecutorService pool = Executors.newFixedThreadPool(JOBS);
     try {
       List<Future<RunResult>> running = new ArrayList<>();
       for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
         long each = seed;
-        running.add(pool.submit(() -> new SimWorld(each, level, RunLimits.NONE, null).run()));
+        running.add(pool.submit(() -> new SimWorld(each, scenario, RunLimits.NONE, null).run()));
       }
       List<RunResult> results = new ArrayList<>();
       for (Future<RunResult> result : running) {

@@ -16,6 +16,7 @@ import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.findings.Violation;
 import raftkv.simulation.findings.Violations;
+import raftkv.simulation.net.Launch;
 import raftkv.simulation.net.NetworkFaults;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.NodeEnvironment;
@@ -56,7 +57,7 @@ public final class BusyCluster {
    */
   public BusyCluster(long seed, boolean learns) {
     this.random = new Xoshiro256(seed);
-    this.checker = new ClusterChecker(timeline, trace, new EventCounts(), violations, NODES);
+    this.checker = new ClusterChecker(timeline, trace, new EventCounts(), violations, NODES, NODES);
     this.network = new SimNetwork(timeline, new NetworkFaults(random), checker, NODES);
     List<NodeId> members = new ArrayList<>();
     for (int id = 1; id <= NODES; id++) {
@@ -69,7 +70,7 @@ public final class BusyCluster {
       NodeEnvironment environment =
           new NodeEnvironment(
               id,
-              members,
+              Launch.founder(id, NODES),
               timeline,
               disk,
               network,

@@ -53,7 +53,8 @@ final class AdmissionChecker {
   }
 
   void said(NodeId node, VoterIdentity said) {
-    if (said.admitted() && !logs.of(node).names.isAdmitted(node, said, commits.highest())) {
+    if (said.admitted()
+        && !logs.of(node).configurations.isAdmitted(node, said, commits.highest())) {
       throw violations.violated(CHECKER, "node " + node + " says that it is admitted: " + said);
     }
   }

@@ -1,6 +1,7 @@
 package raftkv.simulation.check;
 
 import java.util.List;
+import java.util.function.Consumer;
 import raftkv.ports.Fence;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
@@ -41,26 +42,36 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   private final ReadRounds readRounds;
   private final LeaderContactChecker deposition;
   private final AdmissionChecker admitting;
+  private final ConfigurationChecker configurations;
 
   /** By node: whether a process runs that has read its disk. */
   private final boolean[] running;
 
   private final boolean[] hardStateLost;
 
-  /** Checkers for nodes 1 to {@code nodes}. */
+  /**
+   * Checkers for nodes 1 to {@code nodes}, of which the first {@code founders} form the cluster.
+   */
   public ClusterChecker(
-      Timeline timeline, Trace trace, EventCounts eventCounts, Violations violations, int nodes) {
+      Timeline timeline,
+      Trace trace,
+      EventCounts eventCounts,
+      Violations violations,
+      int nodes,
+      int founders) {
     this.timeline = timeline;
     this.trace = trace;
     this.eventCounts = eventCounts;
-    this.logs = new NodeLogs(violations, nodes);
+    this.logs = new NodeLogs(violations, nodes, founders);
+    this.configurations = new ConfigurationChecker(violations, logs);
     this.commits = new CommitChecker(violations, logs);
     this.admitting = new AdmissionChecker(violations, logs, commits);
     this.promises = new DurabilityChecker(violations, logs, admitting);
     this.exactlyOnce = new ExactlyOnce(violations, eventCounts);
     this.corrupted = new CorruptedStates(violations, nodes);
     this.leases = new LeaseChecker(timeline, violations);
-    this.committed = new CommittedLog(violations, logs, exactlyOnce, corrupted, leases);
+    this.committed =
+        new CommittedLog(violations, logs, configurations, exactlyOnce, corrupted, leases);
     this.elections = new ElectionChecker(violations, logs, committed);
     this.ballots = new VoteChecker(violations, logs);
     this.readRounds = new ReadRounds(violations, logs, committed);
@@ -72,6 +83,16 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   /** The entries that were applied by any node. */
   public CommittedLog committed() {
     return committed;
+  }
+
+  /** The latest configuration that was applied by any node. */
+  public ObservedConfiguration configuration() {
+    return configurations.committed().latest();
+  }
+
+  /** All configurations that were applied, oldest first. */
+  public List<ObservedConfiguration> chain() {
+    return configurations.committed().since(0);
   }
 
   /** What the holders of leases rely on. */
@@ -117,7 +138,17 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
    */
   public boolean counts(NodeId node) {
     return running[node.value()]
-        && committed.counts(node, logs.of(node).durable.hardState().identity());
+        && configuration().counts(node, logs.of(node).durable.hardState().identity());
+  }
+
+  /** Whether the node counts, or runs as a replica, which never does. */
+  public boolean isSettled(NodeId node) {
+    return counts(node) || (running[node.value()] && configuration().replicas().contains(node));
+  }
+
+  /** Calls the listener whenever a leader writes a CONFIG or ADMIT entry, during its turn. */
+  public void onProposal(Consumer<ProposedChange> listener) {
+    configurations.onProposal(listener);
   }
 
   /** Whether all these nodes have applied the log up to that index. */
@@ -139,7 +170,10 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   /** Adds the checkers' counts to the event counts; called once, at the end. */
   public void report() {
     eventCounts.count(EventCounts.Kind.LEADER_CHANGE, elections.leaderChanges());
-    eventCounts.count(EventCounts.Kind.ADMITTED, committed.admissions());
+    List<ObservedConfiguration> chain = chain();
+    for (int i = 1; i < chain.size(); i++) {
+      eventCounts.count(chain.get(i).changeFrom(chain.get(i - 1)));
+    }
     eventCounts.count(EventCounts.Kind.TRUNCATION, logs.truncations());
   }
 
@@ -157,6 +191,7 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
     if (snapshot != null) {
       committed.checkSnapshot(node, snapshot.lastIncluded());
     }
+    configurations.started(node, found);
     long restored = snapshot == null ? 0 : snapshot.lastIncluded().index();
     committed.started(node, restored, Math.max(restored, found.commitIndex()));
   }
@@ -193,6 +228,11 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   }
 
   @Override
+  public void writing(NodeId node, Write write) {
+    configurations.writing(node, write);
+  }
+
+  @Override
   public void appended(NodeId node, Write write) {
     elections.appended(node, write);
     ballots.appended(node, write);
@@ -225,6 +265,7 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
     eventCounts.count(
         received ? EventCounts.Kind.SNAPSHOT_RECEIVED : EventCounts.Kind.SNAPSHOT_TAKEN);
     committed.checkStored(node, file);
+    configurations.stored(node, file.meta());
     logs.snapshotDurable(node, end, received);
   }
 
@@ -281,6 +322,7 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
       ballots.sent(envelope);
       readRounds.sent(envelope);
       deposition.sent(envelope, timeline.nowNanos());
+      configurations.sent(envelope);
     } else if (message instanceof PeerMessage.Digest digest) {
       trace.add(TraceEvent.DIGEST, from.value(), 0, to.value(), digest.index());
     }

@@ -1,13 +1,17 @@
 package raftkv.simulation.check;
 
+import java.util.List;
+import java.util.function.Predicate;
 import raftkv.raft.Envelope;
+import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
 import raftkv.simulation.findings.Violations;
 
 /**
  * Checks the commit index of leaders: a leader advances it only to an entry of its own term that is
- * durable on a majority of nodes that count (Raft §5.4.2, safety rules 2.2, 5.3).
+ * durable on a majority of the voters in its latest configuration (Raft §5.4.2, safety rules 2.2,
+ * 5.3, 13.2).
  */
 final class CommitChecker {
   private static final String CHECKER = "commit rule";
@@ -20,6 +24,9 @@ final class CommitChecker {
 
   private final long[] said;
 
+  /** By node: the index of its latest configuration when it last sent an append. */
+  private final long[] configured;
+
   /** The highest index that any node knows to be committed. */
   private long highest;
 
@@ -27,6 +34,7 @@ final class CommitChecker {
     this.violations = violations;
     this.logs = logs;
     this.terms = new long[logs.nodeCount() + 1];
+    this.configured = new long[logs.nodeCount() + 1];
     this.said = new long[logs.nodeCount() + 1];
   }
 
@@ -51,6 +59,7 @@ final class CommitChecker {
       said[leader] = append.leaderCommit();
       check(envelope.from(), envelope.term(), append.leaderCommit());
     }
+    configured[leader] = logs.of(envelope.from()).configurations.latest().index();
   }
 
   private void check(NodeId leader, long term, long index) {
@@ -60,19 +69,17 @@ final class CommitChecker {
       throw violations.violated(
           CHECKER, "leader " + leader + "@" + term + " commits " + index + "@" + found);
     }
-    int holders = logs.countingHolders(log.names, index, term);
-    if (holders <= logs.nodeCount() / 2) {
+    LogPosition position = new LogPosition(index, term);
+    Predicate<NodeId> holds =
+        voter ->
+            logs.hasHeld(voter, position, identity -> log.configurations.mayCount(voter, identity));
+    // The leader may have committed first and changed the configuration later in the same turn.
+    List<ObservedConfiguration> inForce =
+        log.configurations.since(Math.max(index, configured[leader.value()]));
+    if (inForce.stream().noneMatch(configuration -> configuration.hasMajority(holds))) {
       throw violations.violated(
           CHECKER,
-          "leader "
-              + leader
-              + "@"
-              + term
-              + " commits "
-              + index
-              + ", of those that count "
-              + holders
-              + " have it on disk");
+          "leader " + leader + " commits " + position + " without a majority of " + inForce);
     }
   }
 }

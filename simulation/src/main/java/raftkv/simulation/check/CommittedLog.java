@@ -6,15 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateHash;
-import raftkv.raft.Admission;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
-import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
-import raftkv.raft.Settings;
-import raftkv.raft.VoterIdentity;
 import raftkv.simulation.findings.Violations;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.KeyRange;
@@ -37,6 +33,7 @@ public final class CommittedLog {
 
   private final Violations violations;
   private final NodeLogs logs;
+  private final ConfigurationChecker configurations;
   private final ExactlyOnce exactlyOnce;
   private final ReferenceModel reference;
   private final List<Item> items = new ArrayList<>();
@@ -46,18 +43,17 @@ public final class CommittedLog {
   /** By node: the commit index that it knew when it started. */
   private final long[] known;
 
-  private @Nullable Membership membership;
-  private long admissions;
-
   CommittedLog(
       Violations violations,
       NodeLogs logs,
+      ConfigurationChecker configurations,
       ExactlyOnce exactlyOnce,
       CorruptedStates corrupted,
       LeaseChecker leases) {
     this.violations = violations;
     this.corrupted = corrupted;
     this.logs = logs;
+    this.configurations = configurations;
     this.exactlyOnce = exactlyOnce;
     this.reference = new ReferenceModel(violations, leases);
     this.applied = new long[logs.nodeCount() + 1];
@@ -154,7 +150,10 @@ public final class CommittedLog {
       exactlyOnce.applied(entry, answer);
       boolean answers = entry.kind() == EntryKind.COMMAND;
       reference.applied(entry, answers ? AnswerCodec.decode(answer) : null);
-      name(entry);
+      configurations.applied(entry);
+      if (entry.kind() == EntryKind.CONFIG) {
+        reference.configured(configurations.committed().latest().addresses().keySet());
+      }
       return;
     }
     boolean same =
@@ -171,30 +170,9 @@ public final class CommittedLog {
     corrupted.compare(node, entry.index(), before.hash.equals(hash), nowNanos);
   }
 
-  private void name(LogEntry entry) {
-    Membership before = membership;
-    if (entry.kind() == EntryKind.SETTINGS && before == null) {
-      membership = Membership.of(Settings.decode(entry.body()));
-    } else if (entry.kind() == EntryKind.ADMIT && before != null) {
-      membership = before.with(Admission.decode(entry.body()));
-      admissions++;
-    }
-  }
-
-  boolean counts(NodeId node, VoterIdentity identity) {
-    Membership named = membership;
-    return named != null && named.counts(node, identity);
-  }
-
-  long admissions() {
-    return admissions;
-  }
-
   private void checkOnMajority(LogEntry entry) {
-    int holders = logs.holders(entry);
-    if (holders <= logs.nodeCount() / 2) {
-      throw violations.violated(
-          CHECKER, entry + " is applied, and only " + holders + " nodes hold it durably");
+    if (!configurations.isOnMajority(entry)) {
+      throw violations.violated(CHECKER, entry + " is applied, but no majority holds it durably");
     }
   }
 

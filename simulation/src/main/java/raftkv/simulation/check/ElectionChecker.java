@@ -62,6 +62,12 @@ final class ElectionChecker {
 
   void appended(NodeId node, Write write) {
     long term = write.hardState().term();
+    ObservedConfiguration own = logs.of(node).configurations.latest();
+    if (own.voters().size() == 1
+        && own.isVoter(node)
+        && write.entries().stream().anyMatch(entry -> logs.textOf(entry) == null)) {
+      leads(node, term); // a sole voter may have nobody to send appends to
+    }
     boolean leads = term < leaders.size() && leaders.at((int) term) == node.value();
     if (leads && (write.cutAt() > 0 || write.reset() != null)) {
       throw violations.violated(

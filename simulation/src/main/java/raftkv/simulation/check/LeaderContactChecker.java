@@ -2,6 +2,7 @@ package raftkv.simulation.check;
 
 import java.util.Arrays;
 import raftkv.raft.Envelope;
+import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
 import raftkv.simulation.findings.Violations;
 
@@ -63,7 +64,7 @@ final class LeaderContactChecker {
       Arrays.fill(contacts[leader], nowNanos);
       times[leader] = 0;
     }
-    if (nowNanos - majorityContact(leader, nowNanos) < SILENCE_NANOS + extraNanos()) {
+    if (hasMajoritySince(envelope.from(), nowNanos - SILENCE_NANOS - extraNanos())) {
       times[leader] = 0;
       return;
     }
@@ -81,10 +82,9 @@ final class LeaderContactChecker {
     return Math.min(LATENESS_FACTOR * latest, LATENESS_NANOS);
   }
 
-  private long majorityContact(int leader, long nowNanos) {
-    long[] sorted = Arrays.copyOfRange(contacts[leader], 1, contacts[leader].length);
-    sorted[leader - 1] = nowNanos;
-    Arrays.sort(sorted);
-    return sorted[sorted.length - (logs.nodeCount() / 2 + 1)];
+  private boolean hasMajoritySince(NodeId leader, long nanos) {
+    long[] heard = contacts[leader.value()];
+    ObservedConfiguration own = logs.of(leader).configurations.latest();
+    return own.hasMajority(voter -> voter.equals(leader) || heard[voter.value()] > nanos);
   }
 }

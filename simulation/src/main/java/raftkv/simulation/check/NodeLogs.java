@@ -6,15 +6,16 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.DurableState;
-import raftkv.raft.Incarnation;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
 import raftkv.raft.SnapshotMeta;
+import raftkv.raft.VoterIdentity;
 import raftkv.raft.Write;
 import raftkv.simulation.findings.Violations;
 
@@ -31,8 +32,8 @@ final class NodeLogs {
     LogCopy durable = new LogCopy();
     final ArrayDeque<Write> pending = new ArrayDeque<>();
 
-    /** The incarnations that the written log names. */
-    final NamedIncarnations names = new NamedIncarnations();
+    /** The configurations in the written log, which {@link ConfigurationChecker} maintains. */
+    final ConfigurationHistory configurations = new ConfigurationHistory();
 
     /** Entries that the node has received and not written yet. */
     final Set<LogPosition> heard = new HashSet<>();
@@ -56,9 +57,6 @@ final class NodeLogs {
       written = durable.copy();
       pending.clear();
       heard.clear();
-      names.clear();
-      names.onSnapshot(copy.snapshot().index(), snapshot == null ? null : snapshot.membership());
-      found.entries().forEach(names::onAppend);
     }
   }
 
@@ -66,13 +64,15 @@ final class NodeLogs {
 
   private final Violations violations;
   private final NodeLog[] nodes;
+  private final int founders;
 
   /** By index, then one item a term. */
   private final List<List<Written>> texts = new ArrayList<>();
 
   private long truncations;
 
-  NodeLogs(Violations violations, int nodeCount) {
+  NodeLogs(Violations violations, int nodeCount, int founders) {
+    this.founders = founders;
     this.violations = violations;
     this.nodes = new NodeLog[nodeCount + 1];
     Arrays.setAll(nodes, i -> new NodeLog());
@@ -94,7 +94,6 @@ final class NodeLogs {
     }
     log.written.write(write);
     log.pending.add(write);
-    name(log.names, write);
     for (LogEntry entry : write.entries()) {
       checkText(entry, log.written.termAt(entry.index() - 1));
     }
@@ -105,17 +104,6 @@ final class NodeLogs {
     Set<LogPosition> heard = of(node).heard;
     heard.removeIf(of(node).written::holds);
     append.entries().forEach(entry -> heard.add(entry.position()));
-  }
-
-  private static void name(NamedIncarnations names, Write write) {
-    SnapshotMeta reset = write.reset();
-    if (reset != null) {
-      names.clear();
-      names.onSnapshot(reset.lastIncluded().index(), reset.membership());
-    } else if (write.cutAt() > 0) {
-      names.cutAt(write.cutAt());
-    }
-    write.entries().forEach(names::onAppend);
   }
 
   private void checkText(LogEntry entry, long prevTerm) {
@@ -193,7 +181,7 @@ final class NodeLogs {
     log.written = new LogCopy();
     log.durable = new LogCopy();
     log.pending.clear();
-    log.names.clear();
+    log.configurations.clear();
   }
 
   /** Replaces the node's volume by the one that it lost last. */
@@ -207,17 +195,16 @@ final class NodeLogs {
     log.pending.addAll(backPending);
   }
 
-  /** Number of nodes that hold the entry durably, or held it on a lost volume. */
-  int holders(LogEntry entry) {
-    int holders = 0;
-    for (int i = 1; i < nodes.length; i++) {
-      boolean holds = isNamed(nodes[i].durable) && nodes[i].durable.holds(entry.position());
-      for (LogCopy lost : nodes[i].lost) {
-        holds |= isNamed(lost) && lost.holds(entry.position());
-      }
-      holders += holds ? 1 : 0;
-    }
-    return holders;
+  /** Whether the node holds the entry durably, or held it on a lost volume. */
+  boolean hasHeld(NodeId node, LogPosition position) {
+    return hasHeld(node, position, identity -> !identity.incarnation().isNone());
+  }
+
+  /** Likewise, under an identity that satisfies the condition. */
+  boolean hasHeld(NodeId node, LogPosition position, Predicate<VoterIdentity> condition) {
+    Predicate<LogCopy> holds =
+        log -> log.holds(position) && condition.test(log.hardState().identity());
+    return holds.test(of(node).durable) || of(node).lost.stream().anyMatch(holds);
   }
 
   /** Checks that a node that sends lost entries to a peer has the anchor (safety rule 6.2). */
@@ -231,27 +218,9 @@ final class NodeLogs {
     }
   }
 
-  /** How many of those that may count by these names hold that entry durably, or held it once. */
-  int countingHolders(NamedIncarnations names, long index, long term) {
-    LogPosition position = new LogPosition(index, term);
-    int holders = 0;
-    for (int i = 1; i < nodes.length; i++) {
-      NodeId node = new NodeId(i);
-      boolean holds = counts(names, node, nodes[i].durable) && nodes[i].durable.holds(position);
-      for (LogCopy lost : nodes[i].lost) {
-        holds |= counts(names, node, lost) && lost.holds(position);
-      }
-      holders += holds ? 1 : 0;
-    }
-    return holders;
-  }
-
-  private static boolean counts(NamedIncarnations names, NodeId node, LogCopy log) {
-    return names.mayCount(node, log.hardState().identity());
-  }
-
-  private static boolean isNamed(LogCopy log) {
-    return !log.hardState().incarnation().equals(Incarnation.NONE);
+  /** Nodes 1 to this number form the cluster. */
+  int founders() {
+    return founders;
   }
 
   int nodeCount() {

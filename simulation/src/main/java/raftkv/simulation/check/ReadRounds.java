@@ -1,7 +1,9 @@
 package raftkv.simulation.check;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import raftkv.raft.Envelope;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
@@ -17,8 +19,10 @@ final class ReadRounds {
 
   private record Question(NodeId asker, NodeId leader, long number) {}
 
-  /** The leader's term and round, and the committed index, when the question arrived. */
-  private record Moment(long term, long round, long committed) {}
+  /**
+   * The leader's term, round and configuration, and the committed index, when the question arrived.
+   */
+  private record Moment(long term, long round, long configurationIndex, long committed) {}
 
   private final Violations violations;
   private final NodeLogs logs;
@@ -59,13 +63,16 @@ final class ReadRounds {
 
   void delivered(Envelope envelope) {
     int to = envelope.to().value();
+    ConfigurationHistory history = logs.of(envelope.to()).configurations;
     if (envelope.message() instanceof RaftMessage.ReadIndex message) {
       asked.putIfAbsent(
           new Question(envelope.from(), envelope.to(), message.question()),
-          new Moment(terms[to], rounds[to], committed.lastIndex()));
+          new Moment(terms[to], rounds[to], history.latest().index(), committed.lastIndex()));
     } else if (envelope.message() instanceof RaftMessage.AppendEntriesReply reply
         && terms[to] == envelope.term()
-        && logs.of(envelope.to()).names.mayCount(envelope.from(), reply.identity())) {
+        && (history.mayCount(envelope.from(), reply.identity())
+            || !history.latest().isVoter(envelope.from()))) {
+      // A learner's echo counts only if the learner is promoted before the read is confirmed.
       long[] heard = echoes[to];
       heard[envelope.from().value()] = Math.max(heard[envelope.from().value()], reply.round());
     }
@@ -78,13 +85,14 @@ final class ReadRounds {
     }
     int leader = envelope.from().value();
     long before = moment.term == terms[leader] ? moment.round : 0;
-    int confirmed = 1;
-    for (long echo : echoes[leader]) {
-      confirmed += echo > before ? 1 : 0;
-    }
-    if (confirmed <= logs.nodeCount() / 2) {
+    Predicate<NodeId> confirms =
+        voter -> voter.value() == leader || echoes[leader][voter.value()] > before;
+    List<ObservedConfiguration> inForce =
+        logs.of(envelope.from()).configurations.since(moment.configurationIndex);
+    if (inForce.stream().noneMatch(configuration -> configuration.hasMajority(confirms))) {
       throw violations.violated(
-          CHECKER, envelope + ": only " + confirmed + " have confirmed a round behind " + before);
+          CHECKER,
+          envelope + ": no majority of " + inForce + " has confirmed a round after " + before);
     }
     if (reply.readIndex() < moment.committed) {
       throw violations.violated(

@@ -5,11 +5,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
+import raftkv.raft.NodeId;
 import raftkv.simulation.findings.Violations;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KeyRange;
@@ -49,6 +51,11 @@ public final class ReferenceModel {
     this.violations = violations;
     this.leaseChecker = leaseChecker;
     this.state = new ReferenceState(leaseChecker::ended);
+  }
+
+  /** A CONFIG entry lists these members. */
+  void configured(Set<NodeId> members) {
+    state.configure(members);
   }
 
   void applied(LogEntry entry, @Nullable KvAnswer answer) {

@@ -4,15 +4,18 @@ package raftkv.simulation.check;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
+import raftkv.raft.NodeId;
 import raftkv.state.model.Compact;
 import raftkv.state.model.Compare;
 import raftkv.state.model.CompareAndSet;
@@ -77,6 +80,10 @@ final class ReferenceState {
   private int counted;
   private long historyBytes;
   private long historyHeapBytes;
+
+  /** The members that the last CONFIG entry lists; empty before the first. */
+  private Set<NodeId> members = Collections.emptySet();
+
   private long raisedAt;
   private long oldest;
   private long compacted;
@@ -136,6 +143,7 @@ final class ReferenceState {
       return raise(raise.level(), raise.limits());
     } else if (command instanceof SetLimits set) {
       limits = modelLimits().with(set.change());
+      configure(members);
       return new SetLimits.Done(index, false);
     } else if (command instanceof TrimHistory trim) {
       return trim(trim.oldest());
@@ -603,6 +611,14 @@ final class ReferenceState {
     }
     while (isHistoryTooLarge(agreed) && changes.get(first).index() < newest()) {
       forgetOldest();
+    }
+  }
+
+  /** Sets the members, and forgets the heaps of all other nodes. */
+  void configure(Set<NodeId> listed) {
+    members = listed;
+    if (!listed.isEmpty()) {
+      limits = modelLimits().withHeapsOf(listed);
     }
   }
 

@@ -1,9 +1,11 @@
 package raftkv.simulation.check;
 
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Envelope;
 import raftkv.raft.HardState;
@@ -14,8 +16,9 @@ import raftkv.raft.Write;
 import raftkv.simulation.findings.Violations;
 
 /**
- * Checks that each leader was elected by a majority of nodes that count, and that each vote went to
- * a log at least as up to date as the voter's (Raft §5.2, §5.4.1, safety rules 5.2, 5.3).
+ * Checks that each leader was elected by a majority of the voters in its log, and that each vote
+ * went to a log at least as up to date as the voter's (Raft §5.2, §5.4.1, safety rules 5.2, 5.3,
+ * 13.2).
  */
 final class VoteChecker {
   private static final String CHECKER = "elections";
@@ -52,18 +55,24 @@ final class VoteChecker {
       Candidacy candidacy = new Candidacy(envelope.to(), envelope.term());
       LogPosition end = ends.get(candidacy);
       boolean forms = end != null && end.isZero();
-      if (forms || logs.of(envelope.to()).names.mayCount(envelope.from(), reply.identity())) {
+      if (forms
+          || logs.of(envelope.to()).configurations.mayCount(envelope.from(), reply.identity())) {
         votes.computeIfAbsent(candidacy, unseen -> new HashSet<>()).add(envelope.from());
       }
     }
   }
 
   private void checkElected(Candidacy elected) {
-    Set<NodeId> others = votes.get(elected);
-    int granted = 1 + (others == null ? 0 : others.size());
-    LogPosition end = ends.get(elected);
-    int needed = end != null && end.isZero() ? logs.nodeCount() : logs.nodeCount() / 2 + 1;
-    if (granted < needed) {
+    Set<NodeId> granted = new TreeSet<>(votes.getOrDefault(elected, Collections.emptySet()));
+    granted.add(elected.candidate);
+    ObservedConfiguration own = logs.of(elected.candidate).configurations.beforeTerm(elected.term);
+    boolean forms = own.index() == 0;
+    boolean enough =
+        forms
+            ? granted.stream().filter(node -> node.value() <= logs.founders()).count()
+                == logs.founders()
+            : own.hasMajority(granted::contains);
+    if (!enough) {
       throw violations.violated(
           CHECKER,
           "node "
@@ -72,8 +81,8 @@ final class VoteChecker {
               + elected.term
               + " with the votes of "
               + granted
-              + ", needed are "
-              + needed);
+              + ", but needs "
+              + (forms ? "all founders" : "a majority of " + own));
     }
   }
 

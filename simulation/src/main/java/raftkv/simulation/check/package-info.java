@@ -11,6 +11,8 @@
  *       <td>a majority of nodes that count elects each leader, for an up-to-date log</td></tr>
  *   <tr><td>{@link raftkv.simulation.check.CommitChecker}</td>
  *       <td>leaders commit entries of their own term that a majority has made durable</td></tr>
+ *   <tr><td>{@link raftkv.simulation.check.ConfigurationChecker}</td>
+ *       <td>committed configurations form one chain; only voters campaign</td></tr>
  *   <tr><td>{@link raftkv.simulation.check.ReadRounds}</td>
  *       <td>a majority confirms each read index after the question</td></tr>
  *   <tr><td>{@link raftkv.simulation.check.AdmissionChecker}</td>

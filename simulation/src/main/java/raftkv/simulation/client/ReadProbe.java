@@ -34,7 +34,7 @@ public final class ReadProbe {
   /** Sends a number of stale reads, with a gap before each. */
   public void readStale(NodeId node, int times, long gapNanos) {
     for (int i = 1; i <= times; i++) {
-      timeline.after(i * gapNanos, () -> readStale(node));
+      timeline.after(i * gapNanos, () -> readStale(node, () -> {}));
     }
   }
 
@@ -46,11 +46,15 @@ public final class ReadProbe {
         answer -> answers.readAnswered(LOOK, known, answer.index()));
   }
 
-  private void readStale(NodeId node) {
+  /** Sends one stale read, and runs the action if it is answered. */
+  public void readStale(NodeId node, Runnable answered) {
     send(
         node,
         new ReadRequest.Stale(0, 0),
-        answer -> answers.staleReadAnswered(node, answer.index(), 0, 0));
+        answer -> {
+          answers.staleReadAnswered(node, answer.index(), 0, 0);
+          answered.run();
+        });
   }
 
   private void send(

@@ -41,6 +41,20 @@ public final class EventCounts {
     VALUE_UNAVAILABLE,
     UPGRADE_FROM_1,
     UPGRADE_FROM_2,
+    LEARNER_ADDED,
+    REPLICA_ADDED,
+    LEARNER_PROMOTED,
+    REPLICA_PROMOTED,
+    ADDRESS_CHANGED,
+    VOTER_REMOVED,
+    LEARNER_REMOVED,
+    LEADER_REMOVED,
+    ID_REUSED,
+    REPLACED_NODE_RETURNED,
+    CHANGE_INTERRUPTED,
+    STALE_CHANGE_REFUSED,
+    MISTAKE_REFUSED,
+    REMOVED_NODE_REFUSED,
     KILL,
     POWER_CUT,
     GRACEFUL_STOP,
@@ -107,7 +121,7 @@ public final class EventCounts {
   public String toString() {
     StringBuilder text = new StringBuilder();
     for (Kind kind : Kind.values()) {
-      text.append(String.format(Locale.ROOT, "  %-20s %,12d%n", kind, of(kind)));
+      text.append(String.format(Locale.ROOT, "  %-22s %,12d%n", kind, of(kind)));
     }
     return text.toString();
   }

@@ -23,6 +23,12 @@ final class Link {
   /** An attempt to connect is scheduled. */
   boolean dialling;
 
+  /** Until when the dialler needs this link, even if the other node is not a member. */
+  long neededUntilNanos;
+
+  /** A check is scheduled that closes the link if it is idle. */
+  boolean expiring;
+
   boolean passes() {
     return !cut && !unheard;
   }

@@ -1,3 +1,4 @@
+// One thing: the life of the links between nodes, and of the messages on them.
 package raftkv.simulation.net;
 
 import java.util.function.Consumer;
@@ -30,6 +31,9 @@ public final class SimNetwork {
     void linkChanged(NodeId from, NodeId to, boolean established);
   }
 
+  /** A link to a node that is not a member is closed after this time without a message. */
+  private static final long IDLE_NANOS = 5 * Timeline.SECOND;
+
   private final Timeline timeline;
   private final NetworkFaults faults;
   private final Tap tap;
@@ -61,8 +65,13 @@ public final class SimNetwork {
    * @param newestLevel the newest level of the state that its program knows
    */
   public Transport connect(
-      NodeId node, int newestLevel, ProcessLifetime lifetime, SimEventLoop loop) {
-    return new SimTransport(this, node, newestLevel, lifetime, loop);
+      NodeId node, Launch launch, int newestLevel, ProcessLifetime lifetime, SimEventLoop loop) {
+    return new SimTransport(this, node, launch, newestLevel, lifetime, loop);
+  }
+
+  /** The address of a node of another cluster that has this id, and only answers probes. */
+  public static String strangerAddress(NodeId node) {
+    return "stranger" + node + ":9001";
   }
 
   // Faults.
@@ -189,8 +198,47 @@ public final class SimNetwork {
     for (int peer = 1; peer < transports.length; peer++) {
       if (peer != self) {
         links[self][peer].goDown();
+        links[self][peer].neededUntilNanos = 0;
         redial(transport, peer);
       }
+    }
+  }
+
+  /** Dials new members, lets the links to former ones expire, and notifies removed nodes. */
+  void followMembership(SimTransport transport) {
+    int self = transport.self().value();
+    for (int peer = 1; peer < transports.length && isCurrent(transport); peer++) {
+      if (peer != self && !links[self][peer].up) {
+        redial(transport, peer);
+      } else if (peer != self && !transport.directory().isMember(new NodeId(peer))) {
+        expireLater(self, peer);
+      }
+      if (links[peer][self].up) {
+        transport.notifyIfRemoved(new NodeId(peer));
+      }
+    }
+  }
+
+  private boolean needsLink(SimTransport dialler, int to) {
+    return dialler.directory().isMember(new NodeId(to))
+        || timeline.nowNanos() < links[dialler.self().value()][to].neededUntilNanos;
+  }
+
+  private void expireLater(int from, int to) {
+    Link link = links[from][to];
+    if (!link.expiring) {
+      link.expiring = true;
+      timeline.after(IDLE_NANOS, () -> expire(from, to));
+    }
+  }
+
+  private void expire(int from, int to) {
+    links[from][to].expiring = false;
+    SimTransport dialler = transports[from];
+    if (dialler != null && !needsLink(dialler, to)) {
+      breakLink(from, to);
+    } else if (dialler != null && !dialler.directory().isMember(new NodeId(to))) {
+      expireLater(from, to);
     }
   }
 
@@ -212,7 +260,7 @@ public final class SimNetwork {
 
   private void redial(SimTransport dialler, int to) {
     Link link = links[dialler.self().value()][to];
-    if (!link.dialling) {
+    if (!link.dialling && needsLink(dialler, to)) {
       link.dialling = true;
       timeline.after(
           faults.between(5 * Timeline.MILLI, 120 * Timeline.MILLI), () -> dial(dialler, to));
@@ -224,17 +272,20 @@ public final class SimNetwork {
     Link link = links[from][to];
     link.dialling = false;
     SimTransport current = transports[from];
-    if (current == null || link.up) {
+    if (current == null || link.up || !needsLink(current, to)) {
       return;
     }
-    boolean reached =
-        transports[to] != null
-            && link.passes()
-            && !links[to][from].cut
-            && fits(current, transports[to]);
-    if (reached) {
+    SimTransport acceptor = transports[to];
+    if (acceptor != null
+        && current.finds(acceptor)
+        && link.passes()
+        && !links[to][from].cut
+        && fits(current, acceptor)) {
       link.comeUp();
       tap.linkChanged(current.self(), new NodeId(to), true);
+      acceptor.onHello(current);
+      current.onHello(acceptor);
+      acceptor.notifyIfRemoved(current.self());
       current.onLinkEstablished(new NodeId(to));
     } else {
       redial(current, to);
@@ -249,13 +300,21 @@ public final class SimNetwork {
     return links[from.value()][to.value()].up ? Transport.CONNECTED : "refused";
   }
 
-  boolean isUp(NodeId from, NodeId to) {
+  /** Whether one node has an established link to another. */
+  public boolean isUp(NodeId from, NodeId to) {
     return links[from.value()][to.value()].up;
   }
 
   void send(SimTransport sender, NodeId to, PeerMessage message) {
     tap.sent(sender.self(), to, message);
     Link link = links[sender.self().value()][to.value()];
+    if (!sender.directory().isMember(to)) {
+      link.neededUntilNanos = timeline.nowNanos() + IDLE_NANOS;
+      expireLater(sender.self().value(), to.value());
+      if (!link.up) {
+        redial(sender, to.value());
+      }
+    }
     if (!link.up || !link.passes() || faults.loses()) {
       return;
     }
@@ -338,6 +397,24 @@ public final class SimNetwork {
 
   @Nullable SimTransport at(NodeId node) {
     return transports[node.value()];
+  }
+
+  @Nullable SimTransport listeningAt(String address) {
+    for (SimTransport transport : transports) {
+      if (transport != null && transport.address().equals(address)) {
+        return transport;
+      }
+    }
+    return null;
+  }
+
+  @Nullable NodeId strangerAt(String address) {
+    for (int id = 1; id < transports.length; id++) {
+      if (address.equals(strangerAddress(new NodeId(id)))) {
+        return new NodeId(id);
+      }
+    }
+    return null;
   }
 
   Timeline timeline() {

@@ -2,18 +2,23 @@ package raftkv.simulation.net;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
 import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
+import raftkv.ports.Probe;
 import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
+import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
+import raftkv.raft.Incarnation;
+import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
@@ -21,10 +26,16 @@ import raftkv.simulation.time.Timeline;
 
 /** The transport of one run of a node. */
 final class SimTransport implements Transport {
+  /** The heap that every process reports to a probe. */
+  static final long HEAP_BYTES = 1L << 30;
+
   private static final long FETCH_NANOS = 500 * Timeline.MILLI;
 
   private final SimNetwork network;
   private final NodeId self;
+  private final String address;
+  private final PeerDirectory directory;
+  private final MemberCalls memberCalls;
   private final ProcessLifetime lifetime;
   private final SimEventLoop loop;
   private final List<Call> calls = new ArrayList<>();
@@ -35,10 +46,13 @@ final class SimTransport implements Transport {
   private final int newestLevel;
 
   private int level = 1;
+  private @Nullable ClusterId clusterId;
+  private Incarnation incarnation = Incarnation.NONE;
 
   SimTransport(
       SimNetwork network,
       NodeId self,
+      Launch launch,
       int newestLevel,
       ProcessLifetime lifetime,
       SimEventLoop loop) {
@@ -47,10 +61,46 @@ final class SimTransport implements Transport {
     this.newestLevel = newestLevel;
     this.lifetime = lifetime;
     this.loop = loop;
+    this.address = launch.address();
+    this.directory = new PeerDirectory(launch);
+    this.memberCalls = new MemberCalls(network, this, loop);
   }
 
   NodeId self() {
     return self;
+  }
+
+  String address() {
+    return address;
+  }
+
+  PeerDirectory directory() {
+    return directory;
+  }
+
+  Probe describe() {
+    return new Probe.Answered(self, clusterId, incarnation, HEAP_BYTES, newestLevel);
+  }
+
+  /** Whether this process would dial the address at which that one listens. */
+  boolean finds(SimTransport peer) {
+    return directory.finds(peer.self, peer.address);
+  }
+
+  /** Handles the Hello that a peer sends when a link opens in either direction. */
+  void onHello(SimTransport peer) {
+    directory.heard(peer.self, peer.address);
+    if (peer.clusterId != null && !directory.isFounder(peer.self)) {
+      receiver().formedClusterSeen(peer.self, peer.clusterId);
+    }
+  }
+
+  /** Notifies a node with a link to this one if it was removed (safety rule 13.10). */
+  void notifyIfRemoved(NodeId peer) {
+    long index = directory.removedAt(peer);
+    if (index > 0) {
+      network.carry(this, peer, target -> target.receiver().removedAt(self, index));
+    }
   }
 
   boolean wasAliveAt(long nanos) {
@@ -104,8 +154,55 @@ final class SimTransport implements Transport {
   }
 
   @Override
-  public void clusterIdKnown(ClusterId clusterId) {
-    // Only the handshake checks the cluster id, and the handshake is not simulated.
+  public void clusterIdKnown(ClusterId known) {
+    clusterId = known;
+  }
+
+  @Override
+  public void incarnationKnown(Incarnation known) {
+    incarnation = known;
+  }
+
+  @Override
+  public void membershipChanged(Membership latest) {
+    directory.latest(latest);
+    network.followMembership(this);
+  }
+
+  @Override
+  public void membershipCommitted(Membership committed) {
+    directory.committed(committed);
+    network.followMembership(this);
+  }
+
+  @Override
+  public SortedMap<NodeId, String> startupAddresses() {
+    return directory.startupAddresses(self);
+  }
+
+  @Override
+  public @Nullable String reachedAt(NodeId peer) {
+    SimTransport reached = network.at(peer);
+    return reached != null && network.isUp(self, peer) ? reached.address : null;
+  }
+
+  @Override
+  public void probe(String at, Consumer<Probe> answer) {
+    loop.onOutwardCall();
+    memberCalls.probe(at, answer);
+  }
+
+  @Override
+  public void join(String at, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer) {
+    loop.onOutwardCall();
+    memberCalls.join(at, request, timeoutNanos, answer);
+  }
+
+  @Override
+  public void forwardMemberRequest(
+      NodeId to, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer) {
+    loop.onOutwardCall();
+    memberCalls.forward(to, request, timeoutNanos, answer);
   }
 
   @Override
@@ -134,8 +231,15 @@ final class SimTransport implements Transport {
     network.carry(
         this,
         to,
-        target ->
-            target.receiver().forwarded(self, request, reply -> target.answer(this, call, reply)));
+        target -> target.onForward(self, request, reply -> target.answer(this, call, reply)));
+  }
+
+  private void onForward(NodeId from, ForwardRequest request, Consumer<Outcome<Written>> answer) {
+    if (directory.removedAt(from) > 0) {
+      answer.accept(Outcome.refused(Refusal.notReady("removed")));
+    } else {
+      receiver().forwarded(from, request, answer);
+    }
   }
 
   /** Sends the answer back to the asking node. Called on the loop of the node that was asked. */
@@ -149,8 +253,12 @@ final class SimTransport implements Transport {
   @Override
   public void fetchLog(NodeId to, LogQuestion question, Consumer<LogPage> answer) {
     loop.onOutwardCall();
-    Fetch fetch = new Fetch(answer);
-    loop.schedule(() -> fetch.end(new LogPage.Unanswered("no answer")), FETCH_NANOS);
+    Exchange<LogPage> fetch =
+        new Exchange<>(loop, FETCH_NANOS, new LogPage.Unanswered("no answer"), answer);
+    SimTransport peer = network.at(to);
+    if (peer == null || !finds(peer) || peer.directory.removedAt(self) > 0) {
+      return;
+    }
     network.carry(
         this,
         to,
@@ -167,23 +275,6 @@ final class SimTransport implements Transport {
                           .after(0, () -> network.tap().logPageSent(to, self, question, page));
                       network.carry(target, self, unused -> fetch.end(page));
                     }));
-  }
-
-  /** A request for log entries that has no answer yet. */
-  private final class Fetch {
-    private final Consumer<LogPage> answer;
-    private boolean ended;
-
-    Fetch(Consumer<LogPage> answer) {
-      this.answer = answer;
-    }
-
-    void end(LogPage page) {
-      if (!ended) {
-        ended = true;
-        loop.execute(() -> answer.accept(page));
-      }
-    }
   }
 
   @Override

@@ -1,9 +1,9 @@
 package raftkv.simulation.node;
 
-import java.util.List;
 import java.util.function.Consumer;
 import raftkv.raft.NodeId;
 import raftkv.simulation.disk.SimDisk;
+import raftkv.simulation.net.Launch;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.values.ValueChecker;
@@ -16,7 +16,7 @@ import raftkv.simulation.values.ValuePlan;
  */
 public record NodeEnvironment(
     NodeId id,
-    List<NodeId> members,
+    Launch launch,
     Timeline timeline,
     SimDisk disk,
     SimNetwork network,
@@ -25,6 +25,12 @@ public record NodeEnvironment(
     ValuePlan valuePlan,
     ValueChecker values,
     Consumer<String> warnings) {
+  /** The environment of processes that are started with other options. */
+  NodeEnvironment with(Launch other) {
+    return new NodeEnvironment(
+        id, other, timeline, disk, network, tuning, observer, valuePlan, values, warnings);
+  }
+
   /** Reports that the node relies on a file from now on, and whether that file was forced. */
   void reportDurable(String file) {
     // Only this file: a new version that is being written beside it need not be forced yet.

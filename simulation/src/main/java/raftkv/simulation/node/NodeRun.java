@@ -77,7 +77,7 @@ final class NodeRun {
     environment.values().started(storage.machine, values);
     Worker fileWorker = new SimWorker(fileThread);
     NodeAssembly assembly =
-        new NodeAssembly(environment.tuning().node(environment.id(), environment.members()), loop);
+        new NodeAssembly(environment.tuning().node(environment.id(), environment.launch()), loop);
     this.wal = startLog(environment, assembly, fileWorker);
     this.machine = new ObservedStateMachine(storage.machine, storage.newestLevel, environment);
     this.runtime =
@@ -109,7 +109,9 @@ final class NodeRun {
     return new NodePorts(
         new ObservedLogStore(
             wal, environment.id(), environment.observer(), environment.timeline(), lifetime, loop),
-        environment.network().connect(environment.id(), storage.newestLevel, lifetime, loop),
+        environment
+            .network()
+            .connect(environment.id(), environment.launch(), storage.newestLevel, lifetime, loop),
         machine,
         fences(environment, fileWorker),
         ObservedSnapshotStore.of(

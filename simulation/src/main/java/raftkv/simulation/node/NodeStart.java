@@ -139,9 +139,11 @@ final class NodeStart {
       }
       LogRestoration restoration =
           new LogRestoration(
-              environment.tuning().node(environment.id(), environment.members()),
+              environment.tuning().node(environment.id(), environment.launch()),
               loop,
-              environment.network().connect(environment.id(), newestLevel, lifetime, loop),
+              environment
+                  .network()
+                  .connect(environment.id(), environment.launch(), newestLevel, lifetime, loop),
               damaged.fragments(),
               ObservedSnapshotStore.of(
                   environment,

@@ -1,12 +1,14 @@
 package raftkv.simulation.node;
 
 import java.util.List;
+import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.EntryCodec;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
+import raftkv.simulation.net.Launch;
 import raftkv.state.model.KvLimits;
 import raftkv.storage.wal.WalConfig;
 
@@ -53,8 +55,8 @@ public record NodeTuning(
             elections.timeoutMinNanos(), elections.timeoutMaxNanos(), elections.heartbeatNanos());
   }
 
-  NodeConfig node(NodeId self, List<NodeId> members) {
-    RaftConfig raft = raft(self, members);
+  NodeConfig node(NodeId self, Launch launch) {
+    RaftConfig raft = raft(self, launch.founders());
     RaftConfig.Flow flow = raft.flow();
     return NodeConfig.of(
             new RaftConfig(
@@ -77,6 +79,8 @@ public record NodeTuning(
                 raft.newestLevel(),
                 checkInvariants))
         .withUpgradeDelay(0)
+        .withJoin(
+            new JoinSettings(launch.join(), launch.address(), launch.replace(), launch.replica()))
         .withLog(new LogPolicy(retainedBytes, 4 * MIN_SEGMENTS * segmentBytes))
         .withSnapshots(
             new SnapshotPolicy(

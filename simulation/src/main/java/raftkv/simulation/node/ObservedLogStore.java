@@ -49,6 +49,7 @@ final class ObservedLogStore implements LogStore {
   @Override
   public void append(Write write) {
     loop.onOutwardCall();
+    observer.writing(node, write);
     if (timeline.isAhead()) {
       timeline.after(0, () -> appendNow(write));
     } else {

@@ -31,6 +31,12 @@ public interface PortObserver {
   /** The newest hard state was lost, so the node starts with a new identity (safety rule 6.3). */
   void hardStateLost(NodeId node);
 
+  /**
+   * The node hands a write to the log store. This precedes the messages of the same turn, while
+   * {@link #appended} waits for the node's clock.
+   */
+  void writing(NodeId node, Write write);
+
   /** A write was handed to the log store. */
   void appended(NodeId node, Write write);
 

@@ -10,6 +10,7 @@ import raftkv.raft.NodeId;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.simulation.disk.SimDisk;
+import raftkv.simulation.net.Launch;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.SimThread;
@@ -31,7 +32,7 @@ public final class SimNode {
     POWER_CUT
   }
 
-  private final NodeEnvironment environment;
+  private NodeEnvironment environment;
   private final long seed;
   private final int drift;
   private final BiConsumer<SimNode, NodeFailure> failures;
@@ -101,6 +102,16 @@ public final class SimNode {
   /** From the next start on, the node's program knows the levels of the state up to that one. */
   public void installProgram(int knownLevel) {
     newestLevel = knownLevel;
+  }
+
+  /** The options of the next process. */
+  public Launch launch() {
+    return environment.launch();
+  }
+
+  /** Changes the options, from the next start on. */
+  public void launchWith(Launch launch) {
+    environment = environment.with(launch);
   }
 
   /** The level of the node's state; 0 while no process runs. */

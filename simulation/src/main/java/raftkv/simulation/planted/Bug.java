@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import raftkv.simulation.Scenario;
 
 /**
  * A planted bug: a mistake that a developer could make, read from a file like this one:
@@ -29,7 +30,8 @@ import java.util.stream.Stream;
  * @param breaks whether the bug breaks safety or only liveness
  * @param rule the broken safety rule, or the section of the paper or the thesis
  * @param checkers the checkers that may detect it first, or empty if any may
- * @param level the level of the state in these seeds, 1 unless the file says another
+ * @param scenario level 1 unless the file names another; {@code members: true} adds membership
+ *     changes
  * @param seeds the seeds that must detect it
  * @param words describes the mistake
  * @param open why the simulator does not detect the bug yet, or empty if it must
@@ -39,7 +41,7 @@ record Bug(
     Breaks breaks,
     String rule,
     List<String> checkers,
-    int level,
+    Scenario scenario,
     Seeds seeds,
     String words,
     String open,

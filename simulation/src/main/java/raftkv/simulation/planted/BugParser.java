@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import raftkv.simulation.Scenario;
 
 /** Parses the file of a {@link Bug}. */
 final class BugParser {
@@ -16,6 +17,7 @@ final class BugParser {
   private String open = "";
   private List<String> checkers = List.of();
   private int level = 1;
+  private boolean members;
   private Bug.Seeds seeds = new Bug.Seeds(1, 0);
   private final StringBuilder words = new StringBuilder();
   private Path file = Path.of("");
@@ -39,7 +41,7 @@ final class BugParser {
         breaks,
         rule,
         checkers,
-        level,
+        new Scenario(level, members),
         seeds,
         words.toString(),
         open,
@@ -60,6 +62,7 @@ final class BugParser {
       case "open" -> open = value;
       case "checker" -> checkers = List.of(value.split(", ", -1));
       case "level" -> level = Integer.parseInt(value);
+      case "members" -> members = Boolean.parseBoolean(value);
       case "seeds" -> seeds = Bug.Seeds.parse(value);
       case "file" -> file = Path.of(value);
       default -> words.append(words.isEmpty() || line.isBlank() ? "" : " ").append(line.strip());

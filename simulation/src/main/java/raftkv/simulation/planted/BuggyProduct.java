@@ -17,6 +17,7 @@ import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
+import raftkv.simulation.Scenario;
 
 /**
  * The product compiled with one planted bug. The changed files are compiled into their own
@@ -96,7 +97,9 @@ final class BuggyProduct implements AutoCloseable {
     try {
       return new BuggyProduct(
           loader,
-          loader.loadClass(SeedRun.class.getName()).getMethod("run", int.class, long.class));
+          loader
+              .loadClass(SeedRun.class.getName())
+              .getMethod("run", int.class, boolean.class, long.class));
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("could not load the changed product", e);
     }
@@ -123,9 +126,9 @@ final class BuggyProduct implements AutoCloseable {
   }
 
   /** Runs a seed. Returns the failure that the checkers found, or null. Thread-safe. */
-  @Nullable String run(int level, long seed) {
+  @Nullable String run(Scenario scenario, long seed) {
     try {
-      return (String) trial.invoke(null, level, seed);
+      return (String) trial.invoke(null, scenario.level(), scenario.changesMembers(), seed);
     } catch (InvocationTargetException e) {
       return "exception: " + e.getCause();
     } catch (IllegalAccessException e) {

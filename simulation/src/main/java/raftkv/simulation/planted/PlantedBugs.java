@@ -108,7 +108,7 @@ public final class PlantedBugs {
       long last = bug.seeds().to() + (reseeds && bug.open().isEmpty() ? EXTRA_SEEDS : 0);
       while (failure == null && seed < last) {
         seed++;
-        failure = planted.run(bug.level(), seed);
+        failure = planted.run(bug.scenario(), seed);
       }
       if (reseeds && failure != null) {
         reseed(bug, seed);
@@ -123,7 +123,7 @@ public final class PlantedBugs {
     if (seed == bug.seeds().from()) {
       return;
     }
-    String failure = SeedRun.run(bug.level(), seed);
+    String failure = SeedRun.run(bug.scenario().level(), bug.scenario().changesMembers(), seed);
     if (failure != null) {
       throw new IllegalStateException(
           "seed " + seed + " fails without " + bug.name() + ": " + failure);

@@ -3,6 +3,7 @@ package raftkv.simulation.planted;
 import org.jspecify.annotations.Nullable;
 import raftkv.simulation.RunLimits;
 import raftkv.simulation.RunResult;
+import raftkv.simulation.Scenario;
 import raftkv.simulation.SimWorld;
 import raftkv.simulation.busy.RestartedFollowerCheck;
 import raftkv.simulation.busy.SilentLeaderCheck;
@@ -16,8 +17,9 @@ public final class SeedRun {
   private SeedRun() {}
 
   /** Returns the failure that the checkers found, or null. */
-  public static @Nullable String run(int level, long seed) {
-    RunResult result = new SimWorld(seed, level, RunLimits.NONE, null).run();
+  public static @Nullable String run(int level, boolean changesMembers, long seed) {
+    RunResult result =
+        new SimWorld(seed, new Scenario(level, changesMembers), RunLimits.NONE, null).run();
     if (!result.isGood() || level > 1) {
       return result.failure();
     }

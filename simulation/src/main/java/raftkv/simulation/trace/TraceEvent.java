@@ -93,7 +93,15 @@ public enum TraceEvent {
   /** The faults end for a majority. */
   FAULTS_END("the faults end; bit mask of the healed nodes: {1}"),
   VALUES_DAMAGED("node {n}: file {1} with values is damaged or lost"),
-  CHECKPOINT_DAMAGED("node {n}: the newest checkpoint is damaged or lost");
+  CHECKPOINT_DAMAGED("node {n}: the newest checkpoint is damaged or lost"),
+  SWITCHED_ON("node {n} is switched on (--replace: {1}, --replica: {2})"),
+  SWITCHED_OFF("node {n} is switched off"),
+  ADD_REQUESTED("node {1} is asked to add node {n} (expected index {2})"),
+  REMOVE_REQUESTED("node {1} is asked to remove node {n} (expected index {2})"),
+  MOVE_REQUESTED("node {1} is asked to change the address of node {n} (expected index {2})"),
+  PROMOTE_REQUESTED("node {1} is asked to promote node {n} (expected index {2})"),
+  CHANGE_ANSWERED("the request about node {n} ends (succeeded: {1}, Refusal.Reason no. {2})"),
+  CONFIGURED("node {n} proposes a configuration at {1}: bit masks of voters {2}, members {3}");
 
   private final String template;
 

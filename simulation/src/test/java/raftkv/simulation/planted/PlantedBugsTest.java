@@ -12,6 +12,7 @@ import org.apache.logging.log4j.core.config.Configurator;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.simulation.Scenario;
 
 /**
  * Checks that all planted bugs fit the sources, and that the simulator detects one of them. {@code
@@ -56,9 +57,9 @@ class PlantedBugsTest {
             .orElseThrow();
 
     try (BuggyProduct planted = BuggyProduct.of(bug, ROOT, scratch)) {
-      assertThat(planted.run(1, 1)).startsWith("durable before it is said");
+      assertThat(planted.run(Scenario.ofLevel(1), 1)).startsWith("durable before it is said");
     }
-    assertThat(SeedRun.run(1, 1)).isNull();
+    assertThat(SeedRun.run(1, false, 1)).isNull();
   }
 
   @Test
