@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.StateMachine;
 import raftkv.proto.raft.v1.Hello;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
@@ -19,9 +20,6 @@ import raftkv.raft.NodeId;
  */
 final class Handshake {
   private static final long MILLISECOND = 1_000_000;
-
-  /** The level from which the membership can change (safety rule 13.14). */
-  private static final int MEMBERSHIP_LEVEL = 3;
 
   private final PeerSettings settings;
   private final KnownMembers members;
@@ -119,7 +117,7 @@ final class Handshake {
     List<Integer> own = memberIds();
     // A node that is repairing its log may know a CONFIG entry but not its level.
     boolean mayHaveChanged =
-        Math.max(level, hello.getMinProtocol()) >= MEMBERSHIP_LEVEL
+        Math.max(level, hello.getMinProtocol()) >= StateMachine.CONFIG_LEVEL
             || members.configurationIndex() > 0
             || hello.getConfigurationIndex() > 0;
     if (mayHaveChanged || own.isEmpty()) {

@@ -14,6 +14,7 @@ import raftkv.node.NodeAssembly;
 import raftkv.node.RaftRuntime;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
+import raftkv.node.recovery.RepairSources;
 import raftkv.node.turn.NodePorts;
 import raftkv.peers.NettyLoop;
 import raftkv.ports.EventLoop;
@@ -247,22 +248,25 @@ public final class Server {
   }
 
   /**
-   * Reads the log. Asks the peers for what a damaged log has lost; without peers, damage ends the
-   * start.
+   * Reads the log. Asks the peers for what a damaged log has lost; if neither the options nor the intact data name any, damage ends the start (safety rule 13.18).
    */
   private static @Nullable RecoveredLog healed(Startup startup, List<StoredSnapshot> snapshots) {
     DataDirectory directory = startup.directory();
-    SnapshotMeta snapshot = snapshots.isEmpty() ? null : snapshots.get(0).file().meta();
+    SnapshotFile newest = snapshots.isEmpty() ? null : snapshots.get(0).file();
+    SnapshotMeta snapshot = newest == null ? null : newest.meta();
     try {
       RecoveredLog found = LogRecovery.recover(directory, WalConfig.DEFAULT, LOG::warn);
       found.checkReaches(snapshot);
       return found;
     } catch (StorageFailure failure) {
-      if (failure.exitCode() != ExitCode.DAMAGED || startup.config().peers().isEmpty()) {
+      if (failure.exitCode() != ExitCode.DAMAGED) {
+        throw failure;
+      }
+      DamagedLog damaged = DamagedLog.examine(directory, WalConfig.DEFAULT, snapshot);
+      if (!RepairSources.exist(NodeSettings.nodeConfig(startup.config()), newest, damaged.fragments())) {
         throw failure;
       }
       LOG.warn("{}; asking the other members for the lost entries", failure.getMessage());
-      DamagedLog damaged = DamagedLog.examine(directory, WalConfig.DEFAULT, snapshot);
       return HealingServer.heal(startup, snapshots, damaged);
     }
   }
