@@ -248,7 +248,8 @@ public final class Server {
   }
 
   /**
-   * Reads the log. Asks the peers for what a damaged log has lost; if neither the options nor the intact data name any, damage ends the start (safety rule 13.18).
+   * Reads the log. Asks the peers for what a damaged log has lost; if neither the options nor the
+   * intact data name any, damage ends the start (safety rule 13.18).
    */
   private static @Nullable RecoveredLog healed(Startup startup, List<StoredSnapshot> snapshots) {
     DataDirectory directory = startup.directory();
@@ -263,7 +264,8 @@ public final class Server {
         throw failure;
       }
       DamagedLog damaged = DamagedLog.examine(directory, WalConfig.DEFAULT, snapshot);
-      if (!RepairSources.exist(NodeSettings.nodeConfig(startup.config()), newest, damaged.fragments())) {
+      if (!RepairSources.exist(
+          NodeSettings.nodeConfig(startup.config()), newest, damaged.fragments())) {
         throw failure;
       }
       LOG.warn("{}; asking the other members for the lost entries", failure.getMessage());

@@ -36,6 +36,7 @@ final class LocalCluster implements AutoCloseable {
   private final TreeMap<Integer, Server> running = new TreeMap<>();
   private final TreeMap<Integer, ReflectionClient> clients = new TreeMap<>();
   private long seed = 1;
+  private boolean listsPeers = true;
 
   LocalCluster(Path directory, int size) {
     this.directory = directory;
@@ -61,6 +62,12 @@ final class LocalCluster implements AutoCloseable {
     return ports;
   }
 
+  /** Leaves out --peers, for clusters that grow by --join. */
+  LocalCluster withoutPeers() {
+    listsPeers = false;
+    return this;
+  }
+
   /** Starts all nodes. */
   LocalCluster start() {
     for (int id = 1; id <= ports.size(); id++) {
@@ -77,7 +84,7 @@ final class LocalCluster implements AutoCloseable {
   ServerConfig config(int id, String... options) {
     List<String> arguments = new ArrayList<>();
     arguments.addAll(List.of("--id", "" + id, "--port", "" + ports.get(id - 1)));
-    if (ports.size() > 1) {
+    if (listsPeers && ports.size() > 1) {
       arguments.add("--peers");
       arguments.add(String.join(",", ports.stream().map(String::valueOf).toList()));
     }
