@@ -87,6 +87,40 @@ class AdmissionRulesTest {
     assertThat(leader.core().log().lastIndex()).isEqualTo(4);
   }
 
+  /** Safety rule 13.7: node 2 has fallen silent, and the wiped node itself is no help. */
+  @Test
+  void proposesNothingThatNoMajorityCouldCommit() {
+    leader.lead();
+    leader.pass(200);
+    hear(2, 4, 1, PaperNode.identity(2));
+    leader.pass(100);
+
+    hear(3, 4, 3, NEW);
+
+    assertThat(leader.view().peers().get(1).obstacle()).isEqualTo(Obstacle.NO_QUORUM);
+    assertThat(lastKind()).isEqualTo(EntryKind.NOOP);
+  }
+
+  /** The peer caught up while it could not be admitted, and has stalled since. */
+  @Test
+  void doesNotTakeAPeerForCaughtUpThatHasFallenBehindAgain() {
+    leader.lead();
+    hear(2, 4, 1, PaperNode.identity(2));
+    leader.propose("x");
+    leader.propose("y");
+    hear(2, 5, 3, PaperNode.identity(2));
+    hear(3, 4, 3, NEW);
+    hear(2, 6, 3, PaperNode.identity(2));
+    Abilities fenced = new Abilities(false, false, true);
+    leader.hear(3, 2, new RaftMessage.AppendEntriesReply(5, 3, null, NEW, fenced));
+    assertThat(leader.view().peers().get(1).obstacle()).isEqualTo(Obstacle.UNHEALTHY);
+    leader.pass(160);
+
+    hear(3, 5, 4, NEW);
+
+    assertThat(leader.view().peers().get(1).obstacle()).isEqualTo(Obstacle.CATCHING_UP);
+  }
+
   /** Under load the peer never has every entry. A lap within an election timeout is enough. */
   @Test
   void takesAPeerForCaughtUpThatDoesALapInTime() {

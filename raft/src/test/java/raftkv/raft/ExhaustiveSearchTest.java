@@ -2,6 +2,7 @@ package raftkv.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+import static raftkv.raft.ExploreBounds.Kind.ADD;
 import static raftkv.raft.ExploreBounds.Kind.CAMPAIGN;
 import static raftkv.raft.ExploreBounds.Kind.CRASH;
 import static raftkv.raft.ExploreBounds.Kind.DUPLICATE;
@@ -9,6 +10,7 @@ import static raftkv.raft.ExploreBounds.Kind.HEARTBEAT;
 import static raftkv.raft.ExploreBounds.Kind.PROPOSE;
 import static raftkv.raft.ExploreBounds.Kind.READ;
 import static raftkv.raft.ExploreBounds.Kind.REMOUNT;
+import static raftkv.raft.ExploreBounds.Kind.REMOVE;
 import static raftkv.raft.ExploreBounds.Kind.WIPE;
 
 import java.util.List;
@@ -22,10 +24,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Visits every state that three nodes with the production code can reach within bounds, and checks
+ * Visits every state that up to four nodes with the production code can reach within bounds, and checks
  * each. A term has one leader. Logs are equal at equal positions. Leaders have every committed
  * entry. Nothing is acknowledged, and no vote given, before it is durable. No vote is forgotten,
- * and no read is stale (safety rules 1.1, 2.1, 5.3).
+ * and no read is stale (safety rules 1.1, 2.1, 5.3). Members change one at a time, and only voters get uncommitted entries (safety rules 13.1 to 13.4, 13.9).
  *
  * <p>{@code -Dexplore.long=true} adds wider bounds, which take much longer. A failure prints all
  * steps that lead to it.
@@ -53,7 +55,15 @@ class ExhaustiveSearchTest {
         new Scene(
             "messages that come twice",
             () -> ExploreScenes.led(FAST),
-            NONE.with(PROPOSE, 1).with(DUPLICATE, 1).with(CAMPAIGN, 1)));
+            NONE.with(PROPOSE, 1).with(DUPLICATE, 1).with(CAMPAIGN, 1)),
+        new Scene(
+            "removal in an election",
+            () -> ExploreScenes.led(FAST),
+            NONE.with(REMOVE, 1).with(CAMPAIGN, 1)),
+        new Scene(
+            "one voter becomes two",
+            () -> ExploreScenes.ledWithSpares(1, 1),
+            NONE.with(ADD, 1).with(CRASH, 1).with(CAMPAIGN, 2)));
   }
 
   /** Searches that take half a minute each. */
@@ -81,7 +91,19 @@ class ExhaustiveSearchTest {
         new Scene(
             "old disk put back",
             () -> ExploreScenes.led(FAST),
-            NONE.with(HEARTBEAT, 2).with(WIPE, 1).with(REMOUNT, 1).losing(3)));
+            NONE.with(HEARTBEAT, 2).with(WIPE, 1).with(REMOUNT, 1).losing(3)),
+        new Scene(
+            "founder adds a node and is removed by it",
+            () -> ExploreScenes.ledWithSpares(1, 1),
+            NONE.with(ADD, 1).with(REMOVE, 1).with(CRASH, 1).with(CAMPAIGN, 2)),
+        new Scene(
+            "fourth voter in an election",
+            () -> ExploreScenes.promoting(3),
+            NONE.with(CAMPAIGN, 1)),
+        new Scene(
+            "promotion and removal in an election",
+            () -> ExploreScenes.promoting(2),
+            NONE.with(REMOVE, 1).with(CAMPAIGN, 1)));
   }
 
   /** Searches that take minutes to hours. */
@@ -137,6 +159,9 @@ class ExhaustiveSearchTest {
     assertThat(exploration.highestCommit()).as("something is committed").isGreaterThan(1);
     boolean losesDisks = scene.bounds().allows(WIPE);
     assertThat(exploration.admitted() > 0).as("a new disk counts").isEqualTo(losesDisks);
+    if (scene.bounds().allows(ADD) || scene.bounds().allows(REMOVE)) {
+      assertThat(exploration.voterCounts()).as("the voters change").hasSizeGreaterThan(1);
+    }
   }
 
   @TestFactory

@@ -1,6 +1,7 @@
 package raftkv.raft;
 
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * The states in which explorations begin, with three nodes unless stated. The named disks are slow.
@@ -74,6 +75,29 @@ final class ExploreScenes {
     TestCluster cluster = ledCluster(voters);
     for (int id = voters + 1; id <= voters + spares; id++) {
       cluster.join(id);
+    }
+    return withDisks(cluster, List.of());
+  }
+
+  /**
+   * That many voters and one learner, whose ADMIT node 1 has just appended and sent. No other
+   * message is under way.
+   */
+  static ExploreState promoting(int voters) {
+    TestCluster cluster = ledCluster(voters);
+    TestNode leader = cluster.node(1);
+    TestNode learner = cluster.join(voters + 1);
+    MemberChange add = new MemberChange.Add(learner.id, learner.address, false);
+    cluster.turn(
+        leader, core -> core.changeMembers(add, OptionalLong.empty(), cluster.startupAddresses()));
+    int sent = 0;
+    while (!leader.core().configuration().voters().contains(learner.id)) {
+      Envelope next = cluster.network.take(0);
+      sent = cluster.network.size();
+      cluster.deliver(next);
+    }
+    for (; sent > 0; sent--) {
+      cluster.network.take(0);
     }
     return withDisks(cluster, List.of());
   }

@@ -28,6 +28,7 @@ final class ScriptSetting {
     commands.put("wipe", words -> each(words, this::wipe));
     commands.put("remount", this::remount);
     commands.put("disk", this::disk);
+    commands.put("commit-hint", words -> node(words, 0).disk().forgetCommitAfter(words.number(1)));
   }
 
   TestCluster cluster() {

@@ -58,6 +58,11 @@ final class TestDisk {
     queued.clear();
   }
 
+  /** Lowers the stored commit index, which is only a hint. */
+  void forgetCommitAfter(long index) {
+    commitHint = Math.min(commitHint, index);
+  }
+
   void saveSnapshot(SnapshotMeta meta) {
     snapshot = meta;
   }

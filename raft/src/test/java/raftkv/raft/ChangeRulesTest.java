@@ -1,0 +1,146 @@
+package raftkv.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.raft.PaperNode.id;
+
+import java.util.Arrays;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.raft.ChangeResult.Reason;
+
+/** Requests that are invalid or already satisfied. Golden scripts cover the unsafe ones. */
+class ChangeRulesTest {
+  private static final ChangeResult ALREADY_SO = new ChangeResult.AlreadySo();
+
+  private final PaperNode leader = new PaperNode(2, 1);
+  private Map<NodeId, String> addresses = Map.of(id(1), "kv1:1", id(2), "kv2:1");
+
+  @BeforeEach
+  void lead() {
+    leader.lead();
+    leader.hearAck(2, 2, 1);
+  }
+
+  private ChangeResult ask(MemberChange change) {
+    AtomicReference<ChangeResult> result = new AtomicReference<>();
+    leader.turn(core -> result.set(core.changeMembers(change, OptionalLong.empty(), addresses)));
+    return result.get();
+  }
+
+  private void commit(MemberChange change) {
+    assertThat(ask(change)).isInstanceOf(ChangeResult.Proposed.class);
+    leader.hearAck(2, leader.view().lastIndex(), 1);
+  }
+
+  private static MemberChange add(int id, String address) {
+    return new MemberChange.Add(id(id), address, false);
+  }
+
+  private static ChangeResult refused(Reason reason, int... nodes) {
+    return new ChangeResult.Refused(reason, Arrays.stream(nodes).mapToObj(NodeId::new).toList());
+  }
+
+  private Membership membership() {
+    return leader.core().configuration().latest();
+  }
+
+  @Test
+  void refusesAnIdOrAddressThatIsInUse() {
+    assertThat(ask(add(2, "other:1"))).isEqualTo(refused(Reason.ID_IN_USE));
+    assertThat(ask(add(3, "KV2:1"))).isEqualTo(refused(Reason.ADDRESS_IN_USE, 2));
+    assertThat(ask(new MemberChange.Update(id(2), "kv1:1")))
+        .isEqualTo(refused(Reason.ADDRESS_IN_USE, 1));
+    assertThat(membership().roster()).isNull();
+  }
+
+  @Test
+  void refusesToChangeANodeThatWasNeverAMember() {
+    assertThat(ask(new MemberChange.Remove(id(9)))).isEqualTo(refused(Reason.NOT_A_MEMBER));
+    assertThat(ask(new MemberChange.Promote(id(9)))).isEqualTo(refused(Reason.NOT_A_MEMBER));
+    assertThat(ask(new MemberChange.Update(id(9), "a:1"))).isEqualTo(refused(Reason.NOT_A_MEMBER));
+    assertThat(ask(new MemberChange.Replace(id(9), "a:1"))).isEqualTo(refused(Reason.NOT_A_MEMBER));
+  }
+
+  @Test
+  void refusesAnAddressThatCannotBeStored() {
+    String longest = "a".repeat(Roster.MAX_ADDRESS_BYTES);
+
+    assertThat(ask(add(3, ""))).isEqualTo(refused(Reason.ADDRESS_INVALID));
+    assertThat(ask(add(3, longest + "a"))).isEqualTo(refused(Reason.ADDRESS_INVALID));
+    commit(add(3, longest));
+  }
+
+  @Test
+  void aRepeatedRequestSucceedsWithoutAnEntry() {
+    commit(add(3, "kv3:1"));
+
+    assertThat(ask(add(3, "kv3:1"))).isEqualTo(ALREADY_SO);
+    assertThat(ask(new MemberChange.Replace(id(3), "kv3:1"))).isEqualTo(ALREADY_SO);
+    assertThat(ask(new MemberChange.Update(id(3), "kv3:1"))).isEqualTo(ALREADY_SO);
+    assertThat(leader.view().lastIndex()).isEqualTo(3);
+  }
+
+  /** A promoted replica that lost its disk still starts with its old flags. */
+  @Test
+  void onlyAnOperatorIsToldThatTheRoleDiffers() {
+    assertThat(ask(new MemberChange.Add(id(2), "kv2:1", true)))
+        .isEqualTo(refused(Reason.ROLE_DIFFERS));
+    assertThat(ask(new MemberChange.Add(id(2), "kv2:1", true, false))).isEqualTo(ALREADY_SO);
+  }
+
+  /** Safety rule 13.15: a restarted container does not undo its removal. */
+  @Test
+  void onlyAnOperatorAddsARemovedIdAgain() {
+    commit(add(3, "kv3:1"));
+    commit(new MemberChange.Remove(id(3)));
+
+    assertThat(ask(new MemberChange.Add(id(3), "kv3:1", false, false)))
+        .isEqualTo(refused(Reason.ID_REMOVED));
+    commit(add(3, "kv3:1"));
+  }
+
+  @Test
+  void keepsTheLastVoterEvenBesideALearner() {
+    commit(add(3, "kv3:1"));
+    commit(new MemberChange.Remove(id(2)));
+
+    assertThat(ask(new MemberChange.Remove(id(1)))).isEqualTo(refused(Reason.LAST_VOTER));
+  }
+
+  @Test
+  void theFirstChangeRecordsEveryAddress() {
+    addresses = Map.of(id(1), "kv1:1");
+    assertThat(ask(add(3, "kv3:1"))).isEqualTo(refused(Reason.ADDRESS_UNKNOWN, 2));
+    commit(new MemberChange.Update(id(2), "moved:1"));
+    addresses = Map.of(id(1), "ignored:1");
+
+    commit(add(3, "kv3:1"));
+
+    assertThat(membership().roster().members())
+        .extracting(Roster.Member::address)
+        .containsExactly("kv1:1", "moved:1", "kv3:1");
+  }
+
+  @Test
+  void aReplicaStaysOneWhenItMoves() {
+    commit(new MemberChange.Add(id(3), "kv3:1", true));
+    commit(new MemberChange.Update(id(3), "moved:1"));
+
+    assertThat(membership().isReplica(id(3))).isTrue();
+  }
+
+  /** Safety rule 13.11. */
+  @ParameterizedTest
+  @ValueSource(strings = {"localhost:1", "127.0.0.1:1", "127.8.9.10:1", "[::1]:1"})
+  void refusesARemoteNodeBesideLoopbackAddresses(String loopback) {
+    addresses = Map.of(id(1), loopback, id(2), "127.example:1");
+
+    assertThat(ask(add(3, "10.0.0.3:1"))).isEqualTo(refused(Reason.LOOPBACK_MEMBERS, 1));
+    commit(add(3, "127.0.0.1:3"));
+  }
+}
