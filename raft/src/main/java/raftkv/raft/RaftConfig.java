@@ -140,11 +140,6 @@ public record RaftConfig(
         false);
   }
 
-  /** The founders, for callers that do not follow {@link Configuration} yet. */
-  public List<NodeId> members() {
-    return founders;
-  }
-
   /** Returns a copy with other times, and without extra time for loops that run late. */
   public RaftConfig withTimes(
       long electionTimeoutMin, long electionTimeoutMax, long heartbeatInterval) {
