@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,13 +16,16 @@ import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
+import raftkv.node.members.EncodedRequests;
 import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.ExitCode;
 import raftkv.ports.HeapShares;
+import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Refusal.Fate;
 import raftkv.ports.Refusal.Reason;
+import raftkv.raft.Bytes;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 
@@ -300,6 +305,46 @@ final class JoinTest extends MemberCluster {
     node(1).kill();
 
     assertServes(awaitRole(node(5), MemberRole.VOTER));
+  }
+
+  @Test
+  void aJoinerMayAskForNothingButItsOwnId() {
+    form(3);
+    startIdle(4, address(4));
+    startIdle(5, address(5));
+
+    for (Bytes request : List.of(EncodedRequests.join(id(5), address(5)), EncodedRequests.remove(id(3)), Bytes.EMPTY)) {
+      assertThat(joinRefusal(askToJoin(request))).isEqualTo(Reason.INVALID_REQUEST);
+    }
+    Answer<Outcome<Bytes>> forwarded = new Answer<>();
+    network.of(id(4)).forwardMemberRequest(id(1), EncodedRequests.remove(id(3)), 1_000 * MILLI, forwarded);
+
+    refusalOf(forwarded, Reason.NOT_READY, Fate.NOT_APPLIED);
+    assertThat(list().configuration().index()).isZero();
+  }
+
+  @Test
+  void joinersLeaveCapacityForOperators() {
+    form(3);
+    startIdle(4, address(4));
+    cutOff(startIdle(5, address(5)));
+    Bytes slow = EncodedRequests.join(id(4), address(5));
+    List<Answer<Outcome<Bytes>>> open = Stream.generate(() -> askToJoin(slow)).limit(64).toList();
+
+    assertThat(joinRefusal(askToJoin(slow))).isEqualTo(Reason.OVERLOADED);
+    change(node(1), new Remove(id(3)));
+
+    assertThat(open).noneMatch(Answer::isThere);
+  }
+
+  private Answer<Outcome<Bytes>> askToJoin(Bytes request) {
+    Answer<Outcome<Bytes>> answer = new Answer<>();
+    network.of(id(4)).join(address(1), request, 5_000 * MILLI, answer);
+    return answer;
+  }
+
+  private Reason joinRefusal(Answer<Outcome<Bytes>> answer) {
+    return Objects.requireNonNull(EncodedRequests.refusalOfJoin(await(answer).get())).reason();
   }
 
   private KvNode joinThrough(KvNode node, String... addresses) {

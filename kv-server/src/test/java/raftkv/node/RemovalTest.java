@@ -10,6 +10,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.node.contract.HashAnswer;
+import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.MemberRequest.Add;
 import raftkv.node.contract.MemberRequest.Remove;
@@ -55,6 +57,9 @@ final class RemovalTest extends MemberCluster {
     assertSentAway(keepAlive(removed));
     assertSentAway(request(removed, new Remove(id(2))));
     assertSentAway(listThrough(removed));
+    Answer<Outcome<HashAnswer>> hash = new Answer<>();
+    removed.requests().stateHash(new HashRequest(0, deadline()), hash);
+    assertSentAway(hash);
     assertThat(time.nowNanos()).as("refused at once").isEqualTo(before);
     assertThat(removed.status().isServing()).isFalse();
     assertThat(await(keepAlive(node(2))).get().ttlMillis()).isEqualTo(60_000);

@@ -14,6 +14,7 @@ import raftkv.ports.Transport;
 import raftkv.raft.ChangeResult;
 import raftkv.raft.Check;
 import raftkv.raft.MemberChange;
+import raftkv.raft.MemberLevel;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
@@ -24,9 +25,6 @@ import raftkv.raft.NodeView;
  * Owned by the loop.
  */
 final class ChangePlanner {
-  /** The level of the state from which the log may contain CONFIG entries (safety rule 13.14). */
-  private static final int CONFIG_LEVEL = 3;
-
   private final NodeContext context;
   private final StateMachine machine;
   private final Transport transport;
@@ -54,7 +52,7 @@ final class ChangePlanner {
 
   /** Why this leader would not accept a change now; empty if it would. */
   String blocker(NodeView view) {
-    if (machine.level() < CONFIG_LEVEL) {
+    if (machine.level() < StateMachine.CONFIG_LEVEL) {
       return levelTooLow().sentence();
     }
     return view.changeInProgress() ? "the previous change is not committed yet" : "";
@@ -123,9 +121,9 @@ final class ChangePlanner {
   }
 
   private Step submit(MemberCall call, MemberChange change, OptionalLong expected, boolean probe) {
-    if (machine.level() < CONFIG_LEVEL) {
+    if (machine.level() < StateMachine.CONFIG_LEVEL) {
       boolean risesSoon =
-          machine.newestLevel() >= CONFIG_LEVEL
+          machine.newestLevel() >= StateMachine.CONFIG_LEVEL
               && (context.doesLevelRise() || levelHeldBack.get().isEmpty());
       return risesSoon ? new Step.Wait(levelTooLow()) : new Step.Refused(levelTooLow());
     }
@@ -169,7 +167,8 @@ final class ChangePlanner {
   }
 
   private Refusal levelTooLow() {
-    return MemberRefusals.levelTooLow(CONFIG_LEVEL, levelHeldBack.get());
+    int lowest = context.raft.memberLevels().stream().mapToInt(MemberLevel::newestLevel).min().orElse(0);
+    return MemberRefusals.levelTooLow(levelHeldBack.get(), lowest);
   }
 
   /** A member's address; null for other nodes. */

@@ -6,6 +6,7 @@ import raftkv.node.turn.TextFormat;
 import raftkv.ports.ExitCode;
 import raftkv.ports.Refusal;
 import raftkv.ports.Refusal.Reason;
+import raftkv.ports.StateMachine;
 import raftkv.raft.ChangeResult;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
@@ -144,13 +145,21 @@ final class MemberRefusals {
             + " did not take over in time: repeat the request");
   }
 
-  static Refusal levelTooLow(int needed, String heldBack) {
+  /**
+   * Safety rule 13.14.
+   *
+   * @param lowestLevel the newest level that all members support; 0 if one does not respond
+   */
+  static Refusal levelTooLow(String heldBack, int lowestLevel) {
+    String nextStep = "wait for the upgrade, or run kv-cli upgrade finish";
+    if (lowestLevel == 0) {
+      nextStep = "restart the silent member; if it is lost, start a blank, upgraded node under its id";
+    } else if (lowestLevel < StateMachine.CONFIG_LEVEL) {
+      nextStep = "upgrade all members first";
+    }
     return refusal(
         Reason.LEVEL_TOO_LOW,
-        "membership changes need format level "
-            + needed
-            + (heldBack.isEmpty() ? "" : ", but " + heldBack)
-            + ": upgrade all members (for a dead one, start a blank, upgraded node under its id), then wait or run kv-cli upgrade finish");
+        "membership changes need format level " + StateMachine.CONFIG_LEVEL + (heldBack.isEmpty() ? "" : " (" + heldBack + ")") + ": " + nextStep);
   }
 
   static Refusal unreadable() {

@@ -37,10 +37,10 @@ public final class HashQueries {
   public void begin(HashRequest request, Consumer<Outcome<HashAnswer>> answer) {
     long wanted = Math.max(request.index(), context.replayTarget());
     Refusal closed = context.refusal();
-    if (machine.appliedIndex() >= wanted) {
-      answer.accept(now(request));
-    } else if (closed != null) {
+    if (closed != null) {
       answer.accept(Outcome.refused(closed));
+    } else if (machine.appliedIndex() >= wanted) {
+      answer.accept(now(request));
     } else if (context.open()) {
       waiting.add(new Waiting(request, wanted, answer));
     } else {
