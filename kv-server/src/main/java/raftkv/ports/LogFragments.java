@@ -1,5 +1,6 @@
 package raftkv.ports;
 
+import java.util.Comparator;
 import java.util.List;
 import raftkv.raft.HardState;
 import raftkv.raft.LogEntry;
@@ -41,10 +42,22 @@ public record LogFragments(
      * @throws StorageFailure if they cannot be written
      */
     void add(List<LogEntry> entries);
+
+    /** The stored entries that are not commands, in any order. Does not read the disk. */
+    List<LogEntry> controlEntries();
   }
 
   /** Streams the certain entries. */
   public Iterable<LogEntry> entries() {
     return store.entries(intact);
+  }
+
+  /** The certain entries that are not commands, in ascending order. */
+  public List<LogEntry> controlEntries() {
+    return store.controlEntries().stream()
+        .filter(entry -> intact.stream().anyMatch(span -> span.contains(entry.position())))
+        .sorted(Comparator.comparingLong(LogEntry::index))
+        .distinct()
+        .toList();
   }
 }

@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import raftkv.raft.EntryKind;
 import raftkv.raft.HardState;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
@@ -62,5 +63,10 @@ public final class MemoryFragments implements LogFragments.Store {
   @Override
   public List<LogEntry> read(LogSpan span, int maxBytes) {
     return List.of(stored.get(span.first()));
+  }
+
+  @Override
+  public List<LogEntry> controlEntries() {
+    return stored.values().stream().filter(entry -> entry.kind() != EntryKind.COMMAND).toList();
   }
 }

@@ -39,11 +39,10 @@ public final class RepairSources {
 
   private @Nullable Membership membership;
 
-  /** Reads all intact entries. Blocks. */
   RepairSources(NodeConfig config, @Nullable SnapshotFile snapshot, LogFragments log) {
     this.self = config.raft().self();
     this.membership = snapshot == null ? null : snapshot.meta().membership();
-    log.entries().forEach(this::apply);
+    log.controlEntries().forEach(this::apply);
     if (membership == null || membership.roster() == null) {
       unidentified.addAll(config.join().addresses());
     }
@@ -51,7 +50,7 @@ public final class RepairSources {
     this.members = new CurrentMembers(self, configuration);
   }
 
-  /** Whether a node with this damaged log has anybody to ask. Blocks. */
+  /** Whether a node with this damaged log has anybody to ask. */
   public static boolean exist(
       NodeConfig config, @Nullable SnapshotFile snapshot, LogFragments log) {
     RepairSources sources = new RepairSources(config, snapshot, log);

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.LogFragments;
+import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.LogSpan;
@@ -24,6 +25,8 @@ final class SalvagedEntries implements LogFragments.Store {
   /** In the order of discovery; they may overlap. Scratch files have negative segment numbers. */
   private final List<EntryRun> runs = new ArrayList<>();
 
+  private final List<LogEntry> controlEntries = new ArrayList<>();
+
   private long scratchFile = -1;
   private int scratchBytes;
 
@@ -39,6 +42,14 @@ final class SalvagedEntries implements LogFragments.Store {
       runs.add(new EntryRun(segment, entry.term(), entry.index()));
     }
     runs.get(runs.size() - 1).add(offset, entry.sizeBytes());
+    if (entry.kind() != EntryKind.COMMAND) {
+      controlEntries.add(EntryReader.copyAt(entry.encoded().array(), entry.encoded().offset()));
+    }
+  }
+
+  @Override
+  public synchronized List<LogEntry> controlEntries() {
+    return List.copyOf(controlEntries);
   }
 
   @Override
