@@ -313,11 +313,15 @@ final class JoinTest extends MemberCluster {
     startIdle(4, address(4));
     startIdle(5, address(5));
 
-    for (Bytes request : List.of(EncodedRequests.join(id(5), address(5)), EncodedRequests.remove(id(3)), Bytes.EMPTY)) {
+    for (Bytes request :
+        List.of(
+            EncodedRequests.join(id(5), address(5)), EncodedRequests.remove(id(3)), Bytes.EMPTY)) {
       assertThat(joinRefusal(askToJoin(request))).isEqualTo(Reason.INVALID_REQUEST);
     }
     Answer<Outcome<Bytes>> forwarded = new Answer<>();
-    network.of(id(4)).forwardMemberRequest(id(1), EncodedRequests.remove(id(3)), 1_000 * MILLI, forwarded);
+    network
+        .of(id(4))
+        .forwardMemberRequest(id(1), EncodedRequests.remove(id(3)), 1_000 * MILLI, forwarded);
 
     refusalOf(forwarded, Reason.NOT_READY, Fate.NOT_APPLIED);
     assertThat(list().configuration().index()).isZero();

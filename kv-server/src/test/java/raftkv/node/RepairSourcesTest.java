@@ -47,7 +47,9 @@ final class RepairSourcesTest extends MemberCluster {
     KvNode joiner = joinAsReplica(2);
     List<LogEntry> log = logOf(joiner);
 
-    restore(joiner.tuning.apply(configOf(id(2))), without(log, entry -> entry.kind() == EntryKind.CONFIG || entry.index() == 1));
+    restore(
+        joiner.tuning.apply(configOf(id(2))),
+        without(log, entry -> entry.kind() == EntryKind.CONFIG || entry.index() == 1));
 
     assertHealed(log);
   }
@@ -102,7 +104,8 @@ final class RepairSourcesTest extends MemberCluster {
   private static List<LogEntry> storedLog(KvNode node) {
     node.kill();
     DataDirectory directory = DataDirectory.open(node.disk, node.id, warning -> {});
-    List<LogEntry> log = LogRecovery.recover(directory, DiskNode.WAL, warning -> {}).entries().toList();
+    List<LogEntry> log =
+        LogRecovery.recover(directory, DiskNode.WAL, warning -> {}).entries().toList();
     directory.close();
     return log;
   }
@@ -112,7 +115,8 @@ final class RepairSourcesTest extends MemberCluster {
   }
 
   private static LogFragments without(List<LogEntry> log, Predicate<LogEntry> lost) {
-    HardState hardState = new HardState(log.get(log.size() - 1).term(), null, new Incarnation(7, 7), true);
+    HardState hardState =
+        new HardState(log.get(log.size() - 1).term(), null, new Incarnation(7, 7), true);
     List<LogEntry> intact = log.stream().filter(lost.negate()).toList();
     return MemoryFragments.of(LogPosition.ZERO, intact, List.of(), hardState, false, 0);
   }
@@ -120,7 +124,10 @@ final class RepairSourcesTest extends MemberCluster {
   private void restore(NodeConfig config, LogFragments log) {
     assertThat(RepairSources.exist(config, null, log)).isTrue();
     // A leader's heartbeats would name one more node to ask.
-    network.loses = (from, message) -> message instanceof PeerMessage.Core core && core.envelope().to().equals(config.raft().self());
+    network.loses =
+        (from, message) ->
+            message instanceof PeerMessage.Core core
+                && core.envelope().to().equals(config.raft().self());
     SnapshotStore snapshots = new MemorySnapshots(time).open(new TextMachine());
     Transport transport = network.connect(config.raft().self(), 3);
     new LogRestoration(config, time.new Loop(), transport, log, snapshots, results::add).start();
@@ -129,6 +136,7 @@ final class RepairSourcesTest extends MemberCluster {
 
   private void assertHealed(List<LogEntry> log) {
     assertThat(results).singleElement().isInstanceOf(LogRestoration.Result.Healed.class);
-    assertThat(Objects.requireNonNull(results.get(0).log()).entries()).containsExactlyElementsOf(log);
+    assertThat(Objects.requireNonNull(results.get(0).log()).entries())
+        .containsExactlyElementsOf(log);
   }
 }

@@ -30,6 +30,7 @@ final class LayersTest {
         "raftkv.raft",
         "raftkv.ports",
         "raftkv.node",
+        "raftkv.node.members",
         "raftkv.node.recovery",
         "raftkv.storage.wal",
         "raftkv.state",

@@ -167,7 +167,8 @@ final class ChangePlanner {
   }
 
   private Refusal levelTooLow() {
-    int lowest = context.raft.memberLevels().stream().mapToInt(MemberLevel::newestLevel).min().orElse(0);
+    int lowest =
+        context.raft.memberLevels().stream().mapToInt(MemberLevel::newestLevel).min().orElse(0);
     return MemberRefusals.levelTooLow(levelHeldBack.get(), lowest);
   }
 

@@ -153,13 +153,18 @@ final class MemberRefusals {
   static Refusal levelTooLow(String heldBack, int lowestLevel) {
     String nextStep = "wait for the upgrade, or run kv-cli upgrade finish";
     if (lowestLevel == 0) {
-      nextStep = "restart the silent member; if it is lost, start a blank, upgraded node under its id";
+      nextStep =
+          "restart the silent member; if it is lost, start a blank, upgraded node under its id";
     } else if (lowestLevel < StateMachine.CONFIG_LEVEL) {
       nextStep = "upgrade all members first";
     }
     return refusal(
         Reason.LEVEL_TOO_LOW,
-        "membership changes need format level " + StateMachine.CONFIG_LEVEL + (heldBack.isEmpty() ? "" : " (" + heldBack + ")") + ": " + nextStep);
+        "membership changes need format level "
+            + StateMachine.CONFIG_LEVEL
+            + (heldBack.isEmpty() ? "" : " (" + heldBack + ")")
+            + ": "
+            + nextStep);
   }
 
   static Refusal unreadable() {

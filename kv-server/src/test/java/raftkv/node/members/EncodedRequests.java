@@ -15,11 +15,13 @@ public final class EncodedRequests {
   private EncodedRequests() {}
 
   public static Bytes join(NodeId node, String address) {
-    return encode(new Operation.Join(node, address, false, false, new Incarnation(1, 1), Long.MAX_VALUE));
+    return encode(
+        new Operation.Join(node, address, false, false, new Incarnation(1, 1), Long.MAX_VALUE));
   }
 
   public static Bytes remove(NodeId node) {
-    return encode(new Operation.Change(new MemberRequest.Remove(node), MemberRequest.UNCONDITIONAL));
+    return encode(
+        new Operation.Change(new MemberRequest.Remove(node), MemberRequest.UNCONDITIONAL));
   }
 
   /** The refusal in a response to a request to join; null if it was accepted. */

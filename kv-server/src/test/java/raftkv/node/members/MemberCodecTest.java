@@ -104,16 +104,30 @@ final class MemberCodecTest {
     MemberProgress progress = new MemberProgress(-1, true, 3, 4, text);
     List<MemberStatus> members =
         IntStream.rangeClosed(1, size)
-            .mapToObj(id -> new MemberStatus(new NodeId(id), id == 1, text, 5, 6, id > 1, address, MemberRole.REPLICA, progress))
+            .mapToObj(
+                id ->
+                    new MemberStatus(
+                        new NodeId(id),
+                        id == 1,
+                        text,
+                        5,
+                        6,
+                        id > 1,
+                        address,
+                        MemberRole.REPLICA,
+                        progress))
             .toList();
     ConfigurationStatus configuration = new ConfigurationStatus(812, size, -1, text, List.of(LAST));
     return Outcome.of(new MemberResult(LAST, true, new MemberList(configuration, members)));
   }
 
-  private static void assertOtherLengthsRejected(Bytes encoded, Function<Bytes, @Nullable Object> decode) {
+  private static void assertOtherLengthsRejected(
+      Bytes encoded, Function<Bytes, @Nullable Object> decode) {
     for (int length = 0; length <= encoded.length() + 1; length++) {
       Bytes resized = Bytes.wrap(Arrays.copyOf(encoded.toByteArray(), length));
-      assertThat(decode.apply(resized) != null).as("length %d", length).isEqualTo(length == encoded.length());
+      assertThat(decode.apply(resized) != null)
+          .as("length %d", length)
+          .isEqualTo(length == encoded.length());
     }
   }
 }
