@@ -1,7 +1,6 @@
 package raftkv.ports;
 
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
@@ -52,13 +51,13 @@ public interface Transport {
    * Sets this node's incarnation, whenever it changes (safety rule 13.8). Called on the loop, also
    * before {@link #start}.
    */
-  default void incarnationKnown(Incarnation incarnation) {}
+  void incarnationKnown(Incarnation incarnation);
 
   /**
    * Sets the latest membership in the log, committed or not. The links follow it (safety rule
    * 13.11). Called on the loop, also before {@link #start}.
    */
-  default void membershipChanged(Membership latest) {}
+  void membershipChanged(Membership latest);
 
   /**
    * Sets the latest membership that is known to be committed. A node that it lists as removed, and
@@ -66,43 +65,34 @@ public interface Transport {
    * forwarded writes and requests for log entries are refused (13.16). Called on the loop, also
    * before {@link #start}.
    */
-  default void membershipCommitted(Membership committed) {}
+  void membershipCommitted(Membership committed);
 
   /**
    * The addresses from this node's options, including its own, for the first CONFIG entry (safety
    * rule 13.11).
    */
-  default SortedMap<NodeId, String> startupAddresses() {
-    return new TreeMap<>();
-  }
+  SortedMap<NodeId, String> startupAddresses();
 
   /**
    * The address at which the peer was dialled, spelled as in the membership if it is that one
    * (safety rule 13.15). Null if there is no link, or if the latest messages from that id came from
    * another process. Called on the loop.
    */
-  default @Nullable String reachedAt(NodeId peer) {
-    return null;
-  }
+  @Nullable String reachedAt(NodeId peer);
 
   /**
    * Finds out which node listens at an address. If that node has no known address and belongs to no
    * other cluster, it can be addressed by its id afterwards. {@code answer} is called on the loop,
    * exactly once, within a few seconds.
    */
-  default void probe(String address, Consumer<Probe> answer) {
-    answer.accept(new Probe.Unanswered("not supported"));
-  }
+  void probe(String address, Consumer<Probe> answer);
 
   /**
    * Asks the node at an address, whatever its id, to let this node join (safety rule 13.15). It
    * arrives at {@link Receiver#joinRequested}. {@code answer} is called on the loop, exactly once:
    * with the response, or with a refusal that says why none arrived in time.
    */
-  default void join(
-      String address, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer) {
-    answer.accept(Outcome.refused(Refusal.notReady("not supported")));
-  }
+  void join(String address, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer);
 
   /**
    * Forwards a membership request to the leader, where it arrives at {@link
@@ -110,10 +100,8 @@ public interface Transport {
    * response; with {@link Refusal.Reason#NOT_READY} if the request certainly did not arrive; else
    * with {@link Refusal.Reason#OUTCOME_UNKNOWN}.
    */
-  default void forwardMemberRequest(
-      NodeId to, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer) {
-    answer.accept(Outcome.refused(Refusal.notReady("not supported")));
-  }
+  void forwardMemberRequest(
+      NodeId to, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer);
 
   /**
    * Sets the level of the state that this node's log and snapshots contain, which is 1 until then.
