@@ -27,7 +27,7 @@ final class Layers {
 
   private Layers() {}
 
-  /** Layer rule 1: the core depends only on java.lang, java.util and itself. */
+  /** Layer rule 1: the core depends only on java.lang, java.util, charsets and itself. */
   static ArchRule coreDependsOnNothingElse() {
     return classes()
         .that(resideInAPackage("raftkv.raft.."))
@@ -37,11 +37,12 @@ final class Layers {
                 resideInAnyPackage(
                     "raftkv.raft..",
                     "java.lang",
+                    "java.nio.charset",
                     "java.util",
                     "java.util.function",
                     "java.util.random",
                     "org.jspecify.annotations")))
-        .as("raft uses java.lang, java.util, java.util.function, java.util.random and itself")
+        .as("raft uses java.lang, java.nio.charset, java.util (also .function, .random) and itself")
         .allowEmptyShould(true);
   }
 
