@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
@@ -120,12 +122,13 @@ final class EtcdLeasesTest {
   }
 
   /** A TTL of 0 or "no leader" would make the holder of a valid lease give up its locks. */
-  @Test
-  void removalEndsStreamsWithAnErrorThatClientsRetryElsewhere() {
+  @ParameterizedTest
+  @ValueSource(strings = {"removed at index 812", "joining: catching up with the leader"})
+  void removalEndsStreamsWithAnErrorThatClientsRetryElsewhere(String condition) {
     Client client = new Client(1);
     client.call.request(1);
 
-    fixture.requests.suspend(Refusal.notReady("removed at index 812"));
+    fixture.requests.suspend(Refusal.notReady(condition));
     pending.remove().accept(Outcome.refused(Refusal.leaseNotFound(1)));
 
     assertThat(client.responses).isEmpty();

@@ -113,12 +113,15 @@ enum EtcdErrors {
   }
 
   /**
-   * Whether the node was removed. It must not say "no leader": Go's client would then give up its
-   * watches and sessions instead of resuming them at another node (safety rule 13.17).
+   * Whether the node was removed, or has not joined yet. It must not say "no leader": Go's client
+   * would then give up its watches and sessions instead of resuming them at another node (safety
+   * rule 13.17).
    */
   private static boolean isOfNonMember(Refusal refusal) {
     String condition = refusal.details().getOrDefault("waits_for", "");
-    return condition.startsWith(NodeStatus.REMOVED) || condition.startsWith(NodeStatus.SUSPENDED);
+    return condition.startsWith(NodeStatus.JOINING)
+        || condition.startsWith(NodeStatus.REMOVED)
+        || condition.startsWith(NodeStatus.SUSPENDED);
   }
 
   /** An error that etcd does not have. */
