@@ -9,13 +9,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
       - alert: RaftkvNoLeader
-        expr: raftkv_has_leader == 0
+        # A node that does not vote can lose the leader while the cluster is fine.
+        expr: raftkv_has_leader == 0 unless ignoring (role) raftkv_role{role!~"voter|wiped"}
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} knows no leader"
       - alert: RaftkvNodeUnhealthy
-        expr: raftkv_healthy == 0
+        # RaftkvLearnerStuck and RaftkvNodeNotMember cover these roles.
+        expr: >-
+          raftkv_healthy == 0
+          unless ignoring (condition, role) raftkv_role{role=~"learner|joining|removed|suspended"}
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -26,11 +30,33 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} saw {{ $value | humanize }} new leaders in 15 minutes"
       - alert: RaftkvMemberLags
-        expr: raftkv_member_lag_entries > 10000
+        expr: raftkv_member_lag_entries > 10000 unless ignoring (role) raftkv_member_role{role="learner"}
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.member }} is {{ $value | humanize }} entries behind"
+      # The next two use the leader's view, without its instance label so that an election does not reset them.
+      - alert: RaftkvLearnerStuck
+        expr: >-
+          max without (instance) (
+            raftkv_member_role{role=~"learner|wiped"} and ignoring (member, role) raftkv_is_leader == 1
+          )
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.member }} has waited 15 minutes to become a voter: see kv-cli member list"
+      - alert: RaftkvEvenVoterCount
+        expr: max without (instance) (raftkv_voters and raftkv_voters % 2 == 0 and raftkv_is_leader == 1)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} voters tolerate no more failures than one fewer: add or remove a member"
+      - alert: RaftkvNodeNotMember
+        expr: raftkv_role{role=~"joining|removed|suspended"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running but is not a member ({{ $labels.role }}): see its log"
       - alert: RaftkvDiskSlow
         expr: >-
           histogram_quantile(0.99, sum by (instance, le) (rate(raftkv_disk_force_seconds_bucket[5m]))) > 0.1

@@ -174,3 +174,100 @@ tests:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
             exp_annotations: {summary: "kv1:9101 has repaired damaged values: check its disk"}
       - {eval_time: 90m, alertname: RaftkvValuesRepaired, exp_alerts: []}
+  # Node 4 is stuck across an election, 5 is promoted in time, 6 is a replica, and 3 is wiped. Only the
+  # outdated view of a follower has node 7.
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_is_leader{instance="kv1:9101",job="raftkv"}', values: '1x9 0x20'}
+      - {series: 'raftkv_is_leader{instance="kv2:9101",job="raftkv"}', values: '0x9 1x20'}
+      - {series: 'raftkv_is_leader{instance="kv8:9101",job="raftkv"}', values: '0x30'}
+      - {series: 'raftkv_member_role{member="4",role="learner",instance="kv1:9101",job="raftkv"}', values: '1x30'}
+      - {series: 'raftkv_member_role{member="4",role="learner",instance="kv2:9101",job="raftkv"}', values: '1x20 stale'}
+      - {series: 'raftkv_member_role{member="5",role="learner",instance="kv1:9101",job="raftkv"}', values: '1x5 stale'}
+      - {series: 'raftkv_member_role{member="6",role="replica",instance="kv2:9101",job="raftkv"}', values: '1x30'}
+      - {series: 'raftkv_member_role{member="3",role="wiped",instance="kv2:9101",job="raftkv"}', values: '_x10 1x20'}
+      - {series: 'raftkv_member_role{member="7",role="learner",instance="kv8:9101",job="raftkv"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: RaftkvLearnerStuck, exp_alerts: []}
+      - eval_time: 16m
+        alertname: RaftkvLearnerStuck
+        exp_alerts:
+          - exp_labels: {job: "raftkv", member: "4", role: "learner", severity: "warning"}
+            exp_annotations: {summary: "Node 4 has waited 15 minutes to become a voter: see kv-cli member list"}
+      - eval_time: 28m
+        alertname: RaftkvLearnerStuck
+        exp_alerts:
+          - exp_labels: {job: "raftkv", member: "3", role: "wiped", severity: "warning"}
+            exp_annotations: {summary: "Node 3 has waited 15 minutes to become a voter: see kv-cli member list"}
+  # The cluster passes through four voters on its way to five, and later stays at four. Node 2 is cut off.
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_is_leader{instance="kv1:9101",job="raftkv"}', values: '1x200'}
+      - {series: 'raftkv_is_leader{instance="kv2:9101",job="raftkv"}', values: '0x200'}
+      - {series: 'raftkv_voters{instance="kv1:9101",job="raftkv"}', values: '3x9 4x29 5x59 4x100'}
+      - {series: 'raftkv_voters{instance="kv2:9101",job="raftkv"}', values: '3x9 4x190'}
+    alert_rule_test:
+      - {eval_time: 39m, alertname: RaftkvEvenVoterCount, exp_alerts: []}
+      - {eval_time: 159m, alertname: RaftkvEvenVoterCount, exp_alerts: []}
+      - eval_time: 161m
+        alertname: RaftkvEvenVoterCount
+        exp_alerts:
+          - exp_labels: {job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "4 voters tolerate no more failures than one fewer: add or remove a member"}
+  # None of these nodes knows a leader or serves. Only the voter means an outage.
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_role{role="voter",instance="kv1:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_has_leader{instance="kv1:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_healthy{condition="no leader",instance="kv1:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_role{role="replica",instance="kv2:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_has_leader{instance="kv2:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_healthy{condition="no leader",instance="kv2:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_role{role="learner",instance="kv3:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_has_leader{instance="kv3:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_healthy{condition="joining",instance="kv3:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_role{role="joining",instance="kv4:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_has_leader{instance="kv4:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_healthy{condition="joining",instance="kv4:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_role{role="removed",instance="kv5:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_has_leader{instance="kv5:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_healthy{condition="removed",instance="kv5:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_role{role="suspended",instance="kv6:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_has_leader{instance="kv6:9101",job="raftkv"}', values: '0x20'}
+      - {series: 'raftkv_healthy{condition="suspended",instance="kv6:9101",job="raftkv"}', values: '0x20'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: RaftkvNoLeader
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "critical"}
+            exp_annotations: {summary: "kv1:9101 knows no leader"}
+      - eval_time: 10m
+        alertname: RaftkvNodeUnhealthy
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", condition: "no leader", severity: "critical"}
+            exp_annotations: {summary: "kv1:9101: no leader"}
+          - exp_labels: {instance: "kv2:9101", job: "raftkv", condition: "no leader", severity: "critical"}
+            exp_annotations: {summary: "kv2:9101: no leader"}
+      - {eval_time: 14m, alertname: RaftkvNodeNotMember, exp_alerts: []}
+      - eval_time: 16m
+        alertname: RaftkvNodeNotMember
+        exp_alerts:
+          - exp_labels: {instance: "kv4:9101", job: "raftkv", role: "joining", severity: "warning"}
+            exp_annotations: {summary: "kv4:9101 is running but is not a member (joining): see its log"}
+          - exp_labels: {instance: "kv5:9101", job: "raftkv", role: "removed", severity: "warning"}
+            exp_annotations: {summary: "kv5:9101 is running but is not a member (removed): see its log"}
+          - exp_labels: {instance: "kv6:9101", job: "raftkv", role: "suspended", severity: "warning"}
+            exp_annotations: {summary: "kv6:9101 is running but is not a member (suspended): see its log"}
+  # A learner is expected to lag while it catches up; a replica is not.
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_member_lag_entries{member="4",instance="kv1:9101",job="raftkv"}', values: '20000x10'}
+      - {series: 'raftkv_member_role{member="4",role="learner",instance="kv1:9101",job="raftkv"}', values: '1x10'}
+      - {series: 'raftkv_member_lag_entries{member="5",instance="kv1:9101",job="raftkv"}', values: '20000x10'}
+      - {series: 'raftkv_member_role{member="5",role="replica",instance="kv1:9101",job="raftkv"}', values: '1x10'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: RaftkvMemberLags
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", member: "5", severity: "warning"}
+            exp_annotations: {summary: "Node 5 is 20k entries behind"}

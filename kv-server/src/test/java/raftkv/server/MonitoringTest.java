@@ -84,7 +84,7 @@ class MonitoringTest {
           .hasSizeGreaterThan(15)
           .allMatch(name -> metrics.contains("\n" + name + " ") || metrics.contains(name + "{"));
       assertThat(matches("(?<=alert: )\\w+", alerts))
-          .hasSize(17)
+          .hasSize(20)
           .allMatch(alert -> manual.contains("| " + alert + " |"));
     }
   }
@@ -120,7 +120,7 @@ class MonitoringTest {
       assertThat(get("/").body())
           .contains(
               "Node 1, leader in term",
-              "Yes: the only member has every acknowledged write on disk. There is no copy.",
+              "Yes: the only voter has every acknowledged write on disk. There is no copy.",
               "<td>data in memory</td>");
     }
   }

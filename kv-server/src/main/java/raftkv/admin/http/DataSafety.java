@@ -2,6 +2,7 @@ package raftkv.admin.http;
 
 import java.util.ArrayList;
 import java.util.List;
+import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Transport;
@@ -37,49 +38,58 @@ record DataSafety(boolean isGood, String sentence) {
     return ofLeader(status);
   }
 
+  /** Learners and replicas never make the answer better or worse (safety rule 13.22). */
   private static DataSafety ofLeader(NodeStatus status) {
     List<String> missing = new ArrayList<>();
     for (NodeStatus.MemberStatus member : status.members()) {
-      String lack = lack(status, member);
+      String lack = member.role().isInQuorum() ? lack(status, member) : "";
       if (!lack.isEmpty()) {
         missing.add("node " + member.node() + " " + lack);
       }
     }
-    int members = status.members().size();
-    int complete = members - missing.size();
-    int spare = complete - (members / 2 + 1);
     if (missing.isEmpty()) {
-      String all = members == 1 ? "the only member has" : "all " + members + " members have";
+      int voters = status.configuration().voters();
+      String all = voters == 1 ? "the only voter has" : "all " + voters + " voters have";
       return new DataSafety(
           status.condition().isEmpty(),
-          "Yes: "
-              + all
-              + " every acknowledged write on disk."
-              + (members == 1 ? " There is no copy." : "")
-              + trouble(status));
+          "Yes: " + all + " every acknowledged write on disk." + margin(status) + trouble(status));
     }
     return new DataSafety(
         false,
         "Acknowledged writes are on the disks of a majority, but not everywhere: "
             + String.join(", ", missing)
-            + ". "
-            + (spare > 0
-                ? "Of the others, " + spare + " may still fail."
-                : "No other member may fail now.")
+            + "."
+            + margin(status)
             + trouble(status));
   }
 
-  /** What a member lacks; empty if it has everything and takes more. */
-  private static String lack(NodeStatus status, NodeStatus.MemberStatus member) {
-    boolean isLinked =
-        member.node().equals(status.self()) || member.linkState().equals(Transport.CONNECTED);
-    if (!isLinked) {
-      return "is not connected";
+  /** What a voter lacks; empty if it has everything and accepts more. */
+  private static String lack(NodeStatus status, NodeStatus.MemberStatus voter) {
+    if (!voter.node().equals(status.self())) {
+      if (!voter.linkState().equals(Transport.CONNECTED)) {
+        return "is not connected";
+      } else if (!voter.progress().responsive()) {
+        return "does not respond";
+      }
     }
-    boolean isComplete = member.counts() && member.matchIndex() >= status.raft().commitIndex();
+    if (voter.role() == MemberRole.WIPED) {
+      return "lost its data and awaits readmission";
+    }
+    boolean isComplete = voter.counts() && voter.matchIndex() >= status.raft().commitIndex();
     return isComplete
         ? ""
-        : "lacks " + TextFormat.count(Math.max(1, member.lagEntries())) + " entries";
+        : "lacks " + TextFormat.count(Math.max(1, voter.lagEntries())) + " entries";
+  }
+
+  private static String margin(NodeStatus status) {
+    if (status.members().size() == 1) {
+      return " There is no copy.";
+    }
+    int spare = status.configuration().spareVoters();
+    if (spare <= 0) {
+      return " If one more voter fails, writes stop.";
+    }
+    return " " + spare + (spare == 1 ? " more voter" : " more voters") + " may fail.";
   }
 
   private static String trouble(NodeStatus status) {

@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
 import raftkv.node.contract.NodeStatus;
 import raftkv.ports.DurationHistogram;
-import raftkv.ports.Transport;
 import raftkv.raft.NodeView;
 import raftkv.state.model.Limit;
 
@@ -27,7 +26,7 @@ public record Metrics(CallMetrics calls, DurationHistogram forces, LongSupplier 
     PrometheusText text = new PrometheusText();
     if (facts != null) {
       addRaft(text, facts.status());
-      addMembers(text, facts.status());
+      MemberMetrics.addTo(text, facts.status());
       addData(text, facts);
       addLog(text, facts.status());
       addValues(text, facts.status().values());
@@ -48,7 +47,7 @@ public record Metrics(CallMetrics calls, DurationHistogram forces, LongSupplier 
     boolean leads = raft.role() == NodeView.RoleName.LEADER;
     text.gauge("raftkv_serving", "1 if this node serves clients.").value(status.isServing());
     text.gauge("raftkv_healthy", "1 if nothing is wrong; else the label says what.")
-        .value(status.condition().isEmpty(), "condition", status.condition());
+        .value(status.condition().isEmpty(), "condition", MonitoringPages.openCondition(status));
     text.gauge("raftkv_is_leader", "1 on the leader.").value(leads);
     text.gauge("etcd_server_is_leader", "The same, as etcd names it.").value(leads);
     text.gauge("raftkv_has_leader", "1 if this node knows a leader.").value(raft.leader() != null);
@@ -69,23 +68,6 @@ public record Metrics(CallMetrics calls, DurationHistogram forces, LongSupplier 
         .value(raft.latenessNanos() / NANOS);
     text.gauge("raftkv_election_timeout_seconds", "The longest wait for a silent leader.")
         .value(raft.longestTimeoutNanos() / NANOS);
-  }
-
-  /** A follower only knows its own links. */
-  private static void addMembers(PrometheusText text, NodeStatus status) {
-    text.gauge("raftkv_member_connected", "1 if the link to the member works.");
-    for (NodeStatus.MemberStatus member : status.members()) {
-      if (!member.node().equals(status.self())) {
-        text.value(
-            member.linkState().equals(Transport.CONNECTED), "member", member.node().toString());
-      }
-    }
-    if (status.raft().role() == NodeView.RoleName.LEADER) {
-      text.gauge("raftkv_member_lag_entries", "On the leader: entries that the member lacks.");
-      for (NodeStatus.MemberStatus member : status.members()) {
-        text.value(member.lagEntries(), "member", member.node().toString());
-      }
-    }
   }
 
   private void addData(PrometheusText text, NodeFacts facts) {

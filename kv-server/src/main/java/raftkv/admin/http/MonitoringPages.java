@@ -56,6 +56,12 @@ public final class MonitoringPages {
     };
   }
 
+  /** The condition for those pages. A joiner's details name hosts, and change with each attempt. */
+  static String openCondition(NodeStatus status) {
+    String condition = status.condition();
+    return condition.startsWith(NodeStatus.JOINING) ? NodeStatus.JOINING : condition;
+  }
+
   Answer answer(String path) {
     return switch (path) {
       case "/" -> status();
@@ -82,7 +88,7 @@ public final class MonitoringPages {
       return Answer.plain(503, running == null ? "starting" : "the node's loop does not answer");
     }
     NodeStatus status = facts.status();
-    String condition = status.condition().isEmpty() ? "ok" : status.condition();
+    String condition = status.condition().isEmpty() ? "ok" : openCondition(status);
     return Answer.plain(status.isServing() ? 200 : 503, condition);
   }
 

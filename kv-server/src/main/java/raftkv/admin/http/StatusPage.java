@@ -6,7 +6,6 @@ import raftkv.api.CallerCounts;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.DurationHistogram;
-import raftkv.raft.NodeView;
 import raftkv.state.model.Limit;
 
 /** The page for the first minutes of an incident: one node, its members, and what they do. */
@@ -26,8 +25,7 @@ final class StatusPage {
 
   Answer of(NodeFacts facts) {
     NodeStatus status = facts.status();
-    boolean leads = status.raft().role() == NodeView.RoleName.LEADER;
-    String role = role(status.raft().role());
+    String role = role(status);
     Html page =
         new Html("node " + status.self() + ": " + role, REFRESH_SECONDS)
             .add(
@@ -37,7 +35,7 @@ final class StatusPage {
     DataSafety safety = DataSafety.of(status);
     page.add("h2", "", "Is my data safe now?")
         .add("p", safety.isGood() ? "answer good" : "answer bad", safety.sentence());
-    members(page, status, leads);
+    MemberTable.addTo(page, status);
     leaders(page, facts);
     data(page, facts);
     calls(page);
@@ -52,27 +50,15 @@ final class StatusPage {
     return new Answer(200, "text/html", page.toString());
   }
 
-  private static String role(NodeView.RoleName role) {
-    return switch (role) {
+  private static String role(NodeStatus status) {
+    if (status.raft().standing().isExcluded()) {
+      return "not a member";
+    }
+    return switch (status.raft().role()) {
       case LEADER -> "leader";
       case FOLLOWER -> "follower";
       case PRE_CANDIDATE, CANDIDATE -> "without a leader";
     };
-  }
-
-  private static void members(Html page, NodeStatus status, boolean leads) {
-    boolean hasLeader = status.raft().leader() != null;
-    page.table("Members", "node", "role", "link", leads ? "entries behind " : "");
-    for (NodeStatus.MemberStatus member : status.members()) {
-      boolean isSelf = member.node().equals(status.self());
-      String counts = leads && !member.counts() ? ", does not count yet" : "";
-      page.row(
-          "node " + member.node() + (isSelf ? " (this one)" : ""),
-          (member.isLeader() ? "leader" : hasLeader ? "follower" : "") + counts,
-          isSelf ? "" : member.linkState(),
-          leads ? TextFormat.count(member.lagEntries()) : "");
-    }
-    page.endTable();
   }
 
   private static void leaders(Html page, NodeFacts facts) {

@@ -1,120 +1,106 @@
 package raftkv.admin.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.admin.http.StatusFixture.COMMITTED;
+import static raftkv.admin.http.StatusFixture.RESPONDS;
+import static raftkv.node.contract.MemberRole.LEARNER;
+import static raftkv.node.contract.MemberRole.REPLICA;
+import static raftkv.node.contract.MemberRole.VOTER;
+import static raftkv.node.contract.MemberRole.WIPED;
+import static raftkv.ports.Transport.CONNECTED;
 
-import java.util.List;
 import org.junit.jupiter.api.Test;
-import raftkv.node.contract.ConfigurationStatus;
-import raftkv.node.contract.NodeStatus;
-import raftkv.node.contract.NodeStatus.MemberStatus;
-import raftkv.ports.StateHash;
-import raftkv.ports.Transport;
-import raftkv.raft.Configuration;
-import raftkv.raft.Incarnation;
-import raftkv.raft.NodeId;
-import raftkv.raft.NodeView;
-import raftkv.raft.Standing;
+import raftkv.node.contract.MemberProgress;
 
 class DataSafetyTest {
-  private static final long COMMITTED = 100;
+  private final StatusFixture node = new StatusFixture();
 
   @Test
-  void allMembersHaveEverything() {
-    DataSafety safety = DataSafety.of(leader("", member(1, 100), member(2, 100), member(3, 101)));
+  void allVotersHaveEverything() {
+    node.with(VOTER, 1, 2, 3, 4, 5).spareVoters = 2;
 
-    assertThat(safety)
+    assertThat(safety())
         .isEqualTo(
-            new DataSafety(true, "Yes: all 3 members have every acknowledged write on disk."));
+            new DataSafety(
+                true,
+                "Yes: all 5 voters have every acknowledged write on disk."
+                    + " 2 more voters may fail."));
   }
 
   @Test
-  void memberThatLagsIsNamed() {
-    DataSafety safety = DataSafety.of(leader("", member(1, 100), member(2, 40), member(3, 100)));
+  void voterThatLagsIsNamed() {
+    node.with(VOTER, 1, 3).with(2, VOTER, CONNECTED, 40, RESPONDS).spareVoters = 1;
 
-    assertThat(safety.isGood()).isFalse();
-    assertThat(safety.sentence())
-        .contains("node 2 lacks 60 entries.", "No other member may fail now.");
+    assertBad("node 2 lacks 60 entries. 1 more voter may fail.");
   }
 
   @Test
-  void memberThatIsDownIsNamedThoughNothingWasWrittenSince() {
-    MemberStatus down = new MemberStatus(new NodeId(3), false, "refused", 100, 0, true);
-    DataSafety safety = DataSafety.of(leader("", member(1, 100), member(2, 100), down));
+  void voterThatIsDownIsNamedThoughNothingWasWrittenSince() {
+    node.with(VOTER, 1, 2, 3)
+        .with(4, VOTER, "refused", COMMITTED, MemberProgress.UNKNOWN)
+        .with(5, VOTER, CONNECTED, COMMITTED, MemberProgress.UNKNOWN);
 
-    assertThat(safety.isGood()).isFalse();
-    assertThat(safety.sentence()).contains("node 3 is not connected.");
+    assertBad("node 4 is not connected, node 5 does not respond.");
+  }
+
+  /** Safety rule 13.22: four of five members are up, but only two of three voters. */
+  @Test
+  void replicasAreNoSpareVoters() {
+    node.with(VOTER, 1, 2)
+        .with(3, VOTER, "refused", COMMITTED, MemberProgress.UNKNOWN)
+        .with(REPLICA, 4, 5);
+
+    assertBad("node 3 is not connected. If one more voter fails, writes stop.");
+  }
+
+  @Test
+  void learnersDoNotEndangerTheData() {
+    node.with(VOTER, 1, 2, 3)
+        .with(4, LEARNER, CONNECTED, 0, RESPONDS)
+        .with(5, REPLICA, "refused", 0, MemberProgress.UNKNOWN);
+
+    assertThat(safety().isGood()).isTrue();
+    assertThat(safety().sentence()).startsWith("Yes: all 3 voters have");
+  }
+
+  @Test
+  void wipedVoterIsNamedThoughItHasCaughtUp() {
+    node.with(VOTER, 1, 2).with(WIPED, 3);
+
+    assertBad("node 3 lost its data and awaits readmission.");
+  }
+
+  @Test
+  void aReplicaIsACopyOfTheOnlyVoter() {
+    node.with(VOTER, 1);
+    assertThat(safety().sentence()).endsWith("There is no copy.");
+
+    node.with(REPLICA, 2);
+    assertThat(safety().sentence()).contains("the only voter").endsWith("writes stop.");
   }
 
   @Test
   void troubleIsSaidBesides() {
-    DataSafety safety = DataSafety.of(leader("disk full", member(1, 100)));
+    node.with(VOTER, 1).condition = "disk full";
 
-    assertThat(safety.isGood()).isFalse();
-    assertThat(safety.sentence()).startsWith("Yes: ").endsWith(" But: disk full.");
+    assertBad(" But: disk full.");
+    assertThat(safety().sentence()).startsWith("Yes: ");
   }
 
   @Test
   void withoutALeaderNothingIsPromisedButWhatWasAcknowledged() {
-    DataSafety safety = DataSafety.of(status(null, "no leader", member(1, 0), member(2, 0)));
+    node.leader = null;
+    node.with(VOTER, 1, 2).condition = "no leader";
 
-    assertThat(safety.isGood()).isFalse();
-    assertThat(safety.sentence()).contains("does not serve now: no leader.");
+    assertBad("does not serve now: no leader.");
   }
 
-  private static MemberStatus member(int id, long match) {
-    return new MemberStatus(
-        new NodeId(id), id == 1, Transport.CONNECTED, match, Math.max(0, COMMITTED - match), true);
+  private DataSafety safety() {
+    return DataSafety.of(node.status());
   }
 
-  static NodeStatus leader(String condition, MemberStatus... members) {
-    return status(new NodeId(1), condition, members);
-  }
-
-  private static NodeView view(NodeId leader) {
-    return new NodeView(
-        leader == null ? NodeView.RoleName.FOLLOWER : NodeView.RoleName.LEADER,
-        5,
-        leader,
-        null,
-        Incarnation.NONE,
-        true,
-        null,
-        COMMITTED,
-        COMMITTED,
-        COMMITTED,
-        COMMITTED,
-        1,
-        false,
-        0,
-        0,
-        0,
-        0,
-        List.of(),
-        List.of(),
-        Configuration.of(List.of(), null, null),
-        Standing.VOTER,
-        0,
-        false);
-  }
-
-  private static NodeStatus status(NodeId leader, String condition, MemberStatus... members) {
-    NodeView raft = view(leader);
-    return new NodeStatus(
-        new NodeId(1),
-        raft,
-        StateHash.EMPTY,
-        "",
-        condition,
-        null,
-        0,
-        NodeStatus.LeaderStatus.NONE,
-        0,
-        0,
-        List.of(members),
-        new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
-        new NodeStatus.TurnStatus(0, 0, 0, 0),
-        new NodeStatus.StoreStatus(1_000, false, 0),
-        NodeStatus.ValueStatus.UNKNOWN,
-        ConfigurationStatus.ofFounders(3));
+  private void assertBad(String words) {
+    assertThat(safety().isGood()).isFalse();
+    assertThat(safety().sentence()).contains(words);
   }
 }

@@ -1,0 +1,86 @@
+package raftkv.admin.http;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.function.ToLongFunction;
+import raftkv.node.contract.ConfigurationStatus;
+import raftkv.node.contract.MemberRole;
+import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.NodeStatus.MemberStatus;
+import raftkv.ports.Transport;
+import raftkv.raft.NodeView;
+import raftkv.raft.Standing;
+
+/**
+ * The metrics of the configuration and its members (safety rule 13.22). They are built from the
+ * status for each scrape, so the series of a removed member end with its removal.
+ */
+final class MemberMetrics {
+  private MemberMetrics() {}
+
+  static void addTo(PrometheusText text, NodeStatus status) {
+    text.gauge("raftkv_role", "1; the label is this node's role in the cluster.")
+        .value(1, "role", ownRole(status));
+    text.gauge("raftkv_configuration_index", "The index of the last membership change, or 0.")
+        .value(status.configuration().index());
+    if (status.raft().standing().isExcluded()) {
+      // Its list of members is no longer updated.
+      return;
+    }
+    addMembers(text, status);
+    if (status.raft().role() == NodeView.RoleName.LEADER) {
+      addQuorum(text, status.configuration());
+      addProgress(text, status.members());
+    }
+  }
+
+  /** A founder is a voter even before its cluster forms, and a removed node's log may list it. */
+  private static String ownRole(NodeStatus status) {
+    Standing standing = status.raft().standing();
+    MemberRole role = status.role();
+    if (standing.isExcluded()) {
+      return standing.name().toLowerCase(Locale.ROOT);
+    }
+    return role == null ? NodeStatus.JOINING : role.word();
+  }
+
+  /** A follower only knows its own links. */
+  private static void addMembers(PrometheusText text, NodeStatus status) {
+    text.gauge("raftkv_voters", "Voters, including wiped ones; a majority of them is the quorum.")
+        .value(status.configuration().voters());
+    text.gauge("raftkv_member_role", "1 for each member; the label is its role.");
+    for (MemberStatus member : status.members()) {
+      text.value(1, "member", member.node().toString(), "role", member.role().word());
+    }
+    text.gauge("raftkv_member_connected", "1 if the link to the member works.");
+    for (MemberStatus member : status.members()) {
+      if (!member.node().equals(status.self())) {
+        text.value(
+            member.linkState().equals(Transport.CONNECTED), "member", member.node().toString());
+      }
+    }
+  }
+
+  private static void addQuorum(PrometheusText text, ConfigurationStatus configuration) {
+    text.gauge("raftkv_spare_voters", "On the leader: how many more voters may fail.")
+        .value(configuration.spareVoters());
+    text.gauge("raftkv_member_changes_blocked", "On the leader: 1 if members cannot change now.")
+        .value(!configuration.changeBlocker().isEmpty());
+  }
+
+  private static void addProgress(PrometheusText text, List<MemberStatus> members) {
+    text.gauge("raftkv_member_lag_entries", "On the leader: entries that the member lacks.");
+    addEach(text, members, MemberStatus::lagEntries);
+    text.gauge("raftkv_member_snapshot_bytes", "On the leader: size of the snapshot in flight.");
+    addEach(text, members, member -> member.progress().snapshotBytes());
+    text.gauge("raftkv_member_snapshot_sent_bytes", "On the leader: how much of it was sent.");
+    addEach(text, members, member -> member.progress().snapshotSentBytes());
+  }
+
+  private static void addEach(
+      PrometheusText text, List<MemberStatus> members, ToLongFunction<MemberStatus> value) {
+    for (MemberStatus member : members) {
+      text.value(value.applyAsLong(member), "member", member.node().toString());
+    }
+  }
+}
