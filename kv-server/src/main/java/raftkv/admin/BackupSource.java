@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.BiConsumer;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
@@ -36,6 +37,11 @@ record BackupSource(
     machine.restore(contents.image());
     return new BackupSource(
         machine, contents.file().meta().lastIncluded(), disk, name, Files.size(file));
+  }
+
+  @Override
+  public List<String> report() {
+    return List.of();
   }
 
   @Override

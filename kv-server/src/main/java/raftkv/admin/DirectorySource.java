@@ -2,6 +2,7 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
@@ -14,6 +15,7 @@ import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvEntry;
 import raftkv.storage.DataDirectory;
@@ -33,6 +35,7 @@ final class DirectorySource implements RestoreSource {
   private final boolean skipDamaged;
   private final Consumer<String> notes;
   private final Replay replay;
+  private List<String> report = List.of();
 
   private DirectorySource(DataDirectory directory, boolean skipDamaged, Consumer<String> notes) {
     this.directory = directory;
@@ -58,10 +61,12 @@ final class DirectorySource implements RestoreSource {
     progress.begin("loading the index", 0);
     DirectorySource state = new DirectorySource(opened, skipDamaged, notes);
     progress.begin("replaying the log", 0);
-    state.applyLog(uncommitted);
-    if (state.last().isZero()) {
+    LogEnd end = state.applyLog(uncommitted);
+    Membership members = state.machine().membership();
+    if (members == null) {
       throw new StorageFailure(ExitCode.IDENTITY, "nothing in this directory is committed");
     }
+    state.report = new Survivor(opened.node(), members, end, state.last().index()).report();
     return state;
   }
 
@@ -80,7 +85,7 @@ final class DirectorySource implements RestoreSource {
     return owner;
   }
 
-  private void applyLog(boolean uncommitted) {
+  private LogEnd applyLog(boolean uncommitted) {
     RecoveredLog log;
     try {
       log = LogRecovery.recover(directory, WalConfig.DEFAULT, notes);
@@ -95,7 +100,7 @@ final class DirectorySource implements RestoreSource {
       LogFragments intact = damaged.fragments();
       long end = intact.last().index();
       apply(intact.entries(), damaged::locate, uncommitted ? end : intact.commitIndex(), end);
-      return;
+      return LogEnd.of(intact);
     }
     long end = log.entries().last().index();
     apply(
@@ -103,6 +108,7 @@ final class DirectorySource implements RestoreSource {
         log::locate,
         uncommitted ? end : log.commitIndex(),
         end);
+    return LogEnd.of(replay.snapshot(), log);
   }
 
   private void requireSkipping(Exception damage) {
@@ -146,6 +152,11 @@ final class DirectorySource implements RestoreSource {
   @Override
   public LogPosition last() {
     return replay.last();
+  }
+
+  @Override
+  public List<String> report() {
+    return report;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package raftkv.admin;
 
 import java.nio.charset.StandardCharsets;
+import java.util.StringJoiner;
 import raftkv.raft.Admission;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
@@ -22,8 +23,8 @@ final class EntryDescription {
         case COMMAND -> command(CommandCodec.decode(entry.body()));
         case SETTINGS -> settings(Settings.decode(entry.body()));
         case ADMIT -> admission(Admission.decode(entry.body()));
-        case CONFIG -> "members " + Roster.decode(entry.body()).members();
-        case MEMBERS -> "a change of members, which this version does not know";
+        case CONFIG -> roster(Roster.decode(entry.body()));
+        case MEMBERS -> "a reserved kind, which this version does not know";
       };
     } catch (IllegalArgumentException malformed) {
       return "cannot be decoded: " + malformed.getMessage();
@@ -57,6 +58,18 @@ final class EntryDescription {
       words.append(", node ").append(member.node()).append(' ').append(member.incarnation());
     }
     return words.append(", max sessions ").append(limits.maxSessions()).toString();
+  }
+
+  private static String roster(Roster roster) {
+    StringJoiner words = new StringJoiner(", ", "members: ", "");
+    for (Roster.Member member : roster.members()) {
+      words.add(member.node() + "=" + member.address() + (member.replica() ? " (replica)" : ""));
+    }
+    StringJoiner removed = new StringJoiner(", ", "; removed: ", "").setEmptyValue("");
+    for (Roster.Removal removal : roster.removed()) {
+      removed.add(removal.node() + " at index " + removal.index());
+    }
+    return words.toString() + removed;
   }
 
   private static String admission(Admission admission) {

@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.ports.ExitCode;
@@ -42,6 +43,9 @@ interface RestoreSource extends AutoCloseable {
 
   /** The position of the last entry in the source. */
   LogPosition last();
+
+  /** What the operator should know about the source once it is restored, line by line. */
+  List<String> report();
 
   /** Whether the entry is to be skipped because its value is damaged. */
   boolean isLost(KvEntry entry);

@@ -86,6 +86,7 @@ final class RestoreTool {
       atExit.accept(target::cancel);
       target.write(source, selection, progress);
     }
+    source.report().forEach(this::note);
     out.println(
         "restored the state at index "
             + source.last().index()

@@ -17,7 +17,8 @@ import raftkv.raft.NodeId;
 /**
  * The identities of a restored cluster and of its nodes' data. Each member computes them from the
  * same backup, members and word, so that the members know each other without having spoken (safety
- * rule 5.10).
+ * rule 5.10). Nothing of the old configuration remains, so the new cluster never dials an old
+ * address (safety rule 13.21).
  */
 final class RestoredIdentities {
   private RestoredIdentities() {}

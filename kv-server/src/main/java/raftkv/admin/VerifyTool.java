@@ -11,10 +11,14 @@ import raftkv.ports.ExitCode;
 import raftkv.ports.Fence;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.DurableState;
+import raftkv.raft.EntryKind;
+import raftkv.raft.LogEntry;
+import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.DumpLine;
 import raftkv.storage.FileFenceStore;
+import raftkv.storage.MembershipDump;
 import raftkv.storage.OverlayDisk;
 import raftkv.storage.snapshot.SnapshotDump;
 import raftkv.storage.wal.LogRecovery;
@@ -68,7 +72,7 @@ record VerifyTool(Path directory) implements Tool {
         name,
         new KvStateMachine().checker(),
         line -> {
-          boolean part = line.kind().equals("chunk") || line.kind().equals("member");
+          boolean part = line.kind().equals("chunk") || MembershipDump.KINDS.contains(line.kind());
           if (!part && !line.kind().equals("footer")) {
             printer.accept(line);
           }
@@ -111,9 +115,10 @@ record VerifyTool(Path directory) implements Tool {
     try {
       RecoveredLog log =
           LogRecovery.recover(opened, WalConfig.DEFAULT, line -> warn(printer, LOG, line));
-      log(log.startingFrom(replay.snapshot()), printer);
+      log(log.startingFrom(replay.snapshot()), LogEnd.of(replay.snapshot(), log), printer);
       replay.apply(log.entries().after(replay.last().index() - 1), log::locate, log.commitIndex());
       state(replay.machine(), printer);
+      pendingChanges(log, replay, printer);
       return true;
     } catch (Replay.Blocked | IllegalStateException stopped) {
       fault(printer, ExitCode.DAMAGED, LOG, String.valueOf(stopped.getMessage()));
@@ -124,7 +129,7 @@ record VerifyTool(Path directory) implements Tool {
     }
   }
 
-  private static void log(DurableState durable, Printer printer) {
+  private static void log(DurableState durable, LogEnd end, Printer printer) {
     printer.accept(
         DumpLine.of("log", LOG, 0)
             .with("base", durable.base().toString())
@@ -133,7 +138,10 @@ record VerifyTool(Path directory) implements Tool {
             .with("term", durable.hardState().term())
             .with("votedFor", String.valueOf(durable.hardState().votedFor()))
             .with("incarnation", durable.hardState().incarnation().toString())
-            .with("admitted", durable.hardState().admitted()));
+            .with("admitted", durable.hardState().admitted())
+            .with("lastTerm", end.last().term())
+            .with("lastIndex", end.last().index())
+            .with("uncommitted", end.uncommitted()));
   }
 
   private static void state(KvStateMachine machine, Printer printer) {
@@ -143,6 +151,25 @@ record VerifyTool(Path directory) implements Tool {
             .with("keys", machine.keyCount())
             .with("sessions", machine.sessionCount())
             .with("hash", machine.hash().toString()));
+    Membership committed = machine.membership();
+    if (committed != null) {
+      MembershipDump.of(committed, ".", 0).forEach(printer);
+    }
+  }
+
+  /** A node acts on these entries although they may not be committed (safety rule 13.2). */
+  private static void pendingChanges(RecoveredLog log, Replay replay, Printer printer) {
+    long last = LogEnd.of(replay.snapshot(), log).last().index();
+    for (LogEntry entry : log.entries().controlEntries()) {
+      boolean isPending = entry.index() > replay.last().index() && entry.index() <= last;
+      if (isPending && entry.kind() != EntryKind.NOOP) {
+        printer.accept(
+            DumpLine.of("pending", LOG, 0)
+                .with("index", entry.index())
+                .with("kind", entry.kind().toString())
+                .with("says", EntryDescription.of(entry)));
+      }
+    }
   }
 
   private static void fence(@Nullable Fence fence, Printer printer) {

@@ -67,7 +67,7 @@ final class LargeValueToolsTest {
     assertThat(verify(ExitCode.CLEAN, target)).contains("checked=20 bytes=36000 damaged=0");
     assertThat(restored()).isEqualTo(initial());
 
-    assertThat(restore(ExitCode.CLEAN, source.copyTo(fresh()), SKIP)).isEqualTo(fromBackup);
+    assertThat(restore(ExitCode.CLEAN, source.copyTo(fresh()), SKIP)).endsWith(fromBackup);
     assertThat(restored()).isEqualTo(initial());
   }
 
@@ -131,7 +131,7 @@ final class LargeValueToolsTest {
     List<String> clusters = new ArrayList<>();
     for (int key : List.of(1, 1, 2)) {
       String report = restore(ExitCode.CLEAN, source.copyTo(fresh(), source.handle(key)), SKIP);
-      clusters.add(report.substring(report.indexOf("of cluster")));
+      clusters.add(report.substring(report.lastIndexOf("of cluster")));
     }
     assertThat(clusters.get(0)).isEqualTo(clusters.get(1)).isNotEqualTo(clusters.get(2));
   }

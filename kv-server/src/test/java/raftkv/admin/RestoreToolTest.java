@@ -178,10 +178,10 @@ final class RestoreToolTest {
     assertThat(run.err)
         .contains("left out: entries 41 to 50, which are not known to be committed")
         .contains("may include acknowledged writes", "--uncommitted")
-        .hasLineCount(1);
+        .contains("last entry: term 3, index 50; entries not known to be committed: 10");
     assertThat(start(1).commitIndex()).isEqualTo(RestoreRequest.DEFAULT_GAP + 40);
     Run all = restore(survivor, 2, "word", "--uncommitted");
-    assertThat(all.err).isEmpty();
+    assertThat(all.err).contains("members at index 50: voters 1, 2, 3\n").doesNotContain("left out");
     assertThat(all.out).contains("restored the state at index 50: 7 keys");
   }
 

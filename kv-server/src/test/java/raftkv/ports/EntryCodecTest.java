@@ -93,6 +93,13 @@ final class EntryCodecTest {
     assertThat(reason(Bytes.wrap(array))).isEqualTo(Reason.LENGTH);
   }
 
+  /** Safety rule 13.14: releases reject kind 6, but would acknowledge the reserved kind 4. */
+  @Test
+  void configIsKind6() {
+    assertThat(EntryCodec.decode(withChecksum(258, 3, 6)).kind()).isEqualTo(EntryKind.CONFIG);
+    assertThat(EntryKind.CONFIG.code()).isEqualTo((byte) 6);
+  }
+
   @Test
   void distinguishesANewerKindFromDamage() {
     assertThat(reason(withChecksum(258, 3, 7))).isEqualTo(Reason.UNKNOWN_KIND);

@@ -12,6 +12,7 @@ import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateImage;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.DurableState;
+import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
 import raftkv.raft.RaftNode;
@@ -60,6 +61,9 @@ final class StoredNode implements LogStore.Listener, WalTimer {
   /** What the core writes before the node sends its first message, or null. */
   final @Nullable Write first;
 
+  /** The membership with which the core starts. */
+  final @Nullable Membership membership;
+
   /** Called with each ticket when it is reported. */
   LongConsumer promises = ticket -> {};
 
@@ -77,7 +81,8 @@ final class StoredNode implements LogStore.Listener, WalTimer {
           SnapshotRecovery.recover(directory, readers, StoredNode::refuseDamage);
       SnapshotFile newest = found.newest();
       RecoveredLog log = LogRecovery.recover(directory, NodeFiles.SMALL, ignored -> {});
-      durable = log.startingFrom(newest == null ? null : newest.meta()).inMemory();
+      DurableState onDisk = log.startingFrom(newest == null ? null : newest.meta());
+      durable = onDisk.inMemory();
       choice = StartChoice.of(durable.snapshot(), durable.entries());
       stored = found.stored();
       StateImage image = found.image();
@@ -90,7 +95,9 @@ final class StoredNode implements LogStore.Listener, WalTimer {
       wal =
           log.start(
               new SegmentedWal.Dependencies(diskWorker, fileWorker, this, ignored -> {}), this);
-      first = RaftNode.restore(CONFIG, durable, new Xoshiro256(1), 0).takeReady().write();
+      RaftNode core = RaftNode.restore(CONFIG, onDisk, new Xoshiro256(1), 0);
+      first = core.takeReady().write();
+      membership = core.configuration().latest();
       done = true;
     } finally {
       if (!done) {

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
+import raftkv.raft.EntryKind;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
@@ -38,6 +39,14 @@ public final class ValueDirectory {
 
   public void commit(KvCommand command) {
     node.commit(command);
+  }
+
+  public void commit(EntryKind kind, Bytes body) {
+    node.commit(node.next(kind, body));
+  }
+
+  public void checkpoint() {
+    node.checkpoint();
   }
 
   public byte[] backup() {

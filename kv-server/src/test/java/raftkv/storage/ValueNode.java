@@ -39,7 +39,7 @@ import raftkv.storage.values.ValueFiles;
 /** A {@link StoredNode} that applies its log, with small files and no value cache. */
 final class ValueNode {
   static final int FILE_BYTES = 4 << 10;
-  private static final HardState VOTE = new HardState(1, null, new Incarnation(1, 1), false);
+  static final HardState VOTE = new HardState(1, null, new Incarnation(1, 1), false);
 
   final StoredNode node;
   final KvStateMachine machine;
@@ -96,8 +96,11 @@ final class ValueNode {
   }
 
   LogEntry next(KvCommand command) {
-    LogPosition position = new LogPosition(machine.appliedIndex() + 1, 1);
-    return new EntryCodec().encode(position, EntryKind.COMMAND, CommandCodec.encode(command));
+    return next(EntryKind.COMMAND, CommandCodec.encode(command));
+  }
+
+  LogEntry next(EntryKind kind, Bytes body) {
+    return new EntryCodec().encode(new LogPosition(machine.appliedIndex() + 1, 1), kind, body);
   }
 
   /** Stores a value that is derived from its log index. */

@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.StateReader;
-import raftkv.raft.Membership;
 import raftkv.raft.SnapshotMeta;
 import raftkv.storage.DumpLine;
+import raftkv.storage.MembershipDump;
 
 /** Lists the parts of a snapshot file, up to the first damage. Only reads. */
 public final class SnapshotDump implements SnapshotParser.Parts {
@@ -95,13 +95,7 @@ public final class SnapshotDump implements SnapshotParser.Parts {
         DumpLine.of("snapshot", name, 0)
             .with("last", meta.lastIncluded().toString())
             .with("cluster", meta.membership().clusterId().toString()));
-    for (Membership.Named member : meta.membership().members()) {
-      lines.accept(
-          DumpLine.of("member", name, SnapshotHeader.FIXED_BYTES)
-              .with("node", member.node().value())
-              .with("incarnation", member.incarnation().toString())
-              .with("byAdmission", member.byAdmission()));
-    }
+    MembershipDump.of(meta.membership(), name, SnapshotHeader.FIXED_BYTES).forEach(lines);
   }
 
   @Override
