@@ -15,7 +15,8 @@ import raftkv.raft.NodeId;
 record Survivor(NodeId node, Membership membership, LogEnd end, long restoredIndex) {
   /** The lines for the operator. */
   List<String> report() {
-    String learners = membership.learners().isEmpty() ? "" : "; learners " + list(membership.learners());
+    String learners =
+        membership.learners().isEmpty() ? "" : "; learners " + list(membership.learners());
     return List.of(
         "source: node " + node + " of cluster " + membership.clusterId(),
         "members at index " + restoredIndex + ": voters " + list(membership.voters()) + learners,

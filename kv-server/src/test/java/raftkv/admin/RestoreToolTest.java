@@ -181,7 +181,9 @@ final class RestoreToolTest {
         .contains("last entry: term 3, index 50; entries not known to be committed: 10");
     assertThat(start(1).commitIndex()).isEqualTo(RestoreRequest.DEFAULT_GAP + 40);
     Run all = restore(survivor, 2, "word", "--uncommitted");
-    assertThat(all.err).contains("members at index 50: voters 1, 2, 3\n").doesNotContain("left out");
+    assertThat(all.err)
+        .contains("members at index 50: voters 1, 2, 3\n")
+        .doesNotContain("left out");
     assertThat(all.out).contains("restored the state at index 50: 7 keys");
   }
 
