@@ -134,6 +134,13 @@ class MemberCommandTest {
   }
 
   @Test
+  void removalWhoseResponseIsLostIsReportedAsDone() {
+    cluster.node(1).next(Treatment.applyAndCrash());
+
+    assertThat(fixture.call("member", "remove", "1").out()).startsWith("node 1 was removed\n");
+  }
+
+  @Test
   void changeBasedOnAnOldListIsNotMade() {
     membership.remove(3);
 

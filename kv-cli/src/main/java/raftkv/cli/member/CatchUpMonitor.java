@@ -66,7 +66,7 @@ final class CatchUpMonitor {
   }
 
   private Optional<Member> member() {
-    return members.stream().filter(member -> member.getNodeId() == nodeId).findAny();
+    return MemberText.find(members, nodeId);
   }
 
   /** Keeps the last view if the request fails: an election does not stop the catch-up. */

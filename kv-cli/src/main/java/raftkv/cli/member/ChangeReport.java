@@ -16,10 +16,8 @@ record ChangeReport(CommandContext context, int nodeId, boolean changed) {
 
   void print(long configurationIndex, List<Member> members) {
     String role =
-        members.stream()
-            .filter(member -> member.getNodeId() == nodeId)
+        MemberText.find(members, nodeId)
             .map(member -> MemberText.role(member.getRole()))
-            .findAny()
             .orElse(REMOVED);
     String endpoints = members.stream().map(Member::getEndpoint).collect(Collectors.joining(","));
     context.print(

@@ -1,5 +1,10 @@
 package raftkv.cli.member;
 
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import raftkv.proto.kv.v1.Member;
+import raftkv.proto.kv.v1.MembersResponse;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -94,14 +99,27 @@ public final class MemberCommand implements Callable<Integer> {
         hasAddress ? MemberArgument.withAddress(member) : MemberArgument.idOnly(member);
     RemainingTime time = new RemainingTime(context.timeoutOr(CATCH_UP_TIMEOUT));
     MemberCalls members = cluster(context, CHANGE_TIMEOUT).membership();
-    long index = ifIndex != null ? ifIndex : Futures.on(members.list()).getConfigurationIndex();
+    MembersResponse before = Futures.on(members.list());
+    long index = ifIndex != null ? ifIndex : before.getConfigurationIndex();
     MemberChangeResult result = Futures.on(submit(members, target, index));
-    ChangeReport report = new ChangeReport(context, target.id(), result.getChanged());
+    // If a response was lost, the client's retry finds its own change and reports none.
+    boolean changed =
+        result.getChanged()
+            || !entryOf(target, before.getMembersList())
+                .equals(entryOf(target, result.getMembersList()));
+    ChangeReport report = new ChangeReport(context, target.id(), changed);
     if (action == Action.REMOVE || noWait) {
       report.print(result.getConfigurationIndex(), result.getMembersList());
       return ExitCode.DONE;
     }
     return new CatchUpMonitor(context, members, target.id(), result).await(time, report);
+  }
+
+  /** What a change can set: the member's address and replica flag. Empty if it is not listed. */
+  private static Optional<Map.Entry<String, Boolean>> entryOf(
+      MemberArgument target, List<Member> members) {
+    return MemberText.find(members, target.id())
+        .map(member -> Map.entry(member.getEndpoint(), MemberText.isReplica(member)));
   }
 
   private void checkOptions() {

@@ -1,12 +1,13 @@
 package raftkv.cli.member;
 
+import java.util.Optional;
 import java.util.List;
 import java.util.Locale;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MemberRole;
 import raftkv.units.ByteSizes;
 
-/** Describes members in words. */
+/** Looks members up, and describes them in words. */
 public final class MemberText {
   private MemberText() {}
 
@@ -15,6 +16,10 @@ public final class MemberText {
     return role == MemberRole.MEMBER_ROLE_UNSPECIFIED
         ? "voter"
         : role.name().replace("MEMBER_ROLE_", "").toLowerCase(Locale.ROOT);
+  }
+
+  static Optional<Member> find(List<Member> members, int nodeId) {
+    return members.stream().filter(member -> member.getNodeId() == nodeId).findAny();
   }
 
   /** The number of members that contribute to the quorum size. */
