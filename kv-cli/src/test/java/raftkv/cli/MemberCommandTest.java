@@ -73,7 +73,7 @@ class MemberCommandTest {
     assertThat(add.code()).isZero();
     assertThat(add.out()).isEqualTo("node 4 is a voter\n");
     assertThat(add.err())
-        .contains("node 4: 0 entries behind", "4 voters tolerate no more failures than 3");
+        .contains("node 4: catching up (lag 0)", "4 voters tolerate no more failures than 3");
   }
 
   @Test

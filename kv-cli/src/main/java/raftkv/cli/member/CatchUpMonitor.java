@@ -99,6 +99,10 @@ final class CatchUpMonitor {
       return node + "waiting for a connection to " + member.getEndpoint();
     }
     String waitsFor = MemberText.progress(member);
-    return node + (waitsFor.isEmpty() ? member.getLag() + " entries behind" : waitsFor);
+    return node
+        + (waitsFor.isEmpty() ? "catching up" : waitsFor)
+        + " (lag "
+        + member.getLag()
+        + ")";
   }
 }

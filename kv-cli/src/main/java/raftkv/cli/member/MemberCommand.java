@@ -1,12 +1,10 @@
 package raftkv.cli.member;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import raftkv.proto.kv.v1.Member;
-import raftkv.proto.kv.v1.MembersResponse;
-import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +20,9 @@ import raftkv.cli.common.UsageError;
 import raftkv.client.CallStyle;
 import raftkv.client.ClusterCalls;
 import raftkv.client.MemberCalls;
+import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MemberChangeResult;
+import raftkv.proto.kv.v1.MembersResponse;
 
 /** Lists, adds, replaces, removes and promotes members. */
 @Command(

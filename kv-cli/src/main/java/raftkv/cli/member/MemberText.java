@@ -1,8 +1,8 @@
 package raftkv.cli.member;
 
-import java.util.Optional;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MemberRole;
 import raftkv.units.ByteSizes;
