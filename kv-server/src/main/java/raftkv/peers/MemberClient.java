@@ -124,9 +124,15 @@ final class MemberClient {
     if (response != null) {
       return outcome(response.getReply());
     }
-    return reply.status().getCode() == Status.Code.UNIMPLEMENTED
-        ? refused("node " + to + ": " + reply.failure())
-        : Outcome.refused(Refusal.unknown(Refusal.Cause.LINK_LOST, false));
+    if (reply.status().getCode() == Status.Code.UNIMPLEMENTED) {
+      String sentence =
+          "the leader, node "
+              + to
+              + ", runs a version without membership changes: upgrade all members first";
+      return Outcome.refused(
+          new Refusal(Refusal.Reason.LEVEL_TOO_LOW, Refusal.Fate.NOT_APPLIED, sentence));
+    }
+    return Outcome.refused(Refusal.unknown(Refusal.Cause.LINK_LOST, false));
   }
 
   private static Outcome<Bytes> outcome(MemberReply reply) {

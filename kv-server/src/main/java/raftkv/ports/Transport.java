@@ -97,8 +97,9 @@ public interface Transport {
   /**
    * Forwards a membership request to the leader, where it arrives at {@link
    * Receiver#memberRequested}. {@code answer} is called on the loop, exactly once: with the
-   * response; with {@link Refusal.Reason#NOT_READY} if the request certainly did not arrive; else
-   * with {@link Refusal.Reason#OUTCOME_UNKNOWN}.
+   * response; with {@link Refusal.Reason#NOT_READY} if the request certainly did not arrive; with
+   * {@link Refusal.Reason#LEVEL_TOO_LOW} if the leader's version does not have this call; else with
+   * {@link Refusal.Reason#OUTCOME_UNKNOWN}.
    */
   void forwardMemberRequest(
       NodeId to, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer);

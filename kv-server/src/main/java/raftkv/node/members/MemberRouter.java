@@ -16,6 +16,7 @@ import raftkv.ports.Refusal.Cause;
 import raftkv.ports.Refusal.Reason;
 import raftkv.ports.Transport;
 import raftkv.raft.Bytes;
+import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 
@@ -195,6 +196,8 @@ final class MemberRouter {
     Outcome<MemberResult> outcome = reply.isDone() ? MemberCodec.decodeOutcome(reply.get()) : null;
     if (outcome != null && !isNotTaken(outcome)) {
       finish(call, outcome);
+    } else if (reply.isRefusedFor(Reason.LEVEL_TOO_LOW)) {
+      finish(call, Outcome.refused(Check.present(reply.refusal(), "the request was refused")));
     } else if (outcome != null
         || reply.isRefusedFor(Reason.NOT_READY)
         || call.operation instanceof Operation.ListMembers) {
