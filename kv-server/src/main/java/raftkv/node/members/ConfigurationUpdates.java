@@ -92,7 +92,8 @@ public final class ConfigurationUpdates {
     boolean isSoleFounder =
         context.config.raft().founders().equals(List.of(context.self()))
             && context.config.join().addresses().isEmpty();
-    if (isSoleFounder && !warnedSoleFounder && !context.members().peers().isEmpty()) {
+    boolean hasGrown = membership.isMember(context.self()) && membership.allMembers().size() > 1;
+    if (isSoleFounder && hasGrown && !warnedSoleFounder) {
       warnedSoleFounder = true;
       LOG.warn(
           "the cluster has grown: start this node with --join from now on, or it will form a new"

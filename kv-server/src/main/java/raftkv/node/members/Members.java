@@ -29,6 +29,7 @@ public final class Members {
   private final MemberRouter router;
   private final Joiner joiner;
   private final Suspension suspension;
+  private final ForeignDataCheck foreignData;
 
   /**
    * @param levelHeldBack why this leader does not raise the level of the state, or empty
@@ -47,12 +48,14 @@ public final class Members {
     this.router = new MemberRouter(context, ports.transport(), routers.reads, planner, report);
     this.joiner = new Joiner(context, ports);
     this.suspension = new Suspension(context, inbox, joiner);
+    this.foreignData = new ForeignDataCheck(context, ports.transport());
   }
 
   /** Called once the transport has started. */
   public void start() {
     joiner.start();
     suspension.start();
+    foreignData.start();
   }
 
   /** Starts or stops serving if this node's standing has changed. */
