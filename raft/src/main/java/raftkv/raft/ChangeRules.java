@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.ChangeResult.Reason;
 import raftkv.raft.ChangeResult.Refused;
@@ -14,8 +13,9 @@ import raftkv.raft.ChangeResult.Refused;
  * rules 13.7 to 13.12). If the change is accepted, it appends the CONFIG entry.
  */
 final class ChangeRules {
-  private static final Pattern LOOPBACK =
-      Pattern.compile("(?i)(localhost|127(\\.\\d+){3}|\\[(::1|0(:0){6}:1)]):\\d+");
+  /** Matches a {@code host:port} whose host is a loopback address, without resolving any name. */
+  private static final String LOOPBACK =
+      "(?i)(localhost|127(\\.\\d+){3}|\\[(::1|0(:0){6}:1)]):\\d+";
 
   private final RaftNode node;
   private final Leader leader;
@@ -145,7 +145,10 @@ final class ChangeRules {
    * heard everybody, or a readmitted voter is about to report that it counts.
    */
   private ChangeResult refuseOrWait(Reason reason, List<NodeId> nodes) {
-    boolean isPremature = leader.isNew() || nodes.stream().anyMatch(this::isAboutToCount);
+    boolean isPremature = leader.isNew();
+    for (NodeId absent : nodes) {
+      isPremature |= isAboutToCount(absent);
+    }
     return isPremature ? new ChangeResult.Wait() : new Refused(reason, nodes);
   }
 
@@ -207,6 +210,6 @@ final class ChangeRules {
   }
 
   private static boolean isLoopback(String address) {
-    return LOOPBACK.matcher(address).matches();
+    return address.matches(LOOPBACK);
   }
 }

@@ -1,5 +1,6 @@
 package raftkv.raft;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,8 @@ public record Configuration(
 
   /** The members other than that node, in ascending order. Builds a list. */
   public List<NodeId> peersOf(NodeId self) {
-    return members.stream().filter(member -> !member.equals(self)).toList();
+    List<NodeId> peers = new ArrayList<>(members);
+    peers.remove(self);
+    return List.copyOf(peers);
   }
 }

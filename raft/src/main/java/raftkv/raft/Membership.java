@@ -77,17 +77,26 @@ public record Membership(ClusterId clusterId, List<Named> members, @Nullable Ros
 
   /** The ids of the voters, wiped ones included, in ascending order. */
   public List<NodeId> voters() {
-    return members.stream().map(Named::node).toList();
+    List<NodeId> voters = new ArrayList<>();
+    members.forEach(voter -> voters.add(voter.node()));
+    return List.copyOf(voters);
   }
 
   /** The ids of the members that are not voters, replicas included, in ascending order. */
   public List<NodeId> learners() {
-    return allMembers().stream().filter(node -> !isVoter(node)).toList();
+    List<NodeId> learners = new ArrayList<>(allMembers());
+    learners.removeIf(this::isVoter);
+    return List.copyOf(learners);
   }
 
   /** The ids of voters and learners, in ascending order. */
   public List<NodeId> allMembers() {
-    return roster == null ? voters() : roster.members().stream().map(Roster.Member::node).toList();
+    if (roster == null) {
+      return voters();
+    }
+    List<NodeId> all = new ArrayList<>();
+    roster.members().forEach(member -> all.add(member.node()));
+    return List.copyOf(all);
   }
 
   /** The voter with that id, or null if there is none. */

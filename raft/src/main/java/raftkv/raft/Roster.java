@@ -56,8 +56,14 @@ public record Roster(long index, List<Member> members, List<Removal> removed) {
 
   /** Sorts the lists. */
   public Roster {
-    members = members.stream().sorted(Comparator.comparing(Member::node)).toList();
-    removed = removed.stream().sorted(Comparator.comparing(Removal::node)).toList();
+    members = sorted(members, Comparator.comparing(Member::node));
+    removed = sorted(removed, Comparator.comparing(Removal::node));
+  }
+
+  private static <T> List<T> sorted(List<T> items, Comparator<T> order) {
+    List<T> copy = new ArrayList<>(items);
+    copy.sort(order);
+    return List.copyOf(copy);
   }
 
   /** Whether that address can be encoded. */

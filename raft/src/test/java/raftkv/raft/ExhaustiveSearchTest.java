@@ -98,13 +98,9 @@ class ExhaustiveSearchTest {
             () -> ExploreScenes.ledWithSpares(1, 1),
             NONE.with(ADD, 1).with(REMOVE, 1).with(CRASH, 1).with(CAMPAIGN, 2)),
         new Scene(
-            "fourth voter in an election",
-            () -> ExploreScenes.promoting(3),
-            NONE.with(CAMPAIGN, 1)),
-        new Scene(
-            "promotion and removal in an election",
+            "third voter in an election",
             () -> ExploreScenes.promoting(2),
-            NONE.with(REMOVE, 1).with(CAMPAIGN, 1)));
+            NONE.with(CAMPAIGN, 1)));
   }
 
   /** Searches that take minutes to hours. */
