@@ -34,9 +34,4 @@ public record ConfigurationStatus(
         changeBlocker,
         roster == null ? List.of() : roster.removed().stream().map(Roster.Removal::node).toList());
   }
-
-  /** The status of a cluster that has only ever had its founders, seen from a follower. */
-  public static ConfigurationStatus ofFounders(int voters) {
-    return new ConfigurationStatus(0, voters, UNKNOWN, "", List.of());
-  }
 }

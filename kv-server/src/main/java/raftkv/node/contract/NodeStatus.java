@@ -171,26 +171,6 @@ public record NodeStatus(
         long match, long lag, boolean counted, MemberProgress known) {
       return new MemberStatus(node, isLeader, linkState, match, lag, counted, address, role, known);
     }
-
-    /** A voter without further details. */
-    public MemberStatus(
-        NodeId node,
-        boolean isLeader,
-        String linkState,
-        long matchIndex,
-        long lagEntries,
-        boolean counts) {
-      this(
-          node,
-          isLeader,
-          linkState,
-          matchIndex,
-          lagEntries,
-          counts,
-          "",
-          MemberRole.VOTER,
-          MemberProgress.UNKNOWN);
-    }
   }
 
   /**

@@ -1,0 +1,108 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.admin.Tools;
+import raftkv.ports.ExitCode;
+
+/** Monitoring and backups of whole servers: node 1 is the only voter, and node 2 a replica. */
+@Tag("long")
+@Timeout(120)
+final class ReplicaServerTest {
+  private final HttpClient http = HttpClient.newHttpClient();
+  private final List<Integer> httpPorts = LocalCluster.freePorts(2);
+
+  @TempDir Path directory;
+  private LocalCluster cluster;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = new LocalCluster(directory, 2).withoutPeers();
+    cluster.start(1, "--http-port", "" + httpPorts.get(0));
+    cluster.start(
+        2, "--http-port", "" + httpPorts.get(1), "--join", "" + cluster.ports.get(0), "--replica");
+    awaitMetric(2, "raftkv_serving 1");
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+    assertThat(cluster.failures).isEmpty();
+  }
+
+  /** Safety rule 13.22. */
+  @Test
+  void aReplicaIsNoSpareVoterAndItsSeriesEndWithItsRemoval() throws Exception {
+    assertThat(page(1, "/metrics").lines())
+        .contains(
+            "raftkv_member_role{member=\"2\",role=\"replica\"} 1",
+            "raftkv_voters 1",
+            "raftkv_spare_voters 0")
+        .doesNotContain("raftkv_configuration_index 0");
+    assertThat(page(1, "/")).contains("<td>replica</td>", "If one more voter fails, writes stop.");
+
+    cluster.client(1).call("kv.v1.ClusterService/RemoveMember", "{\"nodeId\":2}");
+
+    assertThat(page(1, "/metrics")).contains("member=\"1\"").doesNotContain("member=\"2\"");
+    awaitMetric(2, "raftkv_role{role=\"suspended\"} 1");
+  }
+
+  /** Safety rule 13.21. */
+  @Test
+  void aBackupFromTheReplicaBecomesAClusterOfItsOwn() throws Exception {
+    cluster.client(1).call("kv.v1.KvService/Put", "{\"key\":\"k\",\"value\":\"backed up\"}");
+    Path backup = Files.write(directory.resolve("backup"), backupFrom(2));
+    Path other = directory.resolve("other");
+    String target = "--data-dir=" + other.resolve("node1");
+    String[] restore = {"restore", "" + backup, "--id=1", "--members=1", "--cluster=test", target};
+
+    assertThat(Tools.run(restore, System.out, System.err)).isEqualTo(ExitCode.CLEAN);
+
+    try (LocalCluster restored = new LocalCluster(other, 1).start()) {
+      assertThat(restored.client(1).call("kv.v1.KvService/Get", "{\"key\":\"k\"}"))
+          .contains("backed up");
+      assertThat(restored.client(1).call("kv.v1.ClusterService/Members", "{}"))
+          .contains(":" + restored.ports.get(0) + "\"")
+          .doesNotContain(cluster.ports.stream().map(port -> ":" + port + "\"").toList());
+    }
+  }
+
+  private byte[] backupFrom(int node) throws Exception {
+    ByteArrayOutputStream file = new ByteArrayOutputStream();
+    Pattern.compile("\"data\":\"([^\"]+)\"")
+        .matcher(cluster.client(node).call("kv.v1.ClusterService/Backup", "{}"))
+        .results()
+        .forEach(piece -> file.writeBytes(Base64.getDecoder().decode(piece.group(1))));
+    return file.toByteArray();
+  }
+
+  private void awaitMetric(int node, String line) {
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> page(node, "/metrics"), text -> text.lines().anyMatch(line::equals));
+  }
+
+  private String page(int node, String path) throws Exception {
+    URI address = URI.create("http://localhost:" + httpPorts.get(node - 1) + path);
+    return http.send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.ofString())
+        .body();
+  }
+}
