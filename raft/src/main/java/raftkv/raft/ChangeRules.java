@@ -2,6 +2,7 @@ package raftkv.raft;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -13,9 +14,8 @@ import raftkv.raft.ChangeResult.Refused;
  * rules 13.7 to 13.12). If the change is accepted, it appends the CONFIG entry.
  */
 final class ChangeRules {
-  /** Matches a {@code host:port} whose host is a loopback address, without resolving any name. */
-  private static final String LOOPBACK =
-      "(?i)(localhost|127(\\.\\d+){3}|\\[(::1|0(:0){6}:1)]):\\d+";
+  private static final List<String> LOOPBACK_HOSTS =
+      List.of("localhost", "[::1]", "[0:0:0:0:0:0:0:1]");
 
   private final RaftNode node;
   private final Leader leader;
@@ -209,7 +209,12 @@ final class ChangeRules {
     return member == null ? null : member.address();
   }
 
+  /** Judges by the text alone: the core resolves no names. */
   private static boolean isLoopback(String address) {
-    return address.matches(LOOPBACK);
+    String host = address.substring(0, Math.max(0, address.lastIndexOf(':')));
+    // The last label of a host name, such as 127.example, is never numeric.
+    boolean isIpv4Loopback =
+        host.startsWith("127.") && Character.isDigit(host.charAt(host.length() - 1));
+    return isIpv4Loopback || LOOPBACK_HOSTS.contains(host.toLowerCase(Locale.ROOT));
   }
 }

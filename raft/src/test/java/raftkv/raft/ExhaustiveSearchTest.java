@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Visits every state that up to four nodes with the production code can reach within bounds, and
+ * Visits every state that up to three nodes with the production code can reach within bounds, and
  * checks each. A term has one leader. Logs are equal at equal positions. Leaders have every
  * committed entry. Nothing is acknowledged, and no vote given, before it is durable. No vote is
  * forgotten, and no read is stale (safety rules 1.1, 2.1, 5.3). Members change one at a time, and
