@@ -209,7 +209,7 @@ final class FaultSchedule {
       return;
     }
     cut(from, to);
-    look(world.nodes().get(from - 1));
+    look(world.node(from));
     healLater();
   }
 

@@ -329,7 +329,7 @@ public final class SimWorld {
     }
     if (node.launch().founders().isEmpty()) {
       node.launchWith(
-          node.launch().joining(voters().stream().map(voter -> voter.launch().address()).toList()));
+          node.launch().joining(machines.stream().map(each -> each.launch().address()).toList()));
     }
     node.start();
     readProbe.readStale(node.id(), 5, 2 * Timeline.MILLI);

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Envelope;
 import raftkv.raft.HardState;
@@ -67,11 +68,7 @@ final class VoteChecker {
     granted.add(elected.candidate);
     ObservedConfiguration own = logs.of(elected.candidate).configurations.beforeTerm(elected.term);
     boolean forms = own.index() == 0;
-    boolean enough =
-        forms
-            ? granted.stream().filter(node -> node.value() <= logs.founders()).count()
-                == logs.founders()
-            : own.hasMajority(granted::contains);
+    boolean enough = forms ? hasAllFounders(granted) : own.hasMajority(granted::contains);
     if (!enough) {
       throw violations.violated(
           CHECKER,
@@ -84,6 +81,10 @@ final class VoteChecker {
               + ", but needs "
               + (forms ? "all founders" : "a majority of " + own));
     }
+  }
+
+  private boolean hasAllFounders(Set<NodeId> granted) {
+    return IntStream.rangeClosed(1, logs.founders()).allMatch(id -> granted.contains(new NodeId(id)));
   }
 
   /** Checks a vote before it is written: the candidate asked for it, with an up-to-date log. */
