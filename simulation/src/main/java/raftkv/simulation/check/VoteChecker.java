@@ -84,7 +84,8 @@ final class VoteChecker {
   }
 
   private boolean hasAllFounders(Set<NodeId> granted) {
-    return IntStream.rangeClosed(1, logs.founders()).allMatch(id -> granted.contains(new NodeId(id)));
+    return IntStream.rangeClosed(1, logs.founders())
+        .allMatch(id -> granted.contains(new NodeId(id)));
   }
 
   /** Checks a vote before it is written: the candidate asked for it, with an up-to-date log. */
