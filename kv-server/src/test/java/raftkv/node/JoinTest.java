@@ -104,6 +104,16 @@ final class JoinTest extends MemberCluster {
   }
 
   @Test
+  void replaceWithAMistypedIdAddsNoMember() {
+    form(3);
+    node(3).kill();
+
+    awaitCondition(start(joiner(6, "kv6:9001", true, false)), "there is no node 6 to replace");
+
+    assertThat(list().configuration().index()).isZero();
+  }
+
+  @Test
   void aReplacedMachineDoesNotTakeItsIdBack() {
     form(3);
     KvNode old = node(3);

@@ -98,8 +98,13 @@ final class ChangePlanner {
     }
     String listed = addressOf(node);
     if (listed == null) {
+      boolean isNewId = membership().removedAt(node) == 0;
+      if (isNewId && join.replace()) {
+        // A mistyped id would add a voter beside the dead one.
+        return new Step.Refused(MemberRefusals.nothingToReplace(node));
+      }
       MemberChange add = new MemberChange.Add(node, join.address(), join.replica(), false);
-      return submit(call, add, OptionalLong.empty(), membership().removedAt(node) == 0);
+      return submit(call, add, OptionalLong.empty(), isNewId);
     } else if (listed.equalsIgnoreCase(join.address())) {
       return new Step.Satisfied(node);
     }

@@ -198,6 +198,14 @@ final class MemberRefusals {
         .with(CAUSE, RUNNING);
   }
 
+  static Refusal nothingToReplace(NodeId node) {
+    return refusal(
+        Reason.MEMBER_NOT_FOUND,
+        "there is no node "
+            + node
+            + " to replace: set --id to the dead member's id, or drop --replace to add a member");
+  }
+
   static Refusal stillAlive(NodeId node, String listed) {
     return refusal(
         Reason.MEMBER_EXISTS,
