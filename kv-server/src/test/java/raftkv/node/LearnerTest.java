@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.MemberProgress;
+import raftkv.node.contract.MemberRequest.Promote;
 import raftkv.node.contract.MemberRequest.Remove;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.ReadRequest;
@@ -20,6 +21,8 @@ import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateHash;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Put;
 
 /** Learners serve but never count: safety rules 13.18, 13.21 and 13.22. */
 final class LearnerTest extends MemberCluster {
@@ -103,6 +106,26 @@ final class LearnerTest extends MemberCluster {
     awaitCondition(replica, "fenced");
     network.loses = (from, message) -> false;
     awaitRole(replica, MemberRole.REPLICA);
+  }
+
+  @Test
+  void aReplicasFullDiskDropsNoHistoryUntilItIsPromoted() {
+    tuning = config -> config.withSnapshots(config.snapshots().withinHeap(1L << 30));
+    form(1);
+    KvNode replica = joinAsReplica(2);
+    Put large = new Put(null, ValueCluster.key("key"), KvValue.text("v".repeat(60_000)));
+    long oldest = node(1).machine.history().oldest;
+
+    replica.disk.freeSpace(200 << 20);
+    for (int i = 0; i < 600; i++) {
+      write(node(1), large);
+    }
+    pass(500);
+    assertThat(node(1).machine.history().oldest).isEqualTo(oldest);
+
+    change(node(1), new Promote(id(2), true));
+    pass(500);
+    assertThat(node(1).machine.history().oldest).isGreaterThan(oldest);
   }
 
   @Test

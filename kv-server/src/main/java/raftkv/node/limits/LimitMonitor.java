@@ -16,8 +16,8 @@ import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 
 /**
- * Writes this node's own commands about limits, one at a time. Every member reports its heap and
- * drops history that its disk cannot hold; the leader also drops it by age and for memory. The
+ * Writes this node's own commands about limits, one at a time. Every member reports its heap, and
+ * a voter drops history that its disk cannot hold; the leader also drops it by age and for memory. The
  * commands are idempotent and travel like a client's writes. Owned by the loop.
  */
 public final class LimitMonitor {
@@ -87,6 +87,10 @@ public final class LimitMonitor {
   }
 
   private long oldestToKeep(LimitBook book) {
+    if (!context.members().isVoter(context.self())) {
+      // One small replica would cut short every member's history (safety rule 13.18).
+      return book.oldestRevision();
+    }
     long oldest = Retention.byDisk(book, log.freeDiskBytes(), machine.heapBytes());
     if (context.raft.isLeader()) {
       long expired = times.revisionAt(context.now() - book.historyNanos());
