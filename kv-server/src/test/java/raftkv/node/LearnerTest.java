@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.MemberProgress;
+import raftkv.node.contract.MemberRequest.Add;
 import raftkv.node.contract.MemberRequest.Promote;
 import raftkv.node.contract.MemberRequest.Remove;
 import raftkv.node.contract.MemberRole;
@@ -21,6 +22,7 @@ import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateHash;
+import raftkv.raft.RaftMessage;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 
@@ -194,6 +196,29 @@ final class LearnerTest extends MemberCluster {
     pass(10);
 
     assertThat(network.abandoned).isEqualTo(1);
+  }
+
+  @Test
+  void aNodeThatReusesAnIdDoesNotReportTheOldRemovalWhileItCatchesUp() {
+    formWithCompactedLog(LogPolicy.DEFAULT.pinnedBytes());
+    joinAsReplica(4).kill();
+    change(node(1), new Remove(id(4)));
+    node(1).checkpoint();
+    pass(11_000);
+    network.loses =
+        (from, message) ->
+            message instanceof PeerMessage.Core core
+                && core.envelope().to().equals(id(4))
+                && core.envelope().message() instanceof RaftMessage.AppendEntries append
+                && !append.entries().isEmpty();
+    KvNode blank = startJoiner(4);
+
+    change(node(1), new Add(id(4), address(4), false, true));
+    eventually(() -> blank.machine.appliedIndex() > 0);
+
+    assertThat(blank.status().condition()).isEqualTo("joining: catching up with the leader");
+    network.loses = (from, message) -> false;
+    assertServes(awaitRole(blank, MemberRole.VOTER));
   }
 
   private void startStalledJoiner(boolean replica) {

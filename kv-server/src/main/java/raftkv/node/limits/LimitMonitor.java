@@ -16,9 +16,9 @@ import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 
 /**
- * Writes this node's own commands about limits, one at a time. Every member reports its heap, and
- * a voter drops history that its disk cannot hold; the leader also drops it by age and for memory. The
- * commands are idempotent and travel like a client's writes. Owned by the loop.
+ * Writes this node's own commands about limits, one at a time. Every member reports its heap, and a
+ * voter drops history that its disk cannot hold; the leader also drops it by age and for memory.
+ * The commands are idempotent and travel like a client's writes. Owned by the loop.
  */
 public final class LimitMonitor {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");

@@ -75,7 +75,9 @@ final class Suspension {
   }
 
   private @Nullable String condition(Standing standing) {
-    if (standing.isExcluded()) {
+    if (mayReplayOldRemoval(standing)) {
+      return CATCHING_UP;
+    } else if (standing.isExcluded()) {
       catchesUp = true;
       return excluded(standing, context.raft.removedAt());
     } else if (joiner.awaitsCluster()) {
@@ -90,6 +92,15 @@ final class Suspension {
       context.replayTo(context.raft.commitIndex());
     }
     return catchesUp ? CATCHING_UP : null;
+  }
+
+  /**
+   * A joiner that reuses an id passes that id's removal on its way through the log. If the removal
+   * is its own, the leader soon stops contacting it.
+   */
+  private boolean mayReplayOldRemoval(Standing standing) {
+    boolean isJoiner = catchesUp && loggedRemoval == 0;
+    return standing == Standing.SUSPENDED && isJoiner && context.hasLeaderContact();
   }
 
   private boolean hasCaughtUp(Standing standing) {
