@@ -24,11 +24,8 @@ keep=no
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
-# die CODE MESSAGE
-die() {
-  echo "kubernetes.sh: $2" >&2
-  exit "$1"
-}
+. "$home/demo/lib.sh"
+. "$home/demo/control-plane.sh"
 
 while [ $# -gt 0 ]; do
   case $1 in
@@ -49,101 +46,10 @@ needed_mb=$((3000 + 12 * megabytes))
 free_mb=$(df -Pk "${TMPDIR:-/tmp}" | awk 'NR == 2 {print int($4 / 1000)}')
 [ "$free_mb" -ge $needed_mb ] || die 1 "${TMPDIR:-/tmp} has $free_mb MB free, and $needed_mb MB are needed"
 
-# --- programs
-
-has_kubernetes() { hash kube-apiserver kube-controller-manager kube-scheduler kubectl 2>/dev/null; }
-
-find_kubernetes() {
-  local prefix=$home/target/kubernetes
-  if has_kubernetes; then return; fi
-  PATH=$prefix/bin:$PATH
-  if has_kubernetes; then return; fi
-  hash micromamba 2>/dev/null ||
-    die 3 "put kube-apiserver, kube-controller-manager, kube-scheduler and kubectl on the PATH, or install micromamba"
-  echo "installing Kubernetes from conda-forge into $prefix (once)"
-  micromamba create -q -y -p "$prefix" --override-channels -c conda-forge \
-    kubernetes-server=1.34 kubernetes-client=1.34 >/dev/null || die 3 "micromamba could not install Kubernetes"
-}
-
-hash curl openssl 2>/dev/null || die 3 "install curl and openssl"
 find_kubernetes
+create_work_directory
 
-work=$(mktemp -d "${TMPDIR:-/tmp}/kv-kubernetes.XXXXXX")
-. "$home/demo/lib.sh"
-declare -A components=()
-
-finish() {
-  local code=$? name
-  trap '' INT TERM
-  for name in "${!components[@]}"; do component_kill "$name"; done
-  cluster_stop
-  clear_work
-  exit $code
-}
-trap finish EXIT
-trap 'exit 130' INT TERM
-
-# The nodes run with their defaults, and kubectl never sees the user's own clusters.
-unset "${!KV_@}"
-export KUBECONFIG=$work/kubeconfig KUBECACHEDIR=$work/kubectl-cache KUBERC=off
-
-# --- the control plane
-
-# component_start PROGRAM OPTION...
-component_start() {
-  "$@" >>"$work/$1.out" 2>&1 </dev/null &
-  components[$1]=$!
-}
-
-component_kill() {
-  kill -s KILL "${components[$1]}" 2>/dev/null || true
-  wait "${components[$1]}" 2>/dev/null || true
-  unset "components[$1]"
-}
-
-# Creates one key pair, for TLS and for service accounts, and an administrator's token.
-create_credentials() {
-  local token
-  token=$(openssl rand -hex 16)
-  openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=kube-apiserver \
-    -addext subjectAltName=IP:127.0.0.1 -keyout "$work/tls.key" -out "$work/tls.crt" 2>"$work/openssl.out" ||
-    fail "openssl: $(tail -n 1 "$work/openssl.out")"
-  echo "$token,admin,admin,system:masters" >"$work/tokens.csv"
-  echo "Authorization: Bearer $token" >"$work/authorization"
-  cat >"$KUBECONFIG" <<END
-apiVersion: v1
-kind: Config
-clusters: [{name: demo, cluster: {server: "https://127.0.0.1:$api_port", certificate-authority: tls.crt}}]
-users: [{name: admin, user: {token: "$token"}}]
-contexts: [{name: demo, context: {cluster: demo, user: admin}}]
-current-context: demo
-END
-}
-
-# api PATH [CURL_OPTION...]
-api() {
-  curl --disable --no-progress-meter --fail --noproxy '*' --max-time 90 --cacert "$work/tls.crt" \
-    --header "@$work/authorization" "${@:2}" "https://127.0.0.1:$api_port$1"
-}
-
-# Only --etcd-servers concerns the store. The endpoint reconciler is off because it rejects loopback addresses.
-start_apiserver() {
-  component_start kube-apiserver --etcd-servers "http://${KV_ENDPOINTS//,/,http://}" \
-    --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --secure-port "$api_port" \
-    --endpoint-reconciler-type none --service-cluster-ip-range 10.0.0.0/24 \
-    --cert-dir "$work" --tls-cert-file "$work/tls.crt" --tls-private-key-file "$work/tls.key" \
-    --token-auth-file "$work/tokens.csv" --authorization-mode RBAC \
-    --service-account-issuer "https://127.0.0.1:$api_port" \
-    --service-account-key-file "$work/tls.crt" --service-account-signing-key-file "$work/tls.key"
-  eventually "kube-apiserver is ready" api /readyz --output /dev/null
-}
-
-# With leader election, both would exit whenever the only apiserver is down for ten seconds.
-start_controllers() {
-  local common=(--kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false)
-  component_start kube-controller-manager "${common[@]}" --flex-volume-plugin-dir "$work/plugins"
-  component_start kube-scheduler "${common[@]}"
-}
+# --- the workload
 
 # The pods tolerate every taint, because a Node without a kubelet never becomes ready.
 create_deployment() {
@@ -182,32 +88,6 @@ store_config_maps() {
 
 # --- checks
 
-require_running() {
-  local id name
-  for id in "${!pids[@]}"; do
-    kill -0 "${pids[id]}" 2>/dev/null || fail "node $id has exited"
-  done
-  for name in "${!components[@]}"; do
-    kill -0 "${components[$name]}" 2>/dev/null || fail "$name has exited: $(tail -n 1 "$work/$name.out")"
-  done
-}
-
-# eventually CLAIM COMMAND...: repeats the command until it succeeds. Fails at once if a process exits.
-eventually() {
-  local start=$SECONDS
-  until "${@:2}" 2>"$work/attempt.out"; do
-    require_running
-    [ $((SECONDS - start)) -lt $timeout_seconds ] ||
-      fail "not true after $timeout_seconds s: $1. $(tail -n 1 "$work/attempt.out")"
-    sleep 0.5
-  done
-  require_running
-  say "  ok: $1 ($((SECONDS - start)) s)"
-}
-
-# lists COUNT ARGUMENT...: whether `kubectl get` lists that many objects.
-lists() { [ "$(kubectl get --no-headers --request-timeout 60s "${@:2}" | wc -l)" -eq "$1" ]; }
-
 await_pods() { eventually "pods created and scheduled: $1" lists "$1" pods --field-selector spec.nodeName=worker; }
 
 await_config_maps() { eventually "ConfigMaps listed: $config_maps" lists $config_maps configmaps --selector demo; }
@@ -229,12 +109,11 @@ title 1 "start three nodes and $(kube-apiserver --version)"
 choose_ports
 export KV_ENDPOINTS=127.0.0.1:${ports[1]},127.0.0.1:${ports[2]},127.0.0.1:${ports[3]}
 for id in 1 2 3; do node_start $id; done
-api_port=16443
-until is_port_free $api_port; do api_port=$((api_port + 1)); done
 create_credentials
 await_healthy 60s
 start_apiserver
-start_controllers
+start_controller kube-controller-manager --flex-volume-plugin-dir "$work/plugins"
+start_controller kube-scheduler
 eventually "a Deployment is created" create_deployment
 await_pods 1
 

@@ -31,6 +31,7 @@ while [ $# -gt 0 ]; do
 done
 
 . "$home/demo/lib.sh"
+. "$home/demo/network.sh"
 work=
 
 if [ $inside = no ]; then
@@ -38,13 +39,12 @@ if [ $inside = no ]; then
   for tool in unshare ip; do
     command -v $tool >/dev/null || { echo "partition.sh: needs $tool (util-linux, iproute2)" >&2; exit 2; }
   done
-  if [ "$(id -u)" = 0 ]; then own=(unshare --net --mount); else own=(unshare --user --map-root-user --net --mount); fi
-  if ! "${own[@]}" ip link add kvprobe type bridge 2>/dev/null; then
+  if ! has_namespaces; then
     echo "partition.sh: this machine gives no network namespaces here; run it as root, or allow user" >&2
     echo "  namespaces. 'mvn verify' tests the same with stopped processes (ReplicationIT)." >&2
     exit 2
   fi
-  exec "${own[@]}" "$0" --inside "${arguments[@]}"
+  exec "${isolated[@]}" "$0" --inside "${arguments[@]}"
 fi
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/kv-partition.XXXXXX")
@@ -59,28 +59,7 @@ finish() {
 trap finish EXIT
 trap 'exit 130' INT TERM
 
-# --- virtual cables, and replacements for functions of lib.sh
-
-address() { printf '10.77.0.%s' "$1"; }
-
-lay_cables() {
-  local id
-  # The names of namespaces are files in /run/netns. This mount keeps them apart from those of the machine.
-  mount -t tmpfs none /run
-  mkdir -p /run/netns
-  ip link set lo up
-  ip link add switch type bridge
-  ip addr add "$(address 254)/24" dev switch
-  ip link set switch up
-  for ((id = 1; id <= nodes; id++)); do
-    ip netns add "node$id"
-    ip link add "cable$id" type veth peer name eth0 netns "node$id"
-    ip link set "cable$id" master switch up
-    ip -n "node$id" link set lo up
-    ip -n "node$id" addr add "$(address "$id")/24" dev eth0
-    ip -n "node$id" link set eth0 up
-  done
-}
+# --- replacements for functions of lib.sh
 
 choose_ports() {
   local id
