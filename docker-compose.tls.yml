@@ -5,7 +5,7 @@
 #
 # The first start makes the certificates, in a volume that all nodes can read: on machines of their own, give each
 # node its own folder alone. For a program outside, `kv-server cert client NAME --dir /certs` in a node's container
-# makes one.
+# makes one. Removing a member needs an operator's: `kv-server cert operator NAME --dir /certs`.
 
 services:
   certificates:
@@ -42,8 +42,37 @@ services:
       KV_TLS_CA: /certs/node3/ca.crt
     volumes: ["certs:/certs"]
 
+  more-certificates:
+    extends: {service: certificates}
+    profiles: [five]
+    depends_on: {certificates: {condition: service_completed_successfully}}
+    command:
+      - sh
+      - -ec
+      - for id in 4 5; do [ -d /certs/node$$id ] || kv-server cert node $$id=node$$id --dir /certs; done
+
+  node4:
+    extends: {file: docker-compose.yml, service: node4}
+    depends_on: {more-certificates: {condition: service_completed_successfully}}
+    environment:
+      KV_TLS_CERT: /certs/node4/tls.crt
+      KV_TLS_KEY: /certs/node4/tls.key
+      KV_TLS_CA: /certs/node4/ca.crt
+    volumes: ["certs:/certs"]
+
+  node5:
+    extends: {file: docker-compose.yml, service: node5}
+    depends_on: {more-certificates: {condition: service_completed_successfully}}
+    environment:
+      KV_TLS_CERT: /certs/node5/tls.crt
+      KV_TLS_KEY: /certs/node5/tls.key
+      KV_TLS_CA: /certs/node5/ca.crt
+    volumes: ["certs:/certs"]
+
 volumes:
   certs:
   node1:
   node2:
   node3:
+  node4:
+  node5:

@@ -3,6 +3,10 @@
 #   docker compose up -d --build --wait
 #   docker compose exec node1 kv-cli put key1 value1
 #
+# The profile "five" adds two nodes, which join the running cluster (docs/members.md):
+#
+#   docker compose --profile five up -d --wait
+#
 # Each node listens on a port of its own, the same inside and outside, so that the leader's address in
 # an answer has the right port on both sides. The nodes do not wait for each other: none could begin.
 #
@@ -11,7 +15,7 @@
 # KV_HEARTBEAT_MS.
 
 x-node: &node
-  # All three say how the image is made, so that none looks for it in a registry. It is made once.
+  # All nodes say how the image is made, so that none looks for it in a registry. It is made once.
   build: .
   image: raftkv
   # Back after a failure and after a restart of the machine; `docker stop` and `docker kill` are respected.
@@ -20,8 +24,12 @@ x-node: &node
 
 x-environment: &environment
   KV_LISTEN: 0.0.0.0
+  # The founders. This list stays as it is when members are added or removed.
   KV_PEERS: 1=node1:9001,2=node2:9002,3=node3:9003
+  KV_JOIN: node1:9001,node2:9002,node3:9003
+  # For kv-cli in the containers, which finds any further members by itself.
   KV_ENDPOINTS: node1:9001,node2:9002,node3:9003
+  KV_DISCOVER: "true"
   # Without a value here: passed on if set.
   KV_HEAP:
   KV_LOG_LEVEL:
@@ -52,7 +60,25 @@ services:
     ports: ["127.0.0.1:9003:9003"]
     volumes: ["node3:/data"]
 
+  node4:
+    <<: *node
+    profiles: [five]
+    hostname: node4
+    environment: {<<: *environment, KV_ID: 4, KV_PORT: 9004}
+    ports: ["127.0.0.1:9004:9004"]
+    volumes: ["node4:/data"]
+
+  node5:
+    <<: *node
+    profiles: [five]
+    hostname: node5
+    environment: {<<: *environment, KV_ID: 5, KV_PORT: 9005}
+    ports: ["127.0.0.1:9005:9005"]
+    volumes: ["node5:/data"]
+
 volumes:
   node1:
   node2:
   node3:
+  node4:
+  node5:

@@ -1,14 +1,15 @@
-# Sourced by failover.sh --docker: runs the same cluster in containers. Replaces the functions of lib.sh that
-# start and signal processes. kv-cli runs on this machine and uses the published ports. A separate project
-# name keeps the containers apart from a cluster that already runs, but the ports are those of
+# Sourced by failover.sh --docker and compose.sh: runs the cluster in containers. Replaces the functions of
+# lib.sh that start and signal processes. kv-cli runs on this machine and uses the published ports. A separate
+# project name keeps the containers apart from a cluster that already runs, but the ports are those of
 # docker-compose.yml.
 
 project=kv-demo-$$
+compose_file=docker-compose.yml
 
-compose() { docker compose -p "$project" -f "$home/docker-compose.yml" "$@"; }
+compose() { docker compose -p "$project" -f "$home/$compose_file" "$@"; }
 
 build_image() {
-  docker compose version >/dev/null 2>&1 || fail "docker compose is needed for --docker"
+  docker compose version >/dev/null 2>&1 || fail "docker compose is needed"
   compose build -q || fail "the image cannot be built"
 }
 
@@ -56,4 +57,4 @@ check_installation() {
   say "  ok: docker calls all nodes healthy"
 }
 
-cluster_stop() { compose down -v -t 1 >>"$work/docker.out" 2>&1 || true; }
+cluster_stop() { compose --profile five down -v -t 1 >>"$work/docker.out" 2>&1 || true; }

@@ -250,6 +250,11 @@ await_healthy() {
   cli status --wait healthy --timeout "${1:-20s}" >/dev/null 2>&1 || fail "not healthy within ${1:-20s}"
 }
 
+# has_voters ID...: whether these are the only members, and all of them vote.
+has_voters() {
+  [ "$(cli member list | awk '$1 ~ /^[0-9]+$/ {printf "%s%s ", $1, $3 ~ /^(leader|voter)$/ ? "" : "?"}')" = "$* " ]
+}
+
 others_of() {
   local id
   for ((id = 1; id <= nodes; id++)); do
