@@ -1,0 +1,72 @@
+# See docs/kubernetes.md.
+
+# No image is published: build the Dockerfile, and push the result to your registry.
+image:
+  repository: raftkv
+  tag: "" # defaults to the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The number of pods. Additional pods join by themselves. Run `kv-cli member remove` before you lower it.
+replicas: 3
+
+# Pods 1 to this number form the cluster. It cannot be changed later.
+founders: 3
+
+# A node sizes itself by the memory limit: 2Gi gives a heap of 1 GiB and 512 MiB of buffers. There is no CPU
+# limit, because a throttled leader misses its heartbeats.
+resources:
+  requests: {cpu: 500m, memory: 2Gi}
+  limits: {memory: 2Gi}
+
+# The volume of each pod. Every write waits for an fsync, so choose an SSD.
+storage:
+  size: 20Gi
+  className: "" # defaults to the cluster's default class
+
+# Further variables of kv-server, such as KV_HEAP or KV_LOG_LEVEL.
+env: {}
+
+tls:
+  enabled: false
+  # A Secret with ca.crt, and nodeN.crt and nodeN.key for each pod. Defaults to NAME-nodes.
+  nodesSecret: ""
+  # For backups: a Secret with an operator's ca.crt, tls.crt and tls.key. Defaults to NAME-operator.
+  operatorSecret: ""
+
+backup:
+  enabled: false
+  schedule: "0 3 * * *"
+  keep: 7
+  # The volume needs space for one backup more than it keeps. It outlives the release.
+  size: 50Gi
+  className: ""
+  existingClaim: "" # used instead of a new volume
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 512Mi}
+
+# The pods mount their volumes but run no node, so that you can restore a backup.
+maintenance: false
+
+# required: one pod per machine. preferred: pods may share a machine, whose failure can then stop the cluster.
+# Either way, pods prefer different zones.
+antiAffinity: required
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+clusterDomain: cluster.local
+
+# These two meet the restricted Pod Security level. 10001 is the image's user.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
