@@ -1,7 +1,6 @@
 package raftkv.raft;
 
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,15 +36,6 @@ public record Configuration(
   /** The smallest number of voters that is a majority. */
   public int majority() {
     return Quorum.majorityOf(voters.size());
-  }
-
-  /** Whether these nodes include a majority of the voters. Others among them are ignored. */
-  public boolean isMajority(Collection<NodeId> nodes) {
-    int included = 0;
-    for (NodeId voter : voters) {
-      included += nodes.contains(voter) ? 1 : 0;
-    }
-    return included >= majority();
   }
 
   /** The members other than that node, in ascending order. Builds a list. */

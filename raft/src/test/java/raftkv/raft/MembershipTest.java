@@ -81,7 +81,7 @@ class MembershipTest {
   void aMajorityConsistsOfVoters() {
     Configuration configuration = Configuration.of(List.of(), founded(3).with(listing(5)), null);
 
-    assertThat(configuration.isMajority(List.of(id(1), id(4), id(5)))).isFalse();
-    assertThat(configuration.isMajority(List.of(id(1), id(3)))).isTrue();
+    assertThat(configuration.members()).hasSize(5);
+    assertThat(configuration.majority()).isEqualTo(2);
   }
 }
