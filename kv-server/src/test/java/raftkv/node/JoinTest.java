@@ -155,7 +155,7 @@ final class JoinTest extends MemberCluster {
     pass(11_000);
     KvNode blank = startJoiner(4);
 
-    awaitCondition(blank, "kv-cli member add 4=");
+    awaitCondition(blank, "kv-cli member add 4=HOST:PORT (with --replica for a replica)");
     assertThat(roles()).hasSize(3);
     assertThat(list().configuration().removed()).containsExactly(id(4));
 

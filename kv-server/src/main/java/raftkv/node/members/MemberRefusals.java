@@ -98,7 +98,7 @@ final class MemberRefusals {
             + node
             + " was removed from this cluster: use another --id, or leave the node running and run kv-cli member add "
             + node
-            + "=HOST:PORT");
+            + "=HOST:PORT (with --replica for a replica)");
   }
 
   private static Refusal loopback(String named) {

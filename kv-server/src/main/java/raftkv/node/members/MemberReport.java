@@ -72,7 +72,7 @@ record MemberReport(
       case WRONG_ADDRESS -> "not reached at its recorded address";
       case OLD_VOLUME -> "runs on an outdated data directory";
       case CATCHING_UP -> peer.needsSnapshot() ? "receiving a snapshot" : "catching up";
-      case UNHEALTHY -> "not healthy, see its status";
+      case UNHEALTHY -> "loading a snapshot, or unhealthy: see its status";
       case CHANGE_IN_PROGRESS -> "waiting for another change";
       case NO_QUORUM -> "too few voters respond";
       case AWAITS_SECOND_LEARNER -> "waiting for a second learner";
