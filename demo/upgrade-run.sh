@@ -2,7 +2,8 @@
 # A rolling upgrade under load: `demo/upgrade-run.sh [--tls | --full] [REVISION]`. Builds an earlier release and starts
 # three nodes of it. Then replaces them one by one by the current version while eight clients write and read. If
 # the release has leases, watches and transactions, a ninth client uses them. At the end, every answer is checked.
-# Some values have several KiB, and one node is rolled back before the level is raised.
+# Some values have several KiB, and one node is rolled back before the level is raised. After the upgrade, the
+# cluster grows to five nodes.
 # Without a revision, each release in config/releases.txt gets a run; with --tls, only the first.
 # The exit code is not zero if a write was lost or applied twice, a read was stale, or a replica differs.
 # With --tls, the cluster moves to TLS with the same restarts.

@@ -3,6 +3,7 @@ package raftkv.e2e.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import raftkv.e2e.cluster.ClosedPort;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
 
@@ -57,6 +59,43 @@ class EtcdctlClusterIT extends ClustersFixture {
     saysTheSame("endpoint", "health");
     saysTheSame("endpoint", "status");
     saysTheSame("endpoint", "status", "--cluster");
+  }
+
+  /** A learner that never starts changes no quorum, so the other tests can share the clusters. */
+  @Test
+  void refusedMemberChanges() throws IOException {
+    try (ClosedPort unstarted = new ClosedPort()) {
+      String url = "--peer-urls=http://" + unstarted.endpoint();
+      assertThat(refusals(ours(), url)).isEqualTo(refusals(etcd(), url));
+    }
+  }
+
+  private static List<String> refusals(Etcdctl etcdctl, String url) {
+    String[] add = {"member", "add", "node4", "--learner", url};
+    // etcd accepts a change only after its members have been connected for five seconds.
+    String added =
+        await("member add")
+            .atMost(Duration.ofSeconds(60))
+            .until(() -> etcdctl.call("", add), result -> result.exitCode() == 0)
+            .out();
+    String learner = added.split(" +", 3)[1];
+    String follower = idOf(etcdctl, "false");
+    List<String> errors =
+        List.of(
+            error(etcdctl, add),
+            error(etcdctl, "member", "promote", learner),
+            error(etcdctl, "member", "promote", follower),
+            error(etcdctl, "member", "update", follower, url),
+            error(etcdctl, "member", "remove", "abc"),
+            error(etcdctl, "member", "promote", "abc"));
+    assertThat(etcdctl.run("member", "remove", learner)).contains("removed from cluster");
+    return errors;
+  }
+
+  private static String error(Etcdctl etcdctl, String... words) {
+    Etcdctl.Result result = etcdctl.call("", words);
+    assertThat(result.exitCode()).as("exit code of %s", List.of(words)).isNotZero();
+    return result.err().lines().filter(line -> line.startsWith("Error")).findFirst().orElseThrow();
   }
 
   @Test

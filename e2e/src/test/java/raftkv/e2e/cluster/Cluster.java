@@ -17,6 +17,7 @@ import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.state.model.RaiseLevel;
 
 /** The nodes of one cluster, with a client that asks them for their status. Owned by one thread. */
 public final class Cluster implements AutoCloseable {
@@ -37,6 +38,7 @@ public final class Cluster implements AutoCloseable {
 
   private List<NodeProcess> nodes;
   private @Nullable TlsConfig tls;
+  private boolean discovery;
   private KvClient observer;
 
   private Cluster(Path directory, int size, List<String> moreOptions) {
@@ -126,7 +128,21 @@ public final class Cluster implements AutoCloseable {
 
   /** Creates a client that knows all nodes. The caller closes it. */
   public KvClient connect() {
-    return KvClient.connect(config(endpoints()));
+    return connect(config(endpoints()));
+  }
+
+  /** The same with another timeout for its calls. */
+  public KvClient connect(Duration timeout) {
+    return connect(config(endpoints()).withTimeout(timeout));
+  }
+
+  private KvClient connect(ClientConfig config) {
+    return discovery ? KvClient.connectWithDiscovery(config) : KvClient.connect(config);
+  }
+
+  /** From now on, {@link #connect} creates clients that discover new members. */
+  public void useDiscovery() {
+    discovery = true;
   }
 
   /** For clients that know these nodes, with a certificate if the nodes need one. */
@@ -216,6 +232,14 @@ public final class Cluster implements AutoCloseable {
         .pollInterval(Duration.ofMillis(20))
         .until(() -> nodes.stream().allMatch(node -> follows(status(node), index)));
     return awaitLeader();
+  }
+
+  /** Waits until the cluster is healthy and has the format level that membership changes need. */
+  public void awaitNewestLevel() {
+    NodeProcess leader = awaitHealthy();
+    await("the newest level")
+        .atMost(PATIENCE)
+        .until(() -> status(leader), now -> now != null && now.getLevel() == RaiseLevel.NEWEST);
   }
 
   /**

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import raftkv.client.Compare;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
@@ -38,10 +39,11 @@ final class FeatureLoad implements AutoCloseable {
   private final Lease renewed;
   private final Watch watch;
   private final FutureTask<Integer> rounds = new FutureTask<>(this::run);
+  private final AtomicInteger completed = new AtomicInteger();
   private volatile boolean stopping;
 
   FeatureLoad(Cluster cluster) {
-    client = KvClient.connect(cluster.config(cluster.endpoints()).withTimeout(TIMEOUT));
+    client = cluster.connect(TIMEOUT);
     renewed = client.openLease(RENEWED_TTL);
     TxnResult first =
         client.txn(
@@ -54,11 +56,23 @@ final class FeatureLoad implements AutoCloseable {
   }
 
   private int run() throws InterruptedException {
-    int round = 0;
     while (!stopping) {
-      runRound(++round);
+      runRound(completed.get() + 1);
+      completed.incrementAndGet();
     }
-    return round;
+    return completed.get();
+  }
+
+  /** Waits until the watch has reported a transaction that starts after this call. */
+  void awaitProgress() throws InterruptedException, ExecutionException {
+    int goal = completed.get() + 2;
+    await("another watched transaction")
+        .atMost(TIMEOUT)
+        .pollInterval(Duration.ofMillis(5))
+        .until(() -> completed.get() >= goal || rounds.isDone());
+    if (rounds.isDone()) {
+      rounds.get();
+    }
   }
 
   private void runRound(int round) throws InterruptedException {

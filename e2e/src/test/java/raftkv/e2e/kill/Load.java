@@ -60,7 +60,7 @@ final class Load implements AutoCloseable {
     Keys keys = new Keys(prefix, System.nanoTime());
     load.follow(cluster);
     for (int number = 1; number <= CLIENTS; number++) {
-      KvClient own = load.opened(cluster.config(cluster.endpoints()));
+      KvClient own = load.opened(cluster.connect());
       Collection<KvClient> singleNodes = load.singleNodes.get(number - 1).values();
       var recording = new LoadClient.Recording(load.history, load.tally);
       var client =
@@ -78,15 +78,14 @@ final class Load implements AutoCloseable {
   void follow(Cluster cluster) {
     for (Map<NodeProcess, KvClient> byNode : singleNodes) {
       for (NodeProcess node : cluster.nodes()) {
-        ClientConfig config = cluster.config(List.of(node.endpoint()));
-        byNode.computeIfAbsent(node, added -> opened(config.withTimeout(SINGLE_NODE_TIMEOUT)));
+        ClientConfig config = cluster.config(List.of(node.endpoint())).withTimeout(SINGLE_NODE_TIMEOUT);
+        byNode.computeIfAbsent(node, added -> opened(KvClient.connect(config)));
       }
       byNode.keySet().retainAll(cluster.nodes());
     }
   }
 
-  private KvClient opened(ClientConfig config) {
-    KvClient client = KvClient.connect(config);
+  private KvClient opened(KvClient client) {
     clients.add(client);
     return client;
   }

@@ -31,7 +31,7 @@ import raftkv.state.model.RaiseLevel;
  * {@code released} names. Each node is stopped with SIGTERM and started with the current programs
  * on the same directory. After each replacement the leader is killed once, so that nodes of both
  * releases vote and get elected. The first node is also downgraded for a while. The level stays
- * until the last node is replaced; then it rises, and the earlier program is refused. If the
+ * until the last node is replaced; then it rises, and the earlier program is refused. Finally two nodes join. If the
  * earlier release has leases, watches and transactions, a {@link FeatureLoad} uses them throughout.
  *
  * <p>The release first writes {@link StoredData}, which every node must hold at the end. With the
@@ -86,6 +86,7 @@ class UpgradeRun {
         upgrade(cluster, load, level);
         assertNeverFenced(cluster);
         assertEarlierNodeIsRefused(cluster, load, cluster.node(2));
+        grow(cluster, load);
         featureReport = features == null ? "not in the earlier release" : features.stopAndCheck();
         verdict = Verdict.of(cluster, load);
       }
@@ -162,6 +163,15 @@ class UpgradeRun {
     }
     awaitLevel(cluster, RaiseLevel.NEWEST);
     assertThat(leaseRefusal(cluster)).isEmpty();
+  }
+
+  /** The founders keep their {@code --peers}, also when the verdict restarts them. */
+  private static void grow(Cluster cluster, Load load) {
+    cluster.join(cluster.newNode(4));
+    cluster.join(cluster.newNode(5));
+    cluster.awaitVoters();
+    load.follow(cluster);
+    load.awaitProgress(WRITES_BETWEEN);
   }
 
   /** Stops a node with SIGTERM and starts it with the programs of another source tree. */
@@ -279,7 +289,7 @@ class UpgradeRun {
     return String.format(
         Locale.ROOT,
         """
-        upgrade run: 3 nodes of an earlier release replaced under load, %d s
+        upgrade run: 3 nodes of an earlier release replaced under load, then 2 added, %d s
           versions      %s
           level         %d to %d
           features      %s
