@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +28,25 @@ public record Operator(Cluster cluster, @Nullable Path certificate) {
 
   /** Runs a command, whatever its outcome. */
   public Program attempt(String... words) {
+    return attempt(cluster.endpoints(), TIMEOUT, words);
+  }
+
+  /** Runs a command on one node, which is expected to turn it away until the short timeout. */
+  public Program attemptAt(NodeProcess node, String... words) {
+    return attempt(List.of(node.endpoint()), "--timeout=2s", words);
+  }
+
+  /** Starts a command and returns at once. */
+  public CompletableFuture<Program> start(String... words) {
+    List<String> endpoints = cluster.endpoints();
+    return CompletableFuture.supplyAsync(
+        () -> attempt(endpoints, TIMEOUT, words), task -> new Thread(task, "operator").start());
+  }
+
+  private Program attempt(List<String> endpoints, String timeout, String... words) {
     List<String> command = new ArrayList<>();
     command.add(Installation.launcher("kv-cli").toString());
-    command.addAll(List.of("--endpoints=" + String.join(",", cluster.endpoints()), TIMEOUT));
+    command.addAll(List.of("--endpoints=" + String.join(",", endpoints), timeout));
     if (certificate != null) {
       command.add("--tls-ca=" + certificate.resolve("ca.crt"));
       command.add("--tls-cert=" + certificate.resolve("tls.crt"));
