@@ -27,7 +27,7 @@ import raftkv.proto.kv.v1.StatusResponse;
  */
 record JoinPhase(Cluster cluster, Figures figures) {
   private static final int RATE = 1_000;
-  private static final int WRITES_AROUND_JOIN = 1_000;
+  private static final int WRITES_AROUND_JOIN = 500;
 
   /** The number of the joiner in a client that knows no other node. */
   private static final int JOINER = 1;
