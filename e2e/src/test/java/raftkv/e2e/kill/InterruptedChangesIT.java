@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,13 +29,14 @@ import raftkv.e2e.cluster.Program;
 @Tag("long")
 class InterruptedChangesIT {
   private static final int STORED_KEYS = 1_000;
-  private static final int WRITES_BETWEEN = 50;
+  private static final int WRITES_BETWEEN = 20;
+  private static final String FOUNDERS_ALONE = ": voters 1, 2, 3 node=";
 
-  /** The steps of a join, with the log line that shows each. */
+  /** The steps of a join. */
   enum Step {
-    REQUESTED,
+    STARTING,
     ADDED,
-    SNAPSHOT_IN_FLIGHT,
+    RECEIVING_SNAPSHOT,
     PROMOTED
   }
 
@@ -55,7 +57,7 @@ class InterruptedChangesIT {
     cluster.awaitNewestLevel();
     operator = new Operator(cluster);
     stored = StoredData.write(cluster, STORED_KEYS);
-    load = Load.start(cluster);
+    load = Load.startLight(cluster);
   }
 
   @AfterAll
@@ -76,7 +78,8 @@ class InterruptedChangesIT {
   void joinerIsKilled(Step step) {
     NodeProcess joiner = joinUntil(step, cluster.awaitVoters());
     killAndRestart(joiner);
-    removeWhileKilling(joiner, joiner);
+    cluster.awaitVoters();
+    remove(joiner);
   }
 
   @ParameterizedTest
@@ -85,17 +88,51 @@ class InterruptedChangesIT {
     NodeProcess leader = cluster.awaitVoters();
     NodeProcess joiner = joinUntil(step, leader);
     killAndRestart(leader);
-    removeWhileKilling(joiner, cluster.awaitLeader());
+    cluster.awaitVoters();
+    remove(joiner);
+  }
+
+  /** The leader dies while it hands over to the node that is to remove it (safety rule 13.9). */
+  @Test
+  void leaderIsKilledDuringItsOwnRemoval() {
+    NodeProcess joiner = join();
+    cluster.awaitVoters();
+    operator.run("transfer", Integer.toString(joiner.id()));
+
+    CompletableFuture<Program> removal = startRemoval(joiner);
+    joiner.awaitLine("handing leadership over");
+    joiner.kill();
+
+    awaitRemoval(joiner, removal);
+  }
+
+  @Test
+  void leaderIsKilledWhileItRemovesAnotherNode() {
+    NodeProcess joiner = join();
+    NodeProcess leader = cluster.awaitVoters();
+    long proposed = countOf(leader, FOUNDERS_ALONE);
+
+    CompletableFuture<Program> removal = startRemoval(joiner);
+    cluster.awaitValue("the removal", () -> countOf(leader, FOUNDERS_ALONE) > proposed ? true : null);
+    killAndRestart(leader);
+
+    awaitRemoval(joiner, removal);
+    joiner.kill();
+  }
+
+  private static NodeProcess join() {
+    NodeProcess joiner = cluster.newNode(nextId++);
+    cluster.join(joiner);
+    return joiner;
   }
 
   private static NodeProcess joinUntil(Step step, NodeProcess leader) {
-    NodeProcess joiner = cluster.newNode(nextId++);
-    cluster.join(joiner);
+    NodeProcess joiner = join();
     switch (step) {
-      case REQUESTED -> joiner.awaitLine("joining");
-      case ADDED -> leader.awaitLine("adding " + joiner);
-      case SNAPSHOT_IN_FLIGHT -> joiner.awaitLine("a snapshot arrives from");
-      case PROMOTED -> leader.awaitLine("admitting " + joiner);
+      case STARTING -> joiner.awaitLine("log opened");
+      case ADDED -> leader.awaitLine("; learners " + joiner.id() + " ");
+      case RECEIVING_SNAPSHOT -> joiner.awaitLine("a snapshot arrives from");
+      case PROMOTED -> leader.awaitLine("admitting member " + joiner.id() + " ");
     }
     return joiner;
   }
@@ -104,11 +141,27 @@ class InterruptedChangesIT {
     victim.kill();
     load.awaitProgress(WRITES_BETWEEN);
     victim.start();
-    cluster.awaitVoters();
   }
 
-  private static void removeWhileKilling(NodeProcess leaving, NodeProcess victim) {
-    operator.remove(leaving);
-    leaving.kill();
+  private static void remove(NodeProcess node) {
+    operator.remove(node);
+    node.kill();
+  }
+
+  private static CompletableFuture<Program> startRemoval(NodeProcess node) {
+    return operator.start("member", "remove", Integer.toString(node.id()));
+  }
+
+  /** The command retries by itself, so the operator does not even see an error. */
+  private static void awaitRemoval(NodeProcess node, CompletableFuture<Program> removal) {
+    Program command = removal.join();
+    assertThat(command.exitCode()).as(command.err()).isZero();
+    cluster.exclude(node);
+    cluster.awaitVoters();
+    load.awaitProgress(WRITES_BETWEEN);
+  }
+
+  private static long countOf(NodeProcess node, String text) {
+    return node.console().stream().filter(line -> line.contains(text)).count();
   }
 }

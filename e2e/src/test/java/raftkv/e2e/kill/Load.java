@@ -24,6 +24,11 @@ import raftkv.simulation.history.History;
 final class Load implements AutoCloseable {
   private static final int CLIENTS = 8;
 
+  /** Operations per second of each client. */
+  private static final int RATE = 200;
+
+  private static final int LIGHT_RATE = 25;
+
   /**
    * Long enough for elections, but short enough that a paused node does not block a client for
    * long.
@@ -56,6 +61,10 @@ final class Load implements AutoCloseable {
 
   /** Every fourth value has at least {@code largeValueBytes}. */
   static Load start(Cluster cluster, String prefix, int largeValueBytes) {
+    return start(cluster, prefix, new LoadClient.Intensity(RATE, largeValueBytes));
+  }
+
+  private static Load start(Cluster cluster, String prefix, LoadClient.Intensity intensity) {
     Load load = new Load();
     Keys keys = new Keys(prefix, System.nanoTime());
     load.follow(cluster);
@@ -65,13 +74,18 @@ final class Load implements AutoCloseable {
       var recording = new LoadClient.Recording(load.history, load.tally);
       var client =
           new LoadClient(
-              number, keys, own, singleNodes, recording, () -> load.stopping, largeValueBytes);
+              number, keys, own, singleNodes, recording, () -> load.stopping, intensity);
       Thread thread = new Thread(client, "load-" + number);
       thread.setUncaughtExceptionHandler((t, accident) -> load.failures.add(accident));
       load.threads.add(thread);
       thread.start();
     }
     return load;
+  }
+
+  /** A load that leaves two cores enough time to run five nodes and to start more. */
+  static Load startLight(Cluster cluster) {
+    return start(cluster, "", new LoadClient.Intensity(LIGHT_RATE, 0));
   }
 
   /** Sends the requests that go to a single node to the cluster's current members. */

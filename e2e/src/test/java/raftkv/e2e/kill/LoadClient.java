@@ -32,9 +32,6 @@ import raftkv.simulation.history.Operation;
  * once.
  */
 final class LoadClient implements Runnable {
-  /** Limits the client to 200 operations per second. */
-  private static final long PACE_NANOS = 5_000_000;
-
   private final int number;
   private final Keys keys;
   private final KvClient anyNode;
@@ -42,7 +39,7 @@ final class LoadClient implements Runnable {
   private final History history;
   private final Tally tally;
   private final BooleanSupplier stopping;
-  private final int largeValueBytes;
+  private final Intensity intensity;
   private final SplittableRandom random;
   private final Map<String, String> lastSeen = new HashMap<>();
   private long written;
@@ -53,7 +50,6 @@ final class LoadClient implements Runnable {
    * @param anyNode knows all nodes, and is used by this client only
    * @param singleNodes each talks to one node, leader or not; used by this client only, and changed
    *     by another thread when the members change
-   * @param largeValueBytes the minimum size of every fourth value
    */
   LoadClient(
       int number,
@@ -62,7 +58,7 @@ final class LoadClient implements Runnable {
       Collection<KvClient> singleNodes,
       Recording recording,
       BooleanSupplier stopping,
-      int largeValueBytes) {
+      Intensity intensity) {
     this.number = number;
     this.keys = keys;
     this.anyNode = anyNode;
@@ -70,18 +66,26 @@ final class LoadClient implements Runnable {
     this.history = recording.history();
     this.tally = recording.tally();
     this.stopping = stopping;
-    this.largeValueBytes = largeValueBytes;
+    this.intensity = intensity;
     this.random = new SplittableRandom(number);
   }
 
   /** Where clients record their operations. */
   record Recording(History history, Tally tally) {}
 
+  /**
+   * How much a client asks of the cluster.
+   *
+   * @param perSecond the most operations in a second
+   * @param largeValueBytes the minimum size of every fourth value
+   */
+  record Intensity(int perSecond, int largeValueBytes) {}
+
   @Override
   public void run() {
     long next = System.nanoTime();
     while (!stopping.getAsBoolean()) {
-      next = Math.max(System.nanoTime(), next + PACE_NANOS);
+      next = Math.max(System.nanoTime(), next + 1_000_000_000L / intensity.perSecond());
       while (System.nanoTime() < next) {
         LockSupport.parkNanos(next - System.nanoTime());
       }
@@ -279,6 +283,6 @@ final class LoadClient implements Runnable {
   private String nextValue() {
     written++;
     String value = "client" + number + "-" + written;
-    return written % 4 == 0 ? value.repeat(1 + largeValueBytes / value.length()) : value;
+    return written % 4 == 0 ? value.repeat(1 + intensity.largeValueBytes() / value.length()) : value;
   }
 }

@@ -26,7 +26,7 @@ import raftkv.e2e.cluster.Operator;
  */
 @Tag("long")
 class MembersRunIT {
-  private static final int WRITES_BETWEEN = 300;
+  private static final int WRITES_BETWEEN = 100;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -78,7 +78,7 @@ class MembersRunIT {
     cluster.startAll();
     cluster.awaitNewestLevel();
     List<String> endpoints = allNodes().map(NodeProcess::endpoint).toList();
-    try (Load ownClients = Load.start(cluster);
+    try (Load ownClients = Load.startLight(cluster);
         FeatureLoad watcher = new FeatureLoad(cluster);
         HeldLock lock = new HeldLock(cluster);
         EtcdLoad etcdClients = new EtcdLoad(cluster, endpoints)) {
