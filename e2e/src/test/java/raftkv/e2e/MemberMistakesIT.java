@@ -76,9 +76,9 @@ class MemberMistakesIT {
   @Test
   void addingAWrongAddress() throws IOException {
     try (ClosedPort wrong = new ClosedPort()) {
-      assertThat(refusal("add", "4=" + wrong.endpoint())).contains(wrong.endpoint());
+      assertThat(refusal("add", "4=" + wrong.endpoint())).contains("cannot reach node 4 at " + wrong.endpoint());
     }
-    assertThat(refusal("add", "4=" + cluster.node(2).endpoint())).contains("node 2");
+    assertThat(refusal("add", "4=" + cluster.node(2).endpoint())).contains("belongs to node 2");
   }
 
   @Test
@@ -95,7 +95,7 @@ class MemberMistakesIT {
     try (ClosedPort wrong = new ClosedPort()) {
       NodeProcess node = outsider(4);
       node.join(List.of(wrong.endpoint()));
-      node.awaitLine("cannot join", wrong.endpoint());
+      assertThat(node.awaitLine("cannot join", wrong.endpoint())).contains("check --join");
       assertThat(statusOf(node).getCondition()).startsWith("joining");
     }
   }
@@ -104,13 +104,13 @@ class MemberMistakesIT {
   void joiningUnderTheIdOfARunningMember() {
     NodeProcess twin = outsider(2);
     twin.join(cluster.endpoints());
-    assertThat(twin.awaitLine("--id")).contains("node 2");
+    assertThat(twin.awaitLine("cannot join")).contains("node 2 is already a member", "another --id");
     assertThat(twin.exitCode()).isEqualTo(WRONG_IDENTITY);
 
     twin.join(cluster.endpoints(), "--replace");
-    assertThat(twin.awaitLine("cannot join")).contains("node 2");
-    assertThat(refusal("add", "2=" + twin.endpoint())).contains("node 2", "replace");
-    assertThat(refusal("replace", "2=" + twin.endpoint())).contains("node 2");
+    assertThat(twin.awaitLine("cannot join")).contains("node 2 still responds");
+    assertThat(refusal("add", "2=" + twin.endpoint())).contains("node 2 is already a member");
+    assertThat(refusal("replace", "2=" + twin.endpoint())).contains("node 2 still responds");
   }
 
   /** Safety rule 13.6: the node was first started without {@code --join}, and has data. */
@@ -177,7 +177,7 @@ class MemberMistakesIT {
         () -> statusOf(removed).getCondition().contains("removed") ? true : null);
     assertThat(statusOf(removed).getMemberRole())
         .isIn(MemberRole.MEMBER_ROLE_REMOVED, MemberRole.MEMBER_ROLE_SUSPENDED);
-    Program read = operator.attemptAt(removed, "get", "serving", "--stale");
+    Program read = operator.attemptAt(removed, "get", "serving", "--consistency=stale");
     assertThat(read.exitCode()).as(read.err()).isEqualTo(UNAVAILABLE);
     assertThat(read.err()).contains("removed");
   }
@@ -197,7 +197,7 @@ class MemberMistakesIT {
 
     assertThat(results).map(Program::exitCode).containsExactlyInAnyOrder(0, CONDITION_NOT_MET);
     int winner = results.get(0).exitCode() == 0 ? 0 : 1;
-    assertThat(results.get(1 - winner).err()).contains("changed");
+    assertThat(results.get(1 - winner).err()).contains("the membership has changed");
     cluster.exclude(added.get(winner));
     cluster.awaitVoters();
     operator.remove(added.get(1 - winner));
@@ -210,7 +210,7 @@ class MemberMistakesIT {
     NodeProcess down = followers.get(0);
     down.kill();
     try {
-      assertThat(refusal("remove", "" + followers.get(1).id())).contains(down.toString());
+      assertThat(refusal("remove", "" + followers.get(1).id())).contains("restart, replace or remove " + down);
     } finally {
       down.start();
     }
@@ -233,7 +233,6 @@ class MemberMistakesIT {
   private static String refusal(String command, String argument) {
     Program refused = operator.attempt("member", command, argument);
     assertThat(refused.exitCode()).as(refused.err()).isEqualTo(REFUSED);
-    System.out.println("SEEN " + refused.err());
     return refused.err();
   }
 
