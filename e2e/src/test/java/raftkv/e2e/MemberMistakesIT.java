@@ -76,7 +76,8 @@ class MemberMistakesIT {
   @Test
   void addingAWrongAddress() throws IOException {
     try (ClosedPort wrong = new ClosedPort()) {
-      assertThat(refusal("add", "4=" + wrong.endpoint())).contains("cannot reach node 4 at " + wrong.endpoint());
+      assertThat(refusal("add", "4=" + wrong.endpoint()))
+          .contains("cannot reach node 4 at " + wrong.endpoint());
     }
     assertThat(refusal("add", "4=" + cluster.node(2).endpoint())).contains("belongs to node 2");
   }
@@ -104,7 +105,8 @@ class MemberMistakesIT {
   void joiningUnderTheIdOfARunningMember() {
     NodeProcess twin = outsider(2);
     twin.join(cluster.endpoints());
-    assertThat(twin.awaitLine("cannot join")).contains("node 2 is already a member", "another --id");
+    assertThat(twin.awaitLine("cannot join"))
+        .contains("node 2 is already a member", "another --id");
     assertThat(twin.exitCode()).isEqualTo(WRONG_IDENTITY);
 
     twin.join(cluster.endpoints(), "--replace");
@@ -192,7 +194,9 @@ class MemberMistakesIT {
     }
 
     List<CompletableFuture<Program>> commands =
-        added.stream().map(node -> operator.start("member", "remove", "" + node.id(), seen)).toList();
+        added.stream()
+            .map(node -> operator.start("member", "remove", "" + node.id(), seen))
+            .toList();
     List<Program> results = commands.stream().map(CompletableFuture::join).toList();
 
     assertThat(results).map(Program::exitCode).containsExactlyInAnyOrder(0, CONDITION_NOT_MET);
@@ -210,7 +214,8 @@ class MemberMistakesIT {
     NodeProcess down = followers.get(0);
     down.kill();
     try {
-      assertThat(refusal("remove", "" + followers.get(1).id())).contains("restart, replace or remove " + down);
+      assertThat(refusal("remove", "" + followers.get(1).id()))
+          .contains("restart, replace or remove " + down);
     } finally {
       down.start();
     }

@@ -1,24 +1,22 @@
 package raftkv.e2e.kill;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import raftkv.client.KvClient;
+import raftkv.client.MemberCalls;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.Operator;
-import raftkv.e2e.cluster.Program;
 
 /**
  * Goal: a membership change survives the death of the leader or of the node that it concerns. The
@@ -33,129 +31,123 @@ class InterruptedChangesIT {
   private static final String FOUNDERS_ALONE = ": voters 1, 2, 3 node=";
 
   /** The steps of a join. */
-  enum Step {
+  private enum Step {
     STARTING,
     ADDED,
     RECEIVING_SNAPSHOT,
     PROMOTED
   }
 
+  private enum Victim {
+    JOINER,
+    LEADER
+  }
+
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-  static Path directory;
+  Path directory;
 
-  private static Cluster cluster;
-  private static Operator operator;
-  private static StoredData stored;
-  private static Load load;
-  private static int nextId = 4;
+  private Cluster cluster;
+  private KvClient admin;
+  private Load load;
+  private int nextId = 4;
 
-  @BeforeAll
-  static void startCluster() {
+  @BeforeEach
+  void startCluster() {
     List<String> options = new ArrayList<>(Cluster.PATIENT_ELECTIONS);
     options.addAll(List.of("--snapshot-log-bytes", "2000000", "--retained-log-bytes", "100000"));
     cluster = Cluster.started(directory, options);
+    admin = cluster.connect(Duration.ofSeconds(60));
+  }
+
+  @AfterEach
+  void stopCluster() {
+    admin.close();
+    cluster.close();
+  }
+
+  @Test
+  void changesCompleteAlthoughNodesAreKilledAtEachStep() throws IOException {
     cluster.awaitNewestLevel();
-    operator = new Operator(cluster);
-    stored = StoredData.write(cluster, STORED_KEYS);
-    load = Load.startLight(cluster);
-  }
+    StoredData stored = StoredData.write(cluster, STORED_KEYS);
+    try (Load started = Load.startLight(cluster)) {
+      load = started;
+      for (Step step : Step.values()) {
+        remove(joinWhileKilling(Victim.JOINER, step));
+      }
+      remove(joinWhileKilling(Victim.LEADER, Step.STARTING));
+      remove(joinWhileKilling(Victim.LEADER, Step.ADDED));
+      removeWhileKillingTheLeader(joinWhileKilling(Victim.LEADER, Step.RECEIVING_SNAPSHOT));
+      removeAsLeaderAndKill(joinWhileKilling(Victim.LEADER, Step.PROMOTED));
 
-  @AfterAll
-  static void checkHistory() throws IOException {
-    try {
       Verdict verdict = Verdict.of(cluster, load);
-      verdict.report("interrupted membership changes\n", "interrupted-changes.txt");
+      verdict.report("8 joins and 2 removals interrupted\n", "interrupted-changes.txt");
       verdict.mustHold();
-      stored.assertIntactIn(cluster);
-    } finally {
-      load.close();
-      cluster.close();
     }
+    stored.assertIntactIn(cluster);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void joinerIsKilled(Step step) {
-    NodeProcess joiner = joinUntil(step, cluster.awaitVoters());
-    killAndRestart(joiner);
-    cluster.awaitVoters();
-    remove(joiner);
-  }
-
-  @ParameterizedTest
-  @EnumSource
-  void leaderIsKilled(Step step) {
-    NodeProcess leader = cluster.awaitVoters();
-    NodeProcess joiner = joinUntil(step, leader);
-    killAndRestart(leader);
-    cluster.awaitVoters();
-    remove(joiner);
-  }
-
-  /** The leader dies while it hands over to the node that is to remove it (safety rule 13.9). */
-  @Test
-  void leaderIsKilledDuringItsOwnRemoval() {
-    NodeProcess joiner = join();
-    cluster.awaitVoters();
-    operator.run("transfer", Integer.toString(joiner.id()));
-
-    CompletableFuture<Program> removal = startRemoval(joiner);
-    joiner.awaitLine("handing leadership over");
-    joiner.kill();
-
-    awaitRemoval(joiner, removal);
-  }
-
-  @Test
-  void leaderIsKilledWhileItRemovesAnotherNode() {
-    NodeProcess joiner = join();
-    NodeProcess leader = cluster.awaitVoters();
-    long proposed = countOf(leader, FOUNDERS_ALONE);
-
-    CompletableFuture<Program> removal = startRemoval(joiner);
-    cluster.awaitValue("the removal", () -> countOf(leader, FOUNDERS_ALONE) > proposed ? true : null);
-    killAndRestart(leader);
-
-    awaitRemoval(joiner, removal);
-    joiner.kill();
-  }
-
-  private static NodeProcess join() {
+  /** Returns the new voter. */
+  private NodeProcess joinWhileKilling(Victim victim, Step step) {
     NodeProcess joiner = cluster.newNode(nextId++);
+    System.out.println(joiner + " joins; " + victim + " is killed at " + step);
+    NodeProcess leader = cluster.awaitVoters();
     cluster.join(joiner);
-    return joiner;
-  }
-
-  private static NodeProcess joinUntil(Step step, NodeProcess leader) {
-    NodeProcess joiner = join();
     switch (step) {
       case STARTING -> joiner.awaitLine("log opened");
       case ADDED -> leader.awaitLine("; learners " + joiner.id() + " ");
       case RECEIVING_SNAPSHOT -> joiner.awaitLine("a snapshot arrives from");
-      case PROMOTED -> leader.awaitLine("admitting member " + joiner.id() + " ");
+      case PROMOTED -> leader.awaitLine(": voters 1, 2, 3, " + joiner.id() + " ");
     }
+    killAndRestart(victim == Victim.JOINER ? joiner : leader);
+    cluster.awaitVoters();
     return joiner;
   }
 
-  private static void killAndRestart(NodeProcess victim) {
+  private void killAndRestart(NodeProcess victim) {
     victim.kill();
     load.awaitProgress(WRITES_BETWEEN);
     victim.start();
   }
 
-  private static void remove(NodeProcess node) {
-    operator.remove(node);
+  private void remove(NodeProcess node) {
+    awaitRemoval(node, startRemoval(node));
     node.kill();
   }
 
-  private static CompletableFuture<Program> startRemoval(NodeProcess node) {
-    return operator.start("member", "remove", Integer.toString(node.id()));
+  private void removeWhileKillingTheLeader(NodeProcess node) {
+    NodeProcess leader = makeLeader(cluster.node(1));
+    long before = countOf(leader, FOUNDERS_ALONE);
+    CompletableFuture<?> removal = startRemoval(node);
+    cluster.awaitValue("the removal", () -> countOf(leader, FOUNDERS_ALONE) > before ? true : null);
+    killAndRestart(leader);
+    awaitRemoval(node, removal);
+    node.kill();
   }
 
-  /** The command retries by itself, so the operator does not even see an error. */
-  private static void awaitRemoval(NodeProcess node, CompletableFuture<Program> removal) {
-    Program command = removal.join();
-    assertThat(command.exitCode()).as(command.err()).isZero();
+  /** The leader dies while it hands over to the node that is to remove it (safety rule 13.9). */
+  private void removeAsLeaderAndKill(NodeProcess node) {
+    makeLeader(node);
+    CompletableFuture<?> removal = startRemoval(node);
+    node.awaitLine("handing leadership over");
+    node.kill();
+    awaitRemoval(node, removal);
+  }
+
+  private NodeProcess makeLeader(NodeProcess node) {
+    if (cluster.awaitLeader() != node) {
+      new Operator(cluster).run("transfer", Integer.toString(node.id()));
+    }
+    return node;
+  }
+
+  private CompletableFuture<?> startRemoval(NodeProcess node) {
+    MemberCalls members = admin.cluster().membership();
+    return members.remove(node.id(), members.list().join().getConfigurationIndex());
+  }
+
+  /** The client retries by itself, so the caller sees no error. */
+  private void awaitRemoval(NodeProcess node, CompletableFuture<?> removal) {
+    removal.join();
     cluster.exclude(node);
     cluster.awaitVoters();
     load.awaitProgress(WRITES_BETWEEN);

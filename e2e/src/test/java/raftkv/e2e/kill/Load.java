@@ -73,8 +73,7 @@ final class Load implements AutoCloseable {
       Collection<KvClient> singleNodes = load.singleNodes.get(number - 1).values();
       var recording = new LoadClient.Recording(load.history, load.tally);
       var client =
-          new LoadClient(
-              number, keys, own, singleNodes, recording, () -> load.stopping, intensity);
+          new LoadClient(number, keys, own, singleNodes, recording, () -> load.stopping, intensity);
       Thread thread = new Thread(client, "load-" + number);
       thread.setUncaughtExceptionHandler((t, accident) -> load.failures.add(accident));
       load.threads.add(thread);
@@ -92,7 +91,8 @@ final class Load implements AutoCloseable {
   void follow(Cluster cluster) {
     for (Map<NodeProcess, KvClient> byNode : singleNodes) {
       for (NodeProcess node : cluster.nodes()) {
-        ClientConfig config = cluster.config(List.of(node.endpoint())).withTimeout(SINGLE_NODE_TIMEOUT);
+        ClientConfig config =
+            cluster.config(List.of(node.endpoint())).withTimeout(SINGLE_NODE_TIMEOUT);
         byNode.computeIfAbsent(node, added -> opened(KvClient.connect(config)));
       }
       byNode.keySet().retainAll(cluster.nodes());

@@ -283,6 +283,8 @@ final class LoadClient implements Runnable {
   private String nextValue() {
     written++;
     String value = "client" + number + "-" + written;
-    return written % 4 == 0 ? value.repeat(1 + intensity.largeValueBytes() / value.length()) : value;
+    return written % 4 == 0
+        ? value.repeat(1 + intensity.largeValueBytes() / value.length())
+        : value;
   }
 }

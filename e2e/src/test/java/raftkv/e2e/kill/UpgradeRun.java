@@ -31,8 +31,9 @@ import raftkv.state.model.RaiseLevel;
  * {@code released} names. Each node is stopped with SIGTERM and started with the current programs
  * on the same directory. After each replacement the leader is killed once, so that nodes of both
  * releases vote and get elected. The first node is also downgraded for a while. The level stays
- * until the last node is replaced; then it rises, and the earlier program is refused. Finally two nodes join. If the
- * earlier release has leases, watches and transactions, a {@link FeatureLoad} uses them throughout.
+ * until the last node is replaced; then it rises, and the earlier program is refused. Finally two
+ * nodes join. If the earlier release has leases, watches and transactions, a {@link FeatureLoad}
+ * uses them throughout.
  *
  * <p>The release first writes {@link StoredData}, which every node must hold at the end. With the
  * system property {@code full}, it does so until its store is full and takes a backup, which the
