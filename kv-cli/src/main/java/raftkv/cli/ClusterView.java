@@ -144,6 +144,17 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
                         && status.getTerm() == guide.getTerm());
   }
 
+  /** Whether each of these members has responded. False if the list is unknown. */
+  boolean includesAll(@Nullable MembersResponse members) {
+    return members != null
+        && members.getMembersList().stream().allMatch(member -> hasStatusOf(member.getNodeId()));
+  }
+
+  private boolean hasStatusOf(int nodeId) {
+    return statuses.stream()
+        .anyMatch(status -> status != null && status.getHeader().getNodeId() == nodeId);
+  }
+
   static boolean isReplica(StatusResponse status) {
     return status.getMemberRole() == MemberRole.MEMBER_ROLE_REPLICA;
   }

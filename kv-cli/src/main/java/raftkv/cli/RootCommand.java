@@ -238,6 +238,10 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     return new Progress(plain.err(), shown, total, System.nanoTime());
   }
 
+  boolean discovers() {
+    return discover;
+  }
+
   boolean isPinned() {
     return port != null;
   }

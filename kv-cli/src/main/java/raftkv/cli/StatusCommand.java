@@ -68,14 +68,18 @@ final class StatusCommand implements Callable<Integer> {
     RemainingTime time = new RemainingTime(whole);
     ClusterView view = ClusterView.ask(cluster, time.atMost(timeout));
     CatchUp catchUp = new CatchUp(shared.client());
-    while (obstacle(view, catchUp) != null && !time.isOver()) {
+    String obstacle = obstacle(cluster, view, catchUp);
+    while (obstacle != null && !time.isOver()) {
       if (awaited == Awaited.HEALTHY) {
         catchUp.refresh(time);
       }
       LockSupport.parkNanos(PAUSE_NANOS);
+      if (shared.discovers()) {
+        cluster = shared.cluster();
+      }
       view = ClusterView.ask(cluster, time.atMost(timeout));
+      obstacle = obstacle(cluster, view, catchUp);
     }
-    String obstacle = obstacle(view, catchUp);
     // With --port only that node is shown, not its view of the others.
     print(shared, view, shared.isPinned() ? null : view.members(cluster, time.atMost(timeout)));
     if (!view.anyAnswered()) {
@@ -93,7 +97,7 @@ final class StatusCommand implements Callable<Integer> {
   }
 
   /** Returns why the cluster is not in the awaited state, or null if it is. */
-  private @Nullable String obstacle(ClusterView all, CatchUp catchUp) {
+  private @Nullable String obstacle(ClusterCalls cluster, ClusterView all, CatchUp catchUp) {
     if (awaited == null) {
       return null;
     }
@@ -107,7 +111,12 @@ final class StatusCommand implements Callable<Integer> {
     if (awaited == Awaited.LEADER) {
       return null;
     }
-    return view.isHealthy() ? catchUp.lag(view) : "a node is down or not ready";
+    // Discovery leaves out the members that it cannot reach.
+    boolean isHealthy =
+        view.isHealthy()
+            && (!Objects.requireNonNull(root).discovers()
+                || view.includesAll(all.members(cluster, ATTEMPT_TIMEOUT)));
+    return isHealthy ? catchUp.lag(view) : "a node is down or not ready";
   }
 
   private static void print(

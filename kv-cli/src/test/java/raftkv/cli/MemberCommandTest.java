@@ -219,6 +219,25 @@ class MemberCommandTest {
   }
 
   @Test
+  void withDiscoveryTheClusterIsNotHealthyUntilEveryMemberResponds() {
+    cluster.publishEndpoints();
+    cluster.node(3).stop();
+    Map<String, String> discovering =
+        Map.of("KV_ENDPOINTS", cluster.node(1).endpoint(), "KV_DISCOVER", "true");
+    CompletableFuture<Call> waiting =
+        CompletableFuture.supplyAsync(
+            () -> fixture.call(discovering, "status", "--wait", "healthy", "--timeout", "50s"));
+
+    Call impatient = fixture.call(discovering, "status", "--wait", "healthy", "--timeout", "1s");
+    assertThat(impatient.code()).isEqualTo(3);
+    assertThat(waiting).isNotDone();
+
+    cluster.node(3).restart();
+    assertThat(waiting.join().code()).isZero();
+    assertThat(waiting.join().out()).hasLineCount(4).doesNotContain("*");
+  }
+
+  @Test
   void discoveryFindsALeaderThatIsNotAmongTheEndpoints() {
     cluster.publishEndpoints();
     fixture.call("put", "k", "v");
