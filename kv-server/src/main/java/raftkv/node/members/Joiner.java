@@ -16,9 +16,11 @@ import raftkv.ports.ExitCode;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
+import raftkv.raft.Membership;
+import raftkv.raft.Standing;
 
 /**
- * Asks to become a member while the log is empty, at every {@code --join} address independently
+ * Asks to become a member until the log lists this node, at every {@code --join} address independently
  * (safety rule 13.15). Also decides whether a founder may form a new cluster: only after every
  * address has had its chance to respond, and never once an existing cluster has shown itself (13.6,
  * 13.24). Owned by the loop.
@@ -52,6 +54,10 @@ final class Joiner {
 
   private boolean clusterExists;
   private boolean gaveUp;
+
+  /** Whether this process began blank with {@code --replace}, and its address is not recorded yet. */
+  private boolean replaces;
+
   private @Nullable Attempt best;
   private @Nullable Result logged;
   private long quietUntilNanos;
@@ -63,7 +69,8 @@ final class Joiner {
   }
 
   void start() {
-    if (isBlank() && !settings.addresses().isEmpty()) {
+    replaces = isBlank() && settings.replace();
+    if (isUnlisted() && !settings.addresses().isEmpty()) {
       context.raft.allowFormation(false);
       settings.addresses().forEach(address -> ask(address, FIRST_TIMEOUT_NANOS));
     }
@@ -95,10 +102,14 @@ final class Joiner {
   }
 
   private void ask(String address, long timeoutNanos) {
-    if (!isBlank() || gaveUp || context.isStopping()) {
+    Membership committed = context.raft.configuration().committed();
+    if (committed != null && settings.advertised().equalsIgnoreCase(committed.address(context.self()))) {
+      replaces = false;
+    }
+    if (!(isUnlisted() || replaces) || gaveUp || context.isStopping()) {
       return;
     }
-    if (context.hasLeaderContact()) {
+    if (context.hasLeaderContact() && !replaces) {
       retry(address);
       return;
     }
@@ -107,7 +118,7 @@ final class Joiner {
             context.self(),
             settings.advertised(),
             settings.replica(),
-            settings.replace(),
+            replaces,
             context.raft.view().incarnation(),
             context.config.snapshots().heapBytes());
     // Half of the time is left for connecting.
@@ -125,10 +136,13 @@ final class Joiner {
   }
 
   private void onReply(String address, Outcome<Bytes> reply) {
+    JoinResponse response = reply.isDone() ? MemberCodec.decodeJoinResponse(reply.get()) : null;
     if (!isBlank() || gaveUp) {
+      // The leader has accepted this address, if only as another name of the recorded one.
+      replaces &= response == null || !response.formed() || response.refusal() != null;
+      retry(address);
       return;
     }
-    JoinResponse response = reply.isDone() ? MemberCodec.decodeJoinResponse(reply.get()) : null;
     attempts.put(address, attemptOf(address, reply, response));
     if (response != null && response.formed()) {
       onClusterSeen(address);
@@ -195,6 +209,14 @@ final class Joiner {
         LOG.log(level, "cannot join: {}; retrying node={}", top.sentence(), context.self());
       }
     }
+  }
+
+  /**
+   * A leader sends its log to a new member before the CONFIG entry is committed. If that entry is
+   * overwritten, the node has a log that does not list it, and has to ask again.
+   */
+  private boolean isUnlisted() {
+    return isBlank() || context.raft.standing() == Standing.JOINING;
   }
 
   private boolean isBlank() {
