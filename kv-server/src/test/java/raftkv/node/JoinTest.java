@@ -3,15 +3,12 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import java.util.Set;
-import java.util.HashSet;
-import raftkv.raft.NodeId;
-import raftkv.raft.RaftMessage;
-import raftkv.raft.EntryKind;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,6 +28,9 @@ import raftkv.ports.PeerMessage;
 import raftkv.ports.Refusal.Fate;
 import raftkv.ports.Refusal.Reason;
 import raftkv.raft.Bytes;
+import raftkv.raft.EntryKind;
+import raftkv.raft.NodeId;
+import raftkv.raft.RaftMessage;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 
@@ -347,7 +347,9 @@ final class JoinTest extends MemberCluster {
     assertThat(member(5).address()).isEqualTo("kv6:9001");
   }
 
-  /** The leader gives the joiner its log, and dies before a member has received the CONFIG entry. */
+  /**
+   * The leader gives the joiner its log, and dies before a member has received the CONFIG entry.
+   */
   private KvNode feedUnderALostChange(KvNode joiner) {
     KvNode leader = leader();
     Set<NodeId> fed = new HashSet<>();

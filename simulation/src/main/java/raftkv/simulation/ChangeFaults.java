@@ -38,21 +38,21 @@ final class ChangeFaults {
     switch ((int) draw(0, 4)) {
       case 0 -> schedule.isolate(leader);
       case 1 -> {
-        cutAllButOne(leader);
+        cutAllButOne(change);
         endSoon(world.node(leader));
       }
-      case 2 -> cutAllButOne(leader);
+      case 2 -> cutAllButOne(change);
       case 3 -> endSoon(world.node(leader));
       default -> endSoon(subjectOf(change));
     }
   }
 
-  private void cutAllButOne(int leader) {
+  private void cutAllButOne(ProposedChange change) {
     if (schedule.happens(EventCounts.Kind.ONE_WAY_CUT)) {
-      int reached = anyNode().id().value();
+      int reached = (draw(0, 1) == 0 ? subjectOf(change) : anyNode()).id().value();
       for (int other = 1; other <= world.machines().size(); other++) {
         if (other != reached) {
-          schedule.cut(leader, other);
+          schedule.cut(change.leader().value(), other);
         }
       }
       schedule.healLater();

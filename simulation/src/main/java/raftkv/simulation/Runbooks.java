@@ -143,14 +143,19 @@ final class Runbooks {
     if (byOption) {
       checker.requested(change, MemberRequest.UNCONDITIONAL);
     }
+    BooleanSupplier request = client.insisting(change);
+    int firstStart = node.starts() + 1;
+    // A successor that restarts with part of the log no longer asks by itself.
+    BooleanSupplier recorded =
+        () ->
+            (byOption && node.starts() <= firstStart)
+                ? MemberRequestChecker.satisfies(current(), change)
+                : request.getAsBoolean();
     Procedure procedure =
         new Procedure("replace", node)
             .until(pause(1_500))
             .then(() -> world.switchOn(node, successor))
-            .until(
-                byOption
-                    ? () -> MemberRequestChecker.satisfies(current(), change)
-                    : client.insisting(change));
+            .until(recorded);
     return blank && oneIn(2) ? withReturnOf(old, successor, procedure) : procedure;
   }
 

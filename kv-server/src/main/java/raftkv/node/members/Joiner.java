@@ -20,10 +20,10 @@ import raftkv.raft.Membership;
 import raftkv.raft.Standing;
 
 /**
- * Asks to become a member until the log lists this node, at every {@code --join} address independently
- * (safety rule 13.15). Also decides whether a founder may form a new cluster: only after every
- * address has had its chance to respond, and never once an existing cluster has shown itself (13.6,
- * 13.24). Owned by the loop.
+ * Asks to become a member until the log lists this node, at every {@code --join} address
+ * independently (safety rule 13.15). Also decides whether a founder may form a new cluster: only
+ * after every address has had its chance to respond, and never once an existing cluster has shown
+ * itself (13.6, 13.24). Owned by the loop.
  */
 final class Joiner {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
@@ -55,7 +55,9 @@ final class Joiner {
   private boolean clusterExists;
   private boolean gaveUp;
 
-  /** Whether this process began blank with {@code --replace}, and its address is not recorded yet. */
+  /**
+   * Whether this process began blank with {@code --replace}, and its address is not recorded yet.
+   */
   private boolean replaces;
 
   private @Nullable Attempt best;
@@ -103,7 +105,8 @@ final class Joiner {
 
   private void ask(String address, long timeoutNanos) {
     Membership committed = context.raft.configuration().committed();
-    if (committed != null && settings.advertised().equalsIgnoreCase(committed.address(context.self()))) {
+    if (committed != null
+        && settings.advertised().equalsIgnoreCase(committed.address(context.self()))) {
       replaces = false;
     }
     if (!(isUnlisted() || replaces) || gaveUp || context.isStopping()) {

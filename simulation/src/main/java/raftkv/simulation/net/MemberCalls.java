@@ -51,7 +51,7 @@ final class MemberCalls {
             respond(
                 target,
                 () -> {
-                  caller.directory().heard(target.self(), address);
+                  caller.directory().probed(target.self(), address);
                   call.end(found);
                 });
           });

@@ -24,7 +24,14 @@ final class PeerDirectory {
   }
 
   void latest(Membership membership) {
+    Membership before = latest == null ? membership : latest;
     latest = membership;
+    for (NodeId node : before.allMembers()) {
+      String recorded = before.address(node);
+      if (recorded != null && !membership.isMember(node)) {
+        heard.put(node, recorded); // a departing member has yet to be notified
+      }
+    }
   }
 
   void committed(Membership membership) {
@@ -33,6 +40,13 @@ final class PeerDirectory {
 
   void heard(NodeId node, String address) {
     heard.put(node, address);
+  }
+
+  /** A probe's result is kept only for a node without any known address. */
+  void probed(NodeId node, String address) {
+    if (!isFounder(node) && (latest == null || latest.address(node) == null)) {
+      heard.putIfAbsent(node, address);
+    }
   }
 
   boolean isFounder(NodeId node) {
