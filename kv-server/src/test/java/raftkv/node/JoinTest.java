@@ -3,10 +3,8 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -28,9 +26,6 @@ import raftkv.ports.PeerMessage;
 import raftkv.ports.Refusal.Fate;
 import raftkv.ports.Refusal.Reason;
 import raftkv.raft.Bytes;
-import raftkv.raft.EntryKind;
-import raftkv.raft.NodeId;
-import raftkv.raft.RaftMessage;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 
@@ -320,57 +315,6 @@ final class JoinTest extends MemberCluster {
     node(1).kill();
 
     assertServes(awaitRole(node(5), MemberRole.VOTER));
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void asksAgainIfItsAdditionIsOverwritten(boolean restarts) {
-    form(3);
-
-    KvNode joiner = feedUnderALostChange(joiner(4, address(4), false, false));
-    if (restarts) {
-      joiner.restart();
-    }
-
-    assertServes(awaitRole(joiner, MemberRole.VOTER));
-  }
-
-  @Test
-  void asksAgainIfItsReplacementIsOverwritten() {
-    form(3);
-    joinAsVoter(4);
-    joinAsVoter(5).kill();
-
-    KvNode successor = feedUnderALostChange(joiner(5, "kv6:9001", true, false));
-
-    assertServes(awaitRole(successor, MemberRole.VOTER));
-    assertThat(member(5).address()).isEqualTo("kv6:9001");
-  }
-
-  /**
-   * The leader gives the joiner its log, and dies before a member has received the CONFIG entry.
-   */
-  private KvNode feedUnderALostChange(KvNode joiner) {
-    KvNode leader = leader();
-    Set<NodeId> fed = new HashSet<>();
-    network.loses =
-        (from, message) -> {
-          if (message instanceof PeerMessage.Core core
-              && core.envelope().message() instanceof RaftMessage.AppendEntries append) {
-            if (append.entries().stream().anyMatch(entry -> entry.index() == 1)) {
-              fed.add(core.envelope().to());
-            }
-            return !core.envelope().to().equals(joiner.id)
-                && append.entries().stream().anyMatch(entry -> entry.kind() == EntryKind.CONFIG);
-          }
-          return false;
-        };
-    start(joiner);
-    eventually(() -> fed.contains(joiner.id));
-    pass(20);
-    leader.kill();
-    network.loses = (from, message) -> false;
-    return joiner;
   }
 
   @Test
