@@ -288,6 +288,45 @@ final class ValueStorageTest {
         .isEqualTo(node.machine.hash());
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"create values-", "write values-", "force values-"})
+  void aFullDiskDuringATransferKeepsTheOldStateAndNoNewFile(String call) throws IOException {
+    ValueNode leader = ValueNode.formed(new MemoryDisk(), 3);
+    fill(leader, 30);
+    leader.checkpoint();
+    fill(node, 10);
+    node.checkpoint();
+    List<String> before = disk.list();
+    disk.guard(MemoryDisk.Guard.fail(call, "No space left on device"));
+
+    assertThat(node.install(leader.node.snapshots.newest(), leader.stream()))
+        .isInstanceOf(SnapshotStore.Received.Refused.class);
+
+    disk.guard(any -> {});
+    assertThat(disk.list()).containsExactlyInAnyOrderElementsOf(before);
+    assertThat(node.readAll()).isEqualTo(node.machine.hash());
+    node.install(leader.node.snapshots.newest(), leader.stream());
+    assertThat(new ValueNode(disk.crash(PowerCutOutcome.none())).readAll())
+        .isEqualTo(leader.machine.hash());
+  }
+
+  @Test
+  void aSegmentThatAFullDiskCannotRenameIsAdoptedLater() throws IOException {
+    fill(node, 30);
+    disk.guard(MemoryDisk.Guard.fail("rename segment-", "No space left on device"));
+    node.checkpoint();
+
+    assertThat(disk.list()).noneMatch(name -> name.startsWith("values-"));
+    assertThat(node.readAll()).isEqualTo(node.machine.hash());
+
+    disk.guard(any -> {});
+    node.node.idle();
+
+    assertThat(disk.list()).anyMatch(name -> name.startsWith("values-"));
+    assertThat(new ValueNode(disk.crash(PowerCutOutcome.none())).readAll())
+        .isEqualTo(node.machine.hash());
+  }
+
   @Test
   void theLogLeavesSpaceForACheckpoint() {
     disk.freeSpace(1 << 20);
