@@ -11,6 +11,7 @@ import raftkv.ports.StateHash;
 import raftkv.raft.Bytes;
 import raftkv.raft.DurableState;
 import raftkv.raft.Envelope;
+import raftkv.raft.Incarnation;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
@@ -144,6 +145,13 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   /** Whether the node counts, or runs as a replica, which never does. */
   public boolean isSettled(NodeId node) {
     return counts(node) || (running[node.value()] && configuration().replicas().contains(node));
+  }
+
+  /** Whether the node's data may stop counting, because an ADMIT for its successor is pending. */
+  public boolean mayBeSuperseded(NodeId node) {
+    CommittedLog.Item last = committed.at(committed.lastIndex());
+    Incarnation own = logs.of(node).durable.hardState().incarnation();
+    return last != null && configurations.maySupersede(node, own, last.entry().position());
   }
 
   /** Calls the listener whenever a leader writes a CONFIG or ADMIT entry, during its turn. */

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.raft.DurableState;
 import raftkv.raft.EntryKind;
 import raftkv.raft.Envelope;
+import raftkv.raft.Incarnation;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.Membership;
@@ -136,6 +137,15 @@ final class ConfigurationChecker {
     require(
         before.hasMajority(voter -> logs.hasHeld(voter, needed)),
         proposal + needed + " is not committed");
+  }
+
+  /** Whether an entry that can still be committed names another incarnation of the node. */
+  boolean maySupersede(NodeId node, Incarnation incarnation, LogPosition lastCommitted) {
+    return proposals.stream()
+        .map(ProposedChange::after)
+        .filter(after -> after.index() > lastCommitted.index())
+        .filter(after -> after.position().term() >= lastCommitted.term() && after.listedAt() > 0)
+        .anyMatch(after -> after.isVoter(node) && !after.names(node, incarnation));
   }
 
   // Commits.
