@@ -16,6 +16,8 @@ final class ValueUpkeep {
   /** One checkpoint moves the values, and the next releases the files of its predecessor. */
   private static final int ATTEMPTS = 3;
 
+  private static final int CHECKS_BEFORE_LAST_ATTEMPT = 30;
+
   private final NodeContext context;
   private final NodePorts ports;
   private final Snapshotter snapshotter;
@@ -23,6 +25,7 @@ final class ValueUpkeep {
   private long checkNanos = Long.MIN_VALUE;
   private long lastGarbage;
   private int attemptsLeft = ATTEMPTS;
+  private long checksWithoutAttempt;
 
   ValueUpkeep(NodeContext context, NodePorts ports, Snapshotter snapshotter) {
     this.context = context;
@@ -64,6 +67,7 @@ final class ValueUpkeep {
     if (gained || Math.abs(garbage - lastGarbage) > Math.abs(lastGarbage) / 64) {
       lastGarbage = garbage;
       attemptsLeft = ATTEMPTS;
+      checksWithoutAttempt = 0;
     }
     boolean recovered = ports.machine().appliedIndex() >= context.replayTarget();
     if (!recovered || !ports.values().hasExcess(live, context.isDiskFull())) {
@@ -71,6 +75,9 @@ final class ValueUpkeep {
     }
     if (attemptsLeft > 0) {
       attemptsLeft--;
+      snapshotter.wantRewrite();
+    } else if (++checksWithoutAttempt == CHECKS_BEFORE_LAST_ATTEMPT) {
+      // The attempts may have replaced old garbage by as much from the log segments they released.
       snapshotter.wantRewrite();
     } else {
       // A reader or a transfer may have outlasted the attempts.
