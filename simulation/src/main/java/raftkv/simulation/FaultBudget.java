@@ -69,7 +69,11 @@ final class FaultBudget {
 
   private boolean hasRecovered(SimNode node) {
     boolean honest = !node.disk().hasWriteFault() && checker.isRight(node.id()) && !node.willFlip();
-    return honest && node.isServing() && checker.isSettled(node.id()) && !checker.mayBeSuperseded(node.id()) && !node.values().hasDamage();
+    return honest
+        && node.isServing()
+        && checker.isSettled(node.id())
+        && !checker.mayBeSuperseded(node.id())
+        && !node.values().hasDamage();
   }
 
   void doubt(SimNode node) {

@@ -136,6 +136,15 @@ class SeedsTest {
     assertThat(result.failure()).isNull();
   }
 
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(longs = {31, 89, 183})
+  void seedsWithMembershipChangesThatOnceFoundABugPass(long seed) {
+    RunResult result = new SimWorld(seed, Scenario.MEMBERS, RunLimits.NONE, null).run();
+
+    assertThat(result.failure()).isNull();
+  }
+
   private static List<RunResult> runAll(Scenario scenario, long seeds) throws Exception {
     ExecutorService pool = Executors.newFixedThreadPool(JOBS);
     try {

@@ -96,6 +96,10 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
     return configurations.committed().since(0);
   }
 
+  ConfigurationChecker configurations() {
+    return configurations;
+  }
+
   /** What the holders of leases rely on. */
   public LeaseChecker leases() {
     return leases;

@@ -159,6 +159,19 @@ final class ConfigurationChecker {
             .anyMatch(each -> each.after().index() > since && each.after().hasMajority(holds));
   }
 
+  /** The chain from that index on, and newer configurations that a majority holds durably. */
+  List<ObservedConfiguration> decidedSince(long index) {
+    List<ObservedConfiguration> decided = new ArrayList<>(committed.since(index));
+    for (ProposedChange proposal : proposals) {
+      ObservedConfiguration after = proposal.after();
+      if (after.index() > committed.latest().index()
+          && after.hasMajority(voter -> logs.hasHeld(voter, after.position()))) {
+        decided.add(after);
+      }
+    }
+    return decided;
+  }
+
   /** Extends the chain by an entry that was applied for the first time. */
   void applied(LogEntry entry) {
     if (ObservedConfiguration.isChangedBy(entry)) {

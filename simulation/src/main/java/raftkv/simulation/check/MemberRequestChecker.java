@@ -47,8 +47,9 @@ public final class MemberRequestChecker {
       if (refusal.fate() == Refusal.Fate.NOT_APPLIED) {
         tickets.remove(ticket);
       }
-    } else if (cluster.chain().stream()
-        .noneMatch(each -> each.index() >= ticket.sinceIndex && satisfies(each, ticket.change))) {
+    } else if (cluster.configurations().decidedSince(ticket.sinceIndex).stream()
+        .noneMatch(each -> satisfies(each, ticket.change))) {
+      // A change that another request made may be reported before any node has applied it.
       throw violations.violated(CHECKER, ticket + " succeeded, but was not committed");
     }
   }
