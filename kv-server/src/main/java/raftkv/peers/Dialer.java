@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.net.NettyLoop;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
 
@@ -53,6 +54,6 @@ final class Dialer {
 
   /** A new channel on the selected route. */
   ManagedChannel channel() {
-    return netty.channel(peer, address(), limits, secured);
+    return netty.channel(peer, address(), limits.channel(), secured);
   }
 }

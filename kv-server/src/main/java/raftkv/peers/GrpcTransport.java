@@ -8,6 +8,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.net.NettyLoop;
+import raftkv.net.RateLimitedLog;
 import raftkv.ports.EventLoop;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;

@@ -1,5 +1,7 @@
 package raftkv.peers;
 
+import raftkv.net.NettyLoop;
+import raftkv.net.RateLimitedLog;
 import raftkv.ports.EventLoop;
 
 /** What the links and calls of one node share. */

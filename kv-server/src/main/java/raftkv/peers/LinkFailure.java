@@ -7,6 +7,7 @@ import java.net.UnknownHostException;
 import java.util.Locale;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.Causes;
 
 /** Describes in a word or two why a link failed, for the operator. */
 final class LinkFailure {
@@ -44,18 +45,9 @@ final class LinkFailure {
       return message.contains("refused") ? "refused" : message.toLowerCase(Locale.ROOT);
     }
     if (cause instanceof SSLException) {
-      return "TLS: " + innermost(cause).getMessage();
+      return "TLS: " + Causes.innermost(cause).getMessage();
     }
     String message = cause.getMessage();
     return message != null && message.contains("reset") ? "closed" : null;
-  }
-
-  /** For TLS, this is the one that names the certificate at fault. */
-  static Throwable innermost(Throwable failure) {
-    Throwable innermost = failure;
-    while (innermost.getCause() != null) {
-      innermost = innermost.getCause();
-    }
-    return innermost;
   }
 }

@@ -159,7 +159,9 @@ final class MemberClient {
       return;
     }
     ManagedChannel channel =
-        context.netty().channel(null, address, context.settings().limits(), tlsModes.get(0));
+        context
+            .netty()
+            .channel(null, address, context.settings().limits().channel(), tlsModes.get(0));
     open.add(channel);
     start(
         channel,

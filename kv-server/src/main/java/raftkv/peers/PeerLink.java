@@ -10,6 +10,7 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.net.RateLimitedLog;
 import raftkv.ports.EventLoop;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Transport;

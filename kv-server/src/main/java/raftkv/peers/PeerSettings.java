@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import raftkv.address.NodeAddress;
+import raftkv.net.ChannelLimits;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
 
@@ -79,9 +80,9 @@ public record PeerSettings(
     /** The documented defaults. */
     public static final Limits DEFAULT =
         new Limits(
-            4 << 20,
+            ChannelLimits.DEFAULT.messageBytes(),
             8 << 20,
-            1_500 * MILLISECOND,
+            ChannelLimits.DEFAULT.connectNanos(),
             50 * MILLISECOND,
             250 * MILLISECOND,
             1_000 * MILLISECOND,
@@ -89,5 +90,9 @@ public record PeerSettings(
             256 << 10,
             256 << 20,
             60_000 * MILLISECOND);
+
+    ChannelLimits channel() {
+      return new ChannelLimits(inboundMessageBytes, connectNanos);
+    }
   }
 }

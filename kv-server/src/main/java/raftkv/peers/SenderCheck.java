@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.util.function.ToIntFunction;
+import raftkv.net.RateLimitedLog;
 import raftkv.ports.CallerIdentity;
 import raftkv.raft.NodeId;
 

@@ -4,7 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
-import raftkv.peers.NettyLoop;
+import raftkv.net.NettyLoop;
 import raftkv.ports.EventLoop;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;

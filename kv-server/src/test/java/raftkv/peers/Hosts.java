@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.net.NettyLoop;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;

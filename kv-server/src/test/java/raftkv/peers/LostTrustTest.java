@@ -23,6 +23,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.address.NodeAddress;
+import raftkv.net.NettyLoop;
 import raftkv.raft.NodeId;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TestCertificates;

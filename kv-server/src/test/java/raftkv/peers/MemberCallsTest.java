@@ -16,6 +16,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.net.NettyLoop;
 import raftkv.ports.Outcome;
 import raftkv.ports.Probe;
 import raftkv.ports.Refusal;

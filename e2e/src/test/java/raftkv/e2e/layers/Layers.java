@@ -59,6 +59,7 @@ final class Layers {
     return CompositeArchRule.of(adapter("storage", "state", "peers", "server"))
         .and(adapter("state", "storage", "peers", "server"))
         .and(adapter("peers", "storage", "state", "server"))
+        .and(adapter("net", "storage", "state", "peers", "server"))
         .and(adapter("server.runtime", "storage", "state", "peers"));
   }
 
@@ -82,6 +83,7 @@ final class Layers {
                                 "raftkv.proto..",
                                 "raftkv.address..",
                                 "raftkv.admin.http..",
+                                "raftkv.net..",
                                 "raftkv.peers..",
                                 "raftkv.api..",
                                 "raftkv.client..",
@@ -90,7 +92,7 @@ final class Layers {
                             .or(resideInAPackage("raftkv.client.session.."))))
             .should()
             .dependOnClassesThat(resideInAnyPackage(GENERATED_AND_GRPC))
-            .as("gRPC's types appear only in address, peers, api, client, cli, bench")
+            .as("gRPC's types appear only in address, net, peers, api, client, cli, bench")
             .allowEmptyShould(true);
     return CompositeArchRule.of(others).and(monitoring);
   }
@@ -132,8 +134,9 @@ final class Layers {
         .resideInAPackage("raftkv.simulation..")
         .should()
         .dependOnClassesThat(
-            resideInAnyPackage("raftkv.peers..", "raftkv.api..", "raftkv.server.runtime.."))
-        .as("simulation depends neither on peers nor on api nor on server.runtime")
+            resideInAnyPackage(
+                "raftkv.net..", "raftkv.peers..", "raftkv.api..", "raftkv.server.runtime.."))
+        .as("simulation depends neither on net nor on peers nor on api nor on server.runtime")
         .allowEmptyShould(true);
   }
 

@@ -35,6 +35,7 @@ final class LayersTest {
         "raftkv.storage.wal",
         "raftkv.state",
         "raftkv.state.model",
+        "raftkv.net",
         "raftkv.peers",
         "raftkv.tls",
         "raftkv.api",

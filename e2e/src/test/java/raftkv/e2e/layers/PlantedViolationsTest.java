@@ -101,6 +101,12 @@ final class PlantedViolationsTest {
             package raftkv.peers; class Bad { raftkv.node.Loop loop; }
             """),
         arguments(
+            LayerRule.ADAPTERS_KNOW_NEITHER_EACH_OTHER_NOR_NODE,
+            """
+            package raftkv.peers; public class Link {}
+            package raftkv.net; class Bad { raftkv.peers.Link link; }
+            """),
+        arguments(
             LayerRule.GRPC_STAYS_AT_THE_EDGES,
             "package raftkv.node; class Bad { io.grpc.Status status; }"),
         arguments(

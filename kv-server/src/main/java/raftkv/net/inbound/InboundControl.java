@@ -1,4 +1,4 @@
-package raftkv.peers.inbound;
+package raftkv.net.inbound;
 
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;

@@ -1,4 +1,4 @@
-package raftkv.peers.inbound;
+package raftkv.net.inbound;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;

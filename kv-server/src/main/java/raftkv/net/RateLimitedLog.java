@@ -1,4 +1,4 @@
-package raftkv.peers;
+package raftkv.net;
 
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
@@ -7,10 +7,10 @@ import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs warnings about peers, each subject at most once every ten seconds: a peer that is refused
- * dials again and again, and must not fill the disk with log lines.
+ * Logs warnings about connections, each subject at most once every ten seconds: a peer that is
+ * refused dials again and again, and must not fill the disk with log lines.
  */
-final class RateLimitedLog {
+public final class RateLimitedLog {
   static final long INTERVAL_NANOS = 10_000_000_000L;
 
   private static final Logger LOG = LogManager.getLogger(RateLimitedLog.class);
@@ -20,24 +20,24 @@ final class RateLimitedLog {
   /** Guarded by this: the loop and gRPC's thread both log warnings. */
   private final TreeMap<String, Long> lastNanos = new TreeMap<>();
 
-  RateLimitedLog(LongSupplier nowNanos) {
+  public RateLimitedLog(LongSupplier nowNanos) {
     this.nowNanos = nowNanos;
   }
 
   /** Logs the warning, unless one about the same subject was logged in the last ten seconds. */
-  void warn(String subject, String sentence) {
+  public void warn(String subject, String sentence) {
     if (isDue(subject)) {
       LOG.warn("{}: {}", subject, sentence);
     }
   }
 
-  void warnIfPresent(String subject, @Nullable String sentence) {
+  public void warnIfPresent(String subject, @Nullable String sentence) {
     if (sentence != null) {
       warn(subject, sentence);
     }
   }
 
-  synchronized boolean isDue(String subject) {
+  public synchronized boolean isDue(String subject) {
     long now = nowNanos.getAsLong();
     Long last = lastNanos.get(subject);
     if (last != null && now - last < INTERVAL_NANOS) {

@@ -1,4 +1,4 @@
-package raftkv.peers;
+package raftkv.net;
 
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -145,7 +145,7 @@ final class NodeTls implements AutoCloseable {
     } else if (cause instanceof SSLException || cause instanceof CertificateException) {
       warnings.warn(
           "refused a TLS connection",
-          refused.remoteAddress() + ": " + LinkFailure.innermost(cause).getMessage());
+          refused.remoteAddress() + ": " + Causes.innermost(cause).getMessage());
     }
   }
 

@@ -1,4 +1,4 @@
-package raftkv.peers;
+package raftkv.net;
 
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
@@ -61,7 +61,7 @@ final class TrustMonitor {
                 "the certificate of "
                     + holder
                     + " has expired, or its CA was removed: "
-                    + LinkFailure.innermost(untrusted).getMessage());
+                    + Causes.innermost(untrusted).getMessage());
             connections.forEach(each -> each.eventLoop().execute(() -> Connections.cutOff(each)));
           }
         });

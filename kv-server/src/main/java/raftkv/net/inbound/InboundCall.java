@@ -1,4 +1,4 @@
-package raftkv.peers.inbound;
+package raftkv.net.inbound;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;

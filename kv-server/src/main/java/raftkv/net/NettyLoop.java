@@ -1,4 +1,4 @@
-package raftkv.peers;
+package raftkv.net;
 
 import io.grpc.Attributes;
 import io.grpc.ManagedChannel;
@@ -28,8 +28,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
-import raftkv.peers.inbound.InboundControl;
-import raftkv.peers.inbound.InboundLimits;
+import raftkv.net.inbound.InboundControl;
+import raftkv.net.inbound.InboundLimits;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
 import raftkv.raft.NodeId;
@@ -91,7 +91,7 @@ public final class NettyLoop implements AutoCloseable {
   private final Connections connections;
   private final @Nullable NodeTls tls;
   private final InboundLimits inboundLimits =
-      InboundLimits.ofThisProcess(PeerSettings.Limits.DEFAULT.inboundMessageBytes());
+      InboundLimits.ofThisProcess(ChannelLimits.DEFAULT.messageBytes());
 
   /**
    * What connections are secured with.
@@ -224,17 +224,17 @@ public final class NettyLoop implements AutoCloseable {
   }
 
   /** Keeps a connection on which a member has identified itself. */
-  void markAsMember(Attributes transport) {
+  public void markAsMember(Attributes transport) {
     connections.markAsMember(transport);
   }
 
   /** A channel to a node's own port; a supplier for the same reason as {@link #server}. */
   public Supplier<ManagedChannel> channelTo(NodeId node, NodeAddress address) {
-    return () -> channel(node, address, PeerSettings.Limits.DEFAULT, tls != null);
+    return () -> channel(node, address, ChannelLimits.DEFAULT, tls != null);
   }
 
   /** Whether to dial with TLS, for each attempt in turn: both ways while TLS is optional. */
-  List<Boolean> tlsModes() {
+  public List<Boolean> tlsModes() {
     return tls != null && tls.isOptional() ? List.of(true, false) : List.of(tls != null);
   }
 
@@ -244,8 +244,8 @@ public final class NettyLoop implements AutoCloseable {
    *
    * @param node null for any node of the cluster
    */
-  ManagedChannel channel(
-      @Nullable NodeId node, NodeAddress address, PeerSettings.Limits limits, boolean secured) {
+  public ManagedChannel channel(
+      @Nullable NodeId node, NodeAddress address, ChannelLimits limits, boolean secured) {
     NettyChannelBuilder builder = NodeResolver.channelTo(address, NettyChannelBuilder::forTarget);
     return (tls == null || !secured ? builder.usePlaintext() : builder.sslContext(tls.to(node)))
         .eventLoopGroup(group)
@@ -255,7 +255,7 @@ public final class NettyLoop implements AutoCloseable {
         .directExecutor()
         .disableRetry()
         .disableServiceConfigLookUp()
-        .maxInboundMessageSize(limits.inboundMessageBytes())
+        .maxInboundMessageSize(limits.messageBytes())
         .maxInboundMetadataSize(METADATA_BYTES)
         .build();
   }

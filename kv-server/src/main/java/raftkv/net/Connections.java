@@ -1,4 +1,4 @@
-package raftkv.peers;
+package raftkv.net;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import raftkv.peers.inbound.InboundControl;
+import raftkv.net.inbound.InboundControl;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.StreamControl;

@@ -1,4 +1,4 @@
-package raftkv.peers;
+package raftkv.net;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;

@@ -4,6 +4,6 @@
  * network thread. Knows nothing about services or the contents of messages.
  */
 @NullMarked
-package raftkv.peers.inbound;
+package raftkv.net.inbound;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package raftkv.peers.inbound;
+package raftkv.net.inbound;
 
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import raftkv.ports.Transport;

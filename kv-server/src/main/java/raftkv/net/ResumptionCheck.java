@@ -1,4 +1,4 @@
-package raftkv.peers;
+package raftkv.net;
 
 import io.grpc.netty.shaded.io.netty.handler.ssl.ResumableX509ExtendedTrustManager;
 import java.security.cert.CertificateException;

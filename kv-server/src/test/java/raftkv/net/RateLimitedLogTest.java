@@ -1,4 +1,4 @@
-package raftkv.peers;
+package raftkv.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

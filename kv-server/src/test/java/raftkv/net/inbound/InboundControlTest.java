@@ -1,4 +1,4 @@
-package raftkv.peers.inbound;
+package raftkv.net.inbound;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

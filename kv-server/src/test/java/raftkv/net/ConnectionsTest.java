@@ -1,4 +1,4 @@
-package raftkv.peers;
+package raftkv.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import raftkv.peers.inbound.InboundControl;
-import raftkv.peers.inbound.InboundLimits;
+import raftkv.net.inbound.InboundControl;
+import raftkv.net.inbound.InboundLimits;
 
 /** Which connections count as clients, and which are kept above the limit. */
 class ConnectionsTest {
