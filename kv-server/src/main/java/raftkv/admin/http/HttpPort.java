@@ -8,8 +8,6 @@ import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObjectAggregator;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -21,11 +19,13 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.http.HttpLimits;
+import raftkv.net.http.HttpServer;
+import raftkv.net.http.Request;
 import raftkv.tls.IdentityCheck;
 import raftkv.tls.NodeCertificate;
 
@@ -38,7 +38,6 @@ public final class HttpPort implements AutoCloseable {
   static final int MAX_CONNECTIONS = 256;
 
   private static final int CONNECTION_SECONDS = 10;
-  private static final int MAX_BODY_BYTES = 8 << 10;
 
   private final EventLoopGroup thread =
       new MultiThreadIoEventLoopGroup(
@@ -48,8 +47,7 @@ public final class HttpPort implements AutoCloseable {
   private final Set<Channel> connections = new LinkedHashSet<>();
 
   private final RequestCheck check;
-  private final Executor executor;
-  private final MonitoringPages pages;
+  private final HttpServer http;
   private volatile @Nullable Tls tls;
   private int number;
 
@@ -80,8 +78,9 @@ public final class HttpPort implements AutoCloseable {
   private HttpPort(
       RequestCheck check, Executor executor, MonitoringPages pages, @Nullable Tls tls) {
     this.check = check;
-    this.executor = executor;
-    this.pages = pages;
+    this.http =
+        new HttpServer(
+            HttpLimits.MONITORING, new PageHandler(pages, executor, this::refuse), thread);
     this.tls = tls;
   }
 
@@ -150,23 +149,27 @@ public final class HttpPort implements AutoCloseable {
 
   private void disconnect(Channel connection) {
     connections.remove(connection);
-    var unused = connection.close();
+    // A graceful close would wait for an unfinished request.
+    connection.unsafe().close(connection.voidPromise());
   }
 
   private void serve(Channel connection) {
     Tls current = tls;
-    BooleanSupplier isTrusted = () -> true;
     if (current != null) {
-      SSLEngine engine = current.newEngine();
-      connection.pipeline().addLast(new SslHandler(engine));
-      isTrusted = () -> current.trusts(engine);
+      connection.pipeline().addLast(new SslHandler(current.newEngine()));
     }
-    connection
-        .pipeline()
-        .addLast(
-            new HttpServerCodec(),
-            new HttpObjectAggregator(MAX_BODY_BYTES),
-            new PageExchange(check, pages, executor, isTrusted));
+    http.serve(connection);
+  }
+
+  private @Nullable Answer refuse(Request request, Channel connection) {
+    Answer refusal = check.refuse(request);
+    if (refusal != null || MonitoringPages.isOpen(request.path())) {
+      return refusal;
+    }
+    Tls current = tls;
+    return current == null || current.trusts(connection.pipeline().get(SslHandler.class).engine())
+        ? null
+        : Answer.plain(403, "this page needs a certificate of the cluster");
   }
 
   /** The port's number. */

@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.http.Request;
 
 /**
  * Refuses what a web page in somebody's browser could send. Such a page reaches a port of its
@@ -29,8 +30,10 @@ final class RequestCheck {
   }
 
   /** Returns the refusal, or null if the request may be answered. */
-  @Nullable Answer refuse(String method, @Nullable String host, @Nullable String origin) {
-    if (!method.equals("GET") && !method.equals("HEAD")) {
+  @Nullable Answer refuse(Request request) {
+    String host = request.header("Host");
+    String origin = request.header("Origin");
+    if (!request.isRead()) {
       return Answer.plain(405, "this port only takes GET");
     }
     if (host == null || !isOurs(host.toLowerCase(Locale.ROOT))) {

@@ -1,0 +1,271 @@
+package raftkv.net.http;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.DecoderException;
+import io.grpc.netty.shaded.io.netty.handler.codec.TooLongFrameException;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpContent;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObject;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpUtil;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.time.Duration;
+import java.util.Objects;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
+import raftkv.raft.Check;
+
+/**
+ * One HTTP/1.1 connection. It serves one request at a time, and keeps reading meanwhile to notice
+ * when the client leaves.
+ *
+ * <pre>
+ *   idle --first byte--&gt; receiving --last byte--&gt; responding --written--&gt; idle, or closed
+ * </pre>
+ *
+ * <p>After a rejected or pipelined request, all input is discarded and the connection ends with the
+ * current response.
+ */
+final class HttpConnection extends ChannelDuplexHandler {
+
+  private static final Logger LOG = LogManager.getLogger("raftkv.http");
+
+  private final HttpLimits limits;
+  private final HttpHandler handler;
+  private final RequestBody.Budget budget;
+  private final Channel channel;
+  private @Nullable ResponseWriter writer;
+  private @Nullable Incoming incoming;
+  private @Nullable Exchange exchange;
+  private boolean receiving;
+  private boolean discarding;
+  private boolean keepAlive;
+
+  /** The start of the current state, or the last progress of the response. */
+  private long sinceNanos;
+
+  private record Incoming(HttpRequest head, URI target, RequestBody body) {}
+
+  HttpConnection(
+      Channel channel, HttpLimits limits, HttpHandler handler, RequestBody.Budget budget) {
+    this.channel = channel;
+    this.limits = limits;
+    this.handler = handler;
+    this.budget = budget;
+    this.keepAlive = limits.keepAlive();
+    restartTimer();
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    writer = new ResponseWriter(context, this::onWritten);
+  }
+
+  private ResponseWriter writer() {
+    return Check.present(writer, "the handler is in a pipeline");
+  }
+
+  boolean isDiscarding() {
+    return discarding;
+  }
+
+  /** Called when bytes arrive, even if they do not complete a line. */
+  void onBytes() {
+    if (!receiving && exchange == null) {
+      receiving = true;
+      restartTimer();
+    }
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    try {
+      if (exchange != null) {
+        discardInput();
+      } else if (!discarding) {
+        read((HttpObject) message);
+      }
+    } finally {
+      ReferenceCountUtil.release(message);
+    }
+  }
+
+  private void read(HttpObject part) {
+    if (part.decoderResult().cause() instanceof TooLongFrameException) {
+      reject(431, "the request line or the headers exceed " + limits.headerBytes() + " bytes");
+    } else if (part.decoderResult().isFailure()) {
+      reject(400, "malformed HTTP request");
+    } else if (part instanceof HttpRequest head) {
+      readHead(head);
+    } else {
+      readBody(Check.present(incoming, "a body follows its head"), (HttpContent) part);
+    }
+  }
+
+  private void readHead(HttpRequest head) {
+    URI target = targetOf(head);
+    long length = HttpUtil.getContentLength(head, -1L);
+    if (target == null || !RequestDecoder.hasClearFraming(head)) {
+      reject(400, "malformed HTTP request");
+    } else if (length > limits.bodyBytes()) {
+      rejectAsTooLarge();
+    } else {
+      int maxBytes = length < 0 ? limits.bodyBytes() : (int) length;
+      incoming = new Incoming(head, target, new RequestBody(budget, maxBytes));
+      keepAlive &=
+          head.protocolVersion().equals(HttpVersion.HTTP_1_1) && HttpUtil.isKeepAlive(head);
+      if (HttpUtil.is100ContinueExpected(head)) {
+        writer().add(Content.of("HTTP/1.1 100 Continue\r\n\r\n"));
+      }
+    }
+  }
+
+  private static @Nullable URI targetOf(HttpRequest head) {
+    try {
+      URI target = new URI(head.uri());
+      return target.isOpaque() ? null : target;
+    } catch (URISyntaxException malformed) {
+      return null;
+    }
+  }
+
+  private void readBody(Incoming request, HttpContent part) {
+    if (request.body().size() + part.content().readableBytes() > limits.bodyBytes()) {
+      rejectAsTooLarge();
+    } else if (!request.body().tryAppend(part.content())) {
+      reject(429, "too many large requests are being received; try again");
+    } else if (part instanceof LastHttpContent) {
+      HttpRequest head = request.head();
+      String query = Objects.requireNonNullElse(request.target().getRawQuery(), "");
+      handler.handle(
+          new Request(head.method().name(), request.target().getPath(), query, head.headers()),
+          beginResponse(head, request.body()));
+    }
+  }
+
+  private Exchange beginResponse(@Nullable HttpRequest head, @Nullable RequestBody body) {
+    Exchange begun = new Exchange(channel, writer(), () -> keepAlive, head, body);
+    exchange = begun;
+    incoming = null;
+    receiving = false;
+    restartTimer();
+    return begun;
+  }
+
+  private void rejectAsTooLarge() {
+    reject(413, "the request body exceeds " + limits.bodyBytes() + " bytes");
+  }
+
+  private void reject(int status, String reason) {
+    discardInput();
+    handler.reject(status, reason, beginResponse(null, null));
+  }
+
+  private void discardInput() {
+    discarding = true;
+    keepAlive = false;
+    if (incoming != null) {
+      incoming.body().release();
+      incoming = null;
+    }
+  }
+
+  private void onWritten() {
+    Exchange current = exchange;
+    if (current == null) {
+      return;
+    }
+    restartTimer();
+    if (!current.isComplete()) {
+      current.notifyWritten();
+      return;
+    }
+    exchange = null;
+    current.end(true);
+    if (discarding) {
+      linger();
+    } else if (!keepAlive) {
+      var unused = channel.close();
+    }
+  }
+
+  /** Ends only the output. Closing with input in flight resets, which can destroy the response. */
+  private void linger() {
+    SslHandler tls = channel.pipeline().get(SslHandler.class);
+    if (tls != null) {
+      var unused = tls.closeOutbound();
+    } else {
+      var unused =
+          channel instanceof DuplexChannel duplex ? duplex.shutdownOutput() : channel.close();
+    }
+  }
+
+  /** Enforces the time limits. A call that has nothing to send may stay open indefinitely. */
+  void checkTimeouts() {
+    if (exchange != null && writer().isDrained()) {
+      restartTimer();
+      return;
+    }
+    Duration limit =
+        exchange == null && (receiving || discarding) ? limits.receive() : limits.idle();
+    if (nowNanos() - sinceNanos < limit.toNanos()) {
+      return;
+    }
+    if (receiving) {
+      reject(408, "the request did not arrive within " + limits.receive().toSeconds() + " s");
+    } else {
+      writer().abort();
+    }
+  }
+
+  private void restartTimer() {
+    sinceNanos = nowNanos();
+  }
+
+  private long nowNanos() {
+    return channel.eventLoop().ticker().nanoTime();
+  }
+
+  /** Closes gracefully, as gRPC's handler does: the current request still gets its response. */
+  @Override
+  public void close(ChannelHandlerContext context, ChannelPromise closed) {
+    keepAlive = false;
+    if (exchange == null && !receiving) {
+      var unused = context.close(closed);
+    } else {
+      var unused = channel.closeFuture().addListener(done -> closed.trySuccess());
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    discardInput();
+    writer().abort();
+    Exchange current = exchange;
+    exchange = null;
+    if (current != null) {
+      current.end(false);
+    }
+  }
+
+  /** A broken connection, a failed handshake, or a handler that has thrown. */
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    if (cause instanceof IOException || cause instanceof DecoderException) {
+      LOG.debug("closing the connection from {}", channel.remoteAddress(), cause);
+    } else {
+      LOG.error("closing the connection from {}", channel.remoteAddress(), cause);
+    }
+    writer().abort();
+  }
+}

@@ -1,0 +1,48 @@
+package raftkv.net.http;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+
+/** The HTTP connections of one port. */
+public final class HttpServer {
+
+  private static final int CHECK_SECONDS = 1;
+
+  private final HttpLimits limits;
+  private final HttpHandler handler;
+  private final RequestBody.Budget budget;
+  private final Map<Channel, HttpConnection> connections = new HashMap<>();
+
+  /** Creates the server for connections that run on this thread. */
+  public HttpServer(HttpLimits limits, HttpHandler handler, ScheduledExecutorService thread) {
+    this.limits = limits;
+    this.handler = handler;
+    this.budget = new RequestBody.Budget(limits.bufferedBytes());
+    var unused =
+        thread.scheduleWithFixedDelay(
+            this::checkTimeouts, CHECK_SECONDS, CHECK_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Serves HTTP on a connection, after the handlers that it already has. */
+  public void serve(Channel channel) {
+    HttpConnection connection = new HttpConnection(channel, limits, handler, budget);
+    channel.pipeline().addLast(new RequestDecoder(limits, connection), connection);
+    connections.put(channel, connection);
+    var unused = channel.closeFuture().addListener(closed -> connections.remove(channel));
+  }
+
+  /** Closes idle connections now, and the others after their current response. */
+  public void drain() {
+    for (Channel channel : List.copyOf(connections.keySet())) {
+      var unused = channel.close();
+    }
+  }
+
+  private void checkTimeouts() {
+    List.copyOf(connections.values()).forEach(HttpConnection::checkTimeouts);
+  }
+}

@@ -1,0 +1,297 @@
+package raftkv.net.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The framing rules and limits of the client port, on in-memory connections in virtual time. */
+class HttpServerTest {
+
+  private static final HttpLimits LIMITS = HttpLimits.CLIENTS;
+  private static final String GET = "GET / HTTP/1.1\r\n\r\n";
+  private static final String CHUNKED = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+  private static final Head OK = new Head(200, "text/plain");
+
+  private final List<Exchange> exchanges = new ArrayList<>();
+  private final List<Boolean> ends = new ArrayList<>();
+  private final List<EmbeddedChannel> channels = new ArrayList<>();
+  private final EmbeddedChannel timer = newChannel();
+  private final HttpServer server = new HttpServer(LIMITS, new Recorder(), timer.eventLoop());
+  private final EmbeddedChannel client = connect();
+
+  @AfterEach
+  void close() {
+    channels.forEach(channel -> channel.unsafe().close(channel.voidPromise()));
+    channels.forEach(EmbeddedChannel::finishAndReleaseAll);
+  }
+
+  @Test
+  void connectionCarriesOneRequestAfterAnother() {
+    for (int i = 0; i < 3; i++) {
+      send(client, GET);
+      exchanges.get(i).respond(OK, Content.of("ok"));
+      assertThat(read(client)).contains("Content-Length: 2\r\n").endsWith("\r\n\r\nok");
+    }
+    assertThat(ends).containsExactly(true, true, true);
+    assertThat(client.isOpen()).isTrue();
+  }
+
+  @Test
+  void pipelinedRequestIsNotExecuted() {
+    send(client, GET + GET);
+    exchanges.get(0).respond(OK, Content.of("ok"));
+
+    assertThat(read(client)).contains("Connection: close").endsWith("ok");
+    assertThat(exchanges).hasSize(1);
+    assertThat(client.isOpen()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "HTTP/1.1\r\nContent-Length: 5\r\nTransfer-Encoding: chunked",
+        "HTTP/1.1\r\nContent-Length: 5\r\nContent-Length: 6",
+        "HTTP/1.1\r\nContent-Length: -5",
+        "HTTP/1.1\r\nTransfer-Encoding: gzip",
+        "HTTP/1.1\r\nTransfer-Encoding: gzip, chunked",
+        "HTTP/1.1\r\nTransfer-Encoding: chunked\r\nTransfer-Encoding: chunked",
+        "HTTP/1.1\r\nTransfer-Encoding : chunked",
+        "HTTP/1.0\r\nTransfer-Encoding: chunked"
+      })
+  void ambiguousFramingClosesTheConnection(String head) {
+    assertThat(send(client, "POST / " + head + "\r\n\r\n0\r\n\r\n" + GET))
+        .startsWith("HTTP/1.1 400");
+    assertThat(exchanges).isEmpty();
+    assertThat(client.isOpen()).isFalse();
+  }
+
+  @Test
+  void headersAreBounded() {
+    String atLimit = "GET / HTTP/1.1\r\nA: " + "a".repeat(LIMITS.headerBytes() - 3);
+
+    assertThat(send(client, atLimit + "\r\n\r\n")).isEmpty();
+    assertThat(send(connect(), atLimit + "a\r\n\r\n")).startsWith("HTTP/1.1 431");
+    assertThat(exchanges).hasSize(1);
+  }
+
+  @Test
+  void bodyIsBoundedWhetherItsLengthIsDeclaredOrNot() {
+    int max = LIMITS.bodyBytes();
+    String chunk = Integer.toHexString(max) + "\r\n" + "a".repeat(max) + "\r\n";
+
+    send(client, post(max) + "a".repeat(max));
+    send(connect(), CHUNKED + chunk + "0\r\n\r\n");
+
+    assertThat(send(connect(), post(max + 1))).startsWith("HTTP/1.1 413");
+    assertThat(send(connect(), CHUNKED + chunk + "1\r\na")).startsWith("HTTP/1.1 413");
+    assertThat(exchanges).map(each -> each.takeBody().size()).containsExactly(max, max);
+  }
+
+  @Test
+  void bufferedBodiesShareABudgetThatSmallOnesBypass() {
+    int size = 2 << 20;
+    String large = post(size) + "a".repeat(size);
+    int small = HttpLimits.SMALL_BODY_BYTES;
+    send(client, post(size + 1) + "a".repeat(size));
+    for (long held = size; held < LIMITS.bufferedBytes(); held += size) {
+      assertThat(send(connect(), large)).isEmpty();
+    }
+
+    assertThat(send(connect(), post(small + 1) + "a".repeat(small + 1))).startsWith("HTTP/1.1 429");
+    assertThat(send(connect(), post(small) + "a".repeat(small))).isEmpty();
+
+    client.unsafe().close(client.voidPromise());
+    client.runPendingTasks();
+    assertThat(send(connect(), post(size / 2) + "a".repeat(size / 2))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"POST /", "POST / HTTP/1.1\r\nContent-Length: 99\r\n\r\n"})
+  void tricklingDoesNotExtendTheTimeForARequest(String start) {
+    pass(100);
+    send(client, start);
+    pass(9);
+    assertThat(send(client, "a")).isEmpty();
+
+    pass(1);
+
+    assertThat(read(client)).startsWith("HTTP/1.1 408");
+    assertThat(client.isOpen()).isFalse();
+  }
+
+  @Test
+  void idleConnectionIsClosedButAQuietStreamIsNot() {
+    EmbeddedChannel watcher = connect();
+    send(watcher, GET);
+    exchanges.get(0).beginStream(OK);
+    read(watcher);
+
+    pass(299);
+    assertThat(client.isOpen()).isTrue();
+    pass(1);
+    assertThat(client.isOpen()).isFalse();
+    pass(600);
+    assertThat(watcher.isOpen()).isTrue();
+  }
+
+  @Test
+  void clientThatDoesNotReadGetsOnePieceAndIsClosed() {
+    client
+        .pipeline()
+        .addFirst(
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void flush(ChannelHandlerContext context) {
+                // The socket is full.
+              }
+            });
+    Zeros content = new Zeros();
+    send(client, GET);
+    exchanges.get(0).respond(OK, content);
+
+    pass(299);
+    assertThat(content.written).isBetween(1, ResponseWriter.PIECE_BYTES);
+    assertThat(exchanges.get(0).isDrained()).isFalse();
+    assertThat(ends).isEmpty();
+    pass(1);
+    assertThat(ends).containsExactly(false);
+    assertThat(content.released).isTrue();
+  }
+
+  @Test
+  void largeContentIsOneChunk() {
+    send(client, GET);
+    exchanges.get(0).beginStream(OK);
+    exchanges.get(0).sendChunk(new Zeros());
+    exchanges.get(0).endStream();
+
+    assertThat(read(client))
+        .endsWith("\r\n\r\n100000\r\n" + "\0".repeat(1 << 20) + "\r\n0\r\n\r\n");
+  }
+
+  @Test
+  void streamInHttp10EndsWithTheConnection() {
+    send(client, "POST / HTTP/1.0\r\n\r\n");
+    exchanges.get(0).beginStream(OK);
+    exchanges.get(0).sendChunk(Content.of("line"));
+    exchanges.get(0).endStream();
+
+    assertThat(read(client)).doesNotContain("chunked").endsWith("\r\n\r\nline");
+    assertThat(client.isOpen()).isFalse();
+  }
+
+  @Test
+  void clientThatWaitsIsToldToContinue() {
+    assertThat(send(client, "POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n"))
+        .isEqualTo("HTTP/1.1 100 Continue\r\n\r\n");
+  }
+
+  @Test
+  void drainingLetsTheCurrentRequestFinish() {
+    EmbeddedChannel idle = connect();
+    send(client, GET);
+
+    server.drain();
+    exchanges.get(0).respond(OK, Content.of("ok"));
+
+    assertThat(idle.isOpen()).isFalse();
+    assertThat(read(client)).contains("Connection: close").endsWith("ok");
+    assertThat(client.isOpen()).isFalse();
+  }
+
+  private static String post(int length) {
+    return "POST / HTTP/1.1\r\nContent-Length: " + length + "\r\n\r\n";
+  }
+
+  private EmbeddedChannel newChannel() {
+    EmbeddedChannel channel = new EmbeddedChannel();
+    channel.freezeTime();
+    channels.add(channel);
+    return channel;
+  }
+
+  private EmbeddedChannel connect() {
+    EmbeddedChannel channel = newChannel();
+    server.serve(channel);
+    return channel;
+  }
+
+  private void pass(int seconds) {
+    for (int i = 0; i < seconds; i++) {
+      channels.forEach(channel -> channel.advanceTimeBy(1, TimeUnit.SECONDS));
+      channels.forEach(EmbeddedChannel::runPendingTasks);
+    }
+  }
+
+  /** Returns what the server has written by then. */
+  private static String send(EmbeddedChannel channel, String text) {
+    channel.writeInbound(Unpooled.copiedBuffer(text, StandardCharsets.ISO_8859_1));
+    return read(channel);
+  }
+
+  private static String read(EmbeddedChannel channel) {
+    channel.runPendingTasks();
+    StringBuilder text = new StringBuilder();
+    for (ByteBuf piece = channel.readOutbound(); piece != null; piece = channel.readOutbound()) {
+      text.append(piece.toString(StandardCharsets.ISO_8859_1));
+      piece.release();
+    }
+    return text.toString();
+  }
+
+  private static final class Zeros implements Content {
+    int written;
+    boolean released;
+
+    @Override
+    public long length() {
+      return 1 << 20;
+    }
+
+    @Override
+    public boolean writeTo(ByteBuf out, int limit) {
+      int count = (int) Math.min(length() - written, limit - out.readableBytes());
+      out.writeZero(count);
+      written += count;
+      return written == length();
+    }
+
+    @Override
+    public void release() {
+      released = true;
+    }
+  }
+
+  private final class Recorder implements HttpHandler, Exchange.Listener {
+    @Override
+    public void handle(Request request, Exchange exchange) {
+      exchanges.add(exchange);
+      exchange.listen(this);
+    }
+
+    @Override
+    public void reject(int status, String reason, Exchange exchange) {
+      exchange.respond(new Head(status, "text/plain"), Content.of(reason));
+    }
+
+    @Override
+    public void onWritten() {}
+
+    @Override
+    public void onEnd(boolean complete) {
+      ends.add(complete);
+    }
+  }
+}
