@@ -40,11 +40,6 @@ record BackupSource(
   }
 
   @Override
-  public List<String> report() {
-    return List.of();
-  }
-
-  @Override
   public boolean isLost(KvEntry entry) {
     return false;
   }

@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.raft.NodeId;
 
 /**
  * What {@code restore} is to do.
  *
- * @param source a backup, or the data directory of a node
- * @param uncommitted whether the whole log of such a directory counts
- * @param skipDamaged whether to salvage what is intact in such a directory
+ * @param source a backup, an etcd snapshot, or the data directory of a node
+ * @param flags the options without a value
  * @param self the node whose directory is made
  * @param members all nodes of the new cluster
  * @param word tells the new cluster from others that are restored from the same source
@@ -26,8 +26,7 @@ import raftkv.raft.NodeId;
  */
 record RestoreRequest(
     Path source,
-    boolean uncommitted,
-    boolean skipDamaged,
+    Set<String> flags,
     NodeId self,
     SortedSet<NodeId> members,
     String word,
@@ -40,6 +39,9 @@ record RestoreRequest(
   static final String UNCOMMITTED = "--uncommitted";
 
   static final String SKIP_DAMAGED = "--skip-damaged";
+
+  static final List<String> ETCD_FLAGS =
+      List.of(EtcdSnapshot.NO_CHECKSUM, EtcdSnapshot.WITHOUT_USERS);
 
   /**
    * The default and minimum gap. The old cluster may have issued indexes after the backup, as
@@ -55,12 +57,17 @@ record RestoreRequest(
   static final String OPTIONS_HELP =
       """
 
-        FILE            a backup, or the data directory of a stopped node
+        FILE            a backup, the data directory of a stopped node, or the file that
+                        'etcdctl snapshot save' took from etcd
         --uncommitted   from a data directory, also apply the entries that it does not
                         know to be committed; they may include acknowledged writes
         --skip-damaged  from a data directory, drop the keys whose values are damaged,
                         and list them on stderr; the log is applied up to the first
                         entry whose effect cannot be determined
+        --without-users from etcd with authentication enabled, import the data anyway;
+                        every client can then read and write all keys
+        --no-checksum   from etcd, accept a file without a checksum, such as the
+                        member/snap/db of a stopped member
         --index-gap N   continue N indexes after the source; default and minimum
                         1000000000, the same on all members. When you restore a backup
                         again, raise it so that the new cluster starts above all
@@ -92,7 +99,9 @@ record RestoreRequest(
         check(equals >= 0 || i + 1 < arguments.size(), name + " needs a value");
         String value = equals >= 0 ? word.substring(equals + 1) : arguments.get(++i);
         check(options.put(name, value) == null, name + " is given twice");
-      } else if (word.equals(UNCOMMITTED) || word.equals(SKIP_DAMAGED)) {
+      } else if (word.equals(UNCOMMITTED)
+          || word.equals(SKIP_DAMAGED)
+          || ETCD_FLAGS.contains(word)) {
         flags.add(word);
       } else {
         check(!word.startsWith("--"), "unknown option " + word);
@@ -109,13 +118,16 @@ record RestoreRequest(
     check(members.contains(self), "--members does not contain --id " + self);
     return new RestoreRequest(
         path(source),
-        flags.contains(UNCOMMITTED),
-        flags.contains(SKIP_DAMAGED),
+        flags,
         self,
         members,
         String.valueOf(options.get("--cluster")),
         path(String.valueOf(options.get("--data-dir"))),
         gap(options.getOrDefault(INDEX_GAP, Long.toString(DEFAULT_GAP))));
+  }
+
+  boolean has(String flag) {
+    return flags.contains(flag);
   }
 
   private static SortedSet<NodeId> members(String list) throws Wrong {

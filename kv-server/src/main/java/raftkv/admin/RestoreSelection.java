@@ -45,12 +45,17 @@ final class RestoreSelection {
       notes.accept("lost key: " + Printer.printable(entry.keyText()));
       return false;
     }
+    keep(entry, source.machine().level());
+    return true;
+  }
+
+  /** Counts the space for an entry that is restored into a state of that level. */
+  void keep(KvEntry entry, int level) {
     diskBytes += ITEM_BYTES + entry.sizeBytes();
-    if (entry.handle() != null && source.machine().level() >= ValueHandle.FIRST_LEVEL) {
+    if (entry.handle() != null && level >= ValueHandle.FIRST_LEVEL) {
       valueBytes += entry.valueLength();
       diskBytes += StateReader.HANDLE_BYTES;
     }
-    return true;
   }
 
   void printSummary() {

@@ -7,16 +7,19 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.ports.ExitCode;
+import raftkv.ports.StateHash;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.ValueHandle;
 import raftkv.raft.LogPosition;
 import raftkv.state.KvStateMachine;
+import raftkv.state.image.KvCapture;
+import raftkv.state.image.NewBeginning;
 import raftkv.state.model.KvEntry;
 
 /** The state from which a cluster is restored. Its files are only read. */
 interface RestoreSource extends AutoCloseable {
   /**
-   * Reads a backup, or the data directory of a stopped node.
+   * Reads a backup, an etcd snapshot, or the data directory of a stopped node.
    *
    * @param notes takes lines that an operator should see
    * @throws StorageFailure with the exit code of a start from these files
@@ -27,25 +30,49 @@ interface RestoreSource extends AutoCloseable {
     if (!Files.exists(source)) {
       throw new StorageFailure(ExitCode.UNAVAILABLE, source + " does not exist");
     }
+    boolean fromEtcd = EtcdSource.recognizes(source, progress);
+    for (String flag : RestoreRequest.ETCD_FLAGS) {
+      if (request.has(flag) && !fromEtcd) {
+        throw new RestoreRequest.Wrong(flag + " needs a snapshot written by etcd");
+      }
+    }
     if (Files.isDirectory(source)) {
       return DirectorySource.read(
-          source, request.uncommitted(), request.skipDamaged(), progress, notes);
+          source,
+          request.has(RestoreRequest.UNCOMMITTED),
+          request.has(RestoreRequest.SKIP_DAMAGED),
+          progress,
+          notes);
     }
-    if (request.skipDamaged()) {
+    if (request.has(RestoreRequest.SKIP_DAMAGED)) {
       throw new RestoreRequest.Wrong(
           RestoreRequest.SKIP_DAMAGED + " needs a data directory, not a backup");
     }
-    return BackupSource.read(source, progress);
+    return fromEtcd
+        ? EtcdSource.read(request, progress, notes)
+        : BackupSource.read(source, progress);
   }
 
   /** The state. From level 3, its large values are available only through {@link #copyValues}. */
   KvStateMachine machine();
 
+  /** Identifies the source's contents. Called before the machine gets the new state. */
+  default StateHash hash() {
+    return machine().hash();
+  }
+
+  /** Collects what the new cluster keeps, and shows every entry to the selection. */
+  default NewBeginning beginning(RestoreSelection selection) {
+    return new NewBeginning((KvCapture) machine().captureState(), selection::select);
+  }
+
   /** The position of the last entry in the source. */
   LogPosition last();
 
   /** What the operator should know about the source once it is restored, line by line. */
-  List<String> report();
+  default List<String> report() {
+    return List.of();
+  }
 
   /** Whether the entry is to be skipped because its value is damaged. */
   boolean isLost(KvEntry entry);

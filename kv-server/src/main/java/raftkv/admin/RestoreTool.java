@@ -11,13 +11,12 @@ import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
-import raftkv.state.image.KvCapture;
 import raftkv.state.image.NewBeginning;
 import raftkv.storage.io.IoCause;
 
 /**
- * {@code restore FILE ...}: makes the data directory of one node of a new cluster, from a backup or
- * from the directory of a survivor (safety rule 5.10).
+ * {@code restore FILE ...}: makes the data directory of one node of a new cluster, from a backup,
+ * an etcd snapshot or the directory of a survivor (safety rule 5.10).
  */
 final class RestoreTool {
 
@@ -75,11 +74,10 @@ final class RestoreTool {
     KvStateMachine machine = source.machine();
     RestoreSelection selection = new RestoreSelection(source, this::note);
     progress.begin("checking values", 0);
-    NewBeginning beginning =
-        new NewBeginning((KvCapture) machine.captureState(), selection::select);
+    NewBeginning beginning = source.beginning(selection);
     selection.printSummary();
     Membership members =
-        RestoredIdentities.of(source.last(), selection.fingerprint(machine.hash()), request);
+        RestoredIdentities.of(source.last(), selection.fingerprint(source.hash()), request);
     machine.release();
     machine.restore(beginning.at(source.last().index() + request.indexGap(), members));
     try (RestoreTarget target = new RestoreTarget(request, members.clusterId(), disks)) {

@@ -73,6 +73,8 @@ public final class OptionParser {
       if (line.getUnmatchedArguments().isEmpty()) {
         return parsed;
       }
+    } catch (CommandLine.UnmatchedArgumentException unknown) {
+      throw new UsageError(EtcdFlags.explain(unknown.getUnmatched()).orElse(firstLine(unknown)));
     } catch (CommandLine.ParameterException wrong) {
       throw new UsageError(sources.placeInFile(wrong.getArgSpec()) + firstLine(wrong));
     }

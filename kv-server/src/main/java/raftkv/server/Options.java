@@ -46,7 +46,7 @@ import picocli.CommandLine.Option;
       "  kv-server wal-dump [--json] DIR          every record of its log",
       "  kv-server snapshot-dump [--json] FILE    everything in one of its snapshots",
       "",
-      "To make a new cluster from the file of kv-cli backup, on each member:",
+      "To make a new cluster from a kv-cli backup or an etcd snapshot, on each member:",
       "  kv-server restore FILE --id N --members 1,2,3 --cluster WORD --data-dir DIR",
       "",
       "Exit codes: 0 ended as asked, 2 wrong options, 10 port or directory not usable,",

@@ -5,10 +5,12 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Membership;
+import raftkv.state.lease.Lease;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.ModelLimits;
+import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.SettingsHash;
 import raftkv.state.sessions.Session;
 import raftkv.state.sessions.Sessions;
@@ -21,10 +23,18 @@ import raftkv.state.store.KvStore;
  * The first state of a restored cluster (safety rule 5.10). It has the keys, values and limits of
  * an earlier state. Its leases have ended, together with their keys; its history begins at its
  * index; and all its sessions count as evicted, so that no request from before is taken for a new
- * one.
+ * one. Only a state that is {@link #imported} keeps its leases.
  */
 public final class NewBeginning {
+  /** Fixed, so that members that import with different versions get the same state. */
+  public static final int IMPORT_LEVEL = 3;
+
+  /** The defaults. The size of the history applies only until a member has reported its heap. */
+  public static final ModelLimits IMPORT_LIMITS =
+      RaiseLevel.withDefaults(IMPORT_LEVEL, 32L << 20).limits();
+
   private final List<KvEntry> entries;
+  private final List<Lease> keptLeases;
   private final HashSum sum = new HashSum();
   private final KvLimits keyLimits;
   private final int level;
@@ -38,6 +48,7 @@ public final class NewBeginning {
    */
   public NewBeginning(KvCapture old, Predicate<KvEntry> filter) {
     ModelCapture model = old.model();
+    keptLeases = List.of();
     keyLimits = old.limits();
     level = model == null ? 1 : model.level();
     // The members of the new cluster have yet to report their heaps.
@@ -52,6 +63,25 @@ public final class NewBeginning {
               }
               return true;
             });
+  }
+
+  private NewBeginning(List<KvEntry> entries, List<Lease> leases) {
+    this.entries = entries;
+    keptLeases = leases;
+    keyLimits = KvLimits.DEFAULTS;
+    level = IMPORT_LEVEL;
+    modelLimits = IMPORT_LIMITS;
+    entries.forEach(sum::add);
+  }
+
+  /**
+   * Begins with the data of another system.
+   *
+   * @param entries in key order
+   * @param leases all that the entries name
+   */
+  public static NewBeginning imported(List<KvEntry> entries, List<Lease> leases) {
+    return new NewBeginning(entries, leases);
   }
 
   public static boolean keeps(KvEntry entry) {
@@ -71,7 +101,7 @@ public final class NewBeginning {
     KvImage.Model model = null;
     if (modelLimits != null) {
       sessions.limit(modelLimits);
-      model = model(level, modelLimits, index, sum);
+      model = model(modelLimits, index);
     }
     KvImage.Parts parts = new KvImage.Parts(KvStore.bulkLoad(entries), sessions, sum, model);
     return new KvImage(index, sum.value(), members, keyLimits, parts);
@@ -82,10 +112,12 @@ public final class NewBeginning {
     return new Sessions(sum, new CapturedTable<Session>(), evictedThrough);
   }
 
-  private static KvImage.Model model(int level, ModelLimits limits, long index, HashSum sum) {
+  private KvImage.Model model(ModelLimits limits, long index) {
     sum.add(limits.hash(level));
     LeaseTable leases = new LeaseTable(sum);
     leases.limit(limits);
+    keptLeases.forEach(leases::add);
+    entries.stream().filter(leases::owns).forEach(leases::attach);
     return new KvImage.Model(
         level, limits, leases, History.beginningAt(index, limits.maxHistoryBytes(), sum));
   }

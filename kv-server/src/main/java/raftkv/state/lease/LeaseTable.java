@@ -254,7 +254,12 @@ public final class LeaseTable implements Leases {
 
   /** The approximate heap that leases and their keys take. */
   public long heapBytes() {
-    return byId.size() * LEASE_HEAP_BYTES + keys * KEY_HEAP_BYTES;
+    return heapBytes(byId.size(), keys);
+  }
+
+  /** The same for a table with that many leases and attached keys. */
+  public static long heapBytes(long leases, long attachedKeys) {
+    return leases * LEASE_HEAP_BYTES + attachedKeys * KEY_HEAP_BYTES;
   }
 
   /** Captures all leases in O(1). */

@@ -8,7 +8,7 @@ import raftkv.state.model.KvEntry;
  * What an entry costs (ADR 62). The sizes are fixed numbers, equal on all nodes wherever a value
  * happens to be, because they decide how much history the replicated state keeps.
  */
-final class Footprint {
+public final class Footprint {
   /** 64 for the object, 40 for the headers of two arrays, 8 for its share of a leaf. */
   private static final long ENTRY_BYTES = 112;
 
@@ -17,7 +17,7 @@ final class Footprint {
   private Footprint() {}
 
   /** The heap from level 3 on, where a large value is on disk. */
-  static long indexBytes(KvEntry entry) {
+  public static long indexBytes(KvEntry entry) {
     int length = entry.valueLength();
     return ENTRY_BYTES
         + entry.keyArray().length

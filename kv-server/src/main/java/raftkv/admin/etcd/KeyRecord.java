@@ -1,0 +1,83 @@
+package raftkv.admin.etcd;
+
+import java.nio.ByteBuffer;
+import raftkv.state.model.KvEntry;
+
+/**
+ * One put or deletion in etcd's bucket {@code key}.
+ *
+ * <pre>
+ *   key:    8 revision   '_'   8 position within the revision   't' for a deletion  (big-endian)
+ *   value:  mvccpb.KeyValue
+ * </pre>
+ */
+final class KeyRecord {
+  static final String BUCKET = "key";
+
+  /** Leaves the new cluster's indexes far from overflow. */
+  private static final long MAX_REVISION = 1L << 60;
+
+  private static final int REVISION_BYTES = 17;
+  private static final int KEY = 1;
+  private static final int CREATE_REVISION = 2;
+  private static final int MOD_REVISION = 3;
+  private static final int VERSION = 4;
+  private static final int VALUE = 5;
+  private static final int LEASE = 6;
+
+  private final long offset;
+  private final long revision;
+  private final boolean deletion;
+  private final ProtoFields fields;
+
+  KeyRecord(byte[] id, Extent contents) {
+    offset = contents.offset();
+    revision = revisionIn(id, offset);
+    deletion = id.length > REVISION_BYTES;
+    fields = new ProtoFields(contents);
+    Damage.unless(fields.bytes(KEY).length() > 0, offset, "a record has no key");
+  }
+
+  /** Decodes a revision as etcd stores it, here and in its bucket {@code meta}. */
+  static long revisionIn(byte[] id, long offset) {
+    boolean marked = id.length == REVISION_BYTES + 1 && id[REVISION_BYTES] == 't';
+    boolean wellFormed = (id.length == REVISION_BYTES || marked) && id[Long.BYTES] == '_';
+    Damage.unless(wellFormed, offset, "a revision is malformed");
+    long revision = ByteBuffer.wrap(id).getLong();
+    Damage.unless(revision >= 0 && revision <= MAX_REVISION, offset, "a revision is out of range");
+    return revision;
+  }
+
+  long revision() {
+    return revision;
+  }
+
+  boolean isDeletion() {
+    return deletion;
+  }
+
+  byte[] key() {
+    return fields.bytes(KEY).toArray();
+  }
+
+  Extent value() {
+    return fields.bytes(VALUE);
+  }
+
+  long lease() {
+    return fields.number(LEASE);
+  }
+
+  /** Only a put has them. */
+  KvEntry.Versions versions() {
+    long created = fields.number(CREATE_REVISION);
+    long version = fields.number(VERSION);
+    boolean consistent =
+        fields.number(MOD_REVISION) == revision
+            && created >= 1
+            && created <= revision
+            && version >= 1;
+    Damage.unless(consistent, offset, "the revisions of a key contradict each other");
+    return new KvEntry.Versions(created, revision, version);
+  }
+}

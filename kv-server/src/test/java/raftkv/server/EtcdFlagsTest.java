@@ -1,0 +1,57 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+
+final class EtcdFlagsTest {
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --name infra1                         | --name is a flag of etcd: use --id,
+          --data-dir d --heartbeat-interval=100 | --heartbeat-interval is a flag of etcd: use --heartbeat-ms
+          -wal-dir=/wal                         | --wal-dir is a flag of etcd: the log
+          --bogus --experimental-anything       | --experimental-anything is a flag of etcd:
+          --id 1 --port 9001 --names            | unknown option: '--names'
+          --id 1 --port 9001 name               | unexpected argument
+          """)
+  void flagOfEtcdIsAnswered(String line, String answer) {
+    assertThatThrownBy(() -> OptionParser.parse(line.split(" "), Map.of(), "test"))
+        .isInstanceOf(UsageError.class)
+        .hasMessageStartingWith(answer);
+  }
+
+  @Test
+  void noRowMatchesOneOfOurOptions() {
+    assertThat(new CommandLine(new Options()).getCommandSpec().optionsMap().keySet())
+        .allMatch(option -> EtcdFlags.explain(List.of(option)).isEmpty());
+  }
+
+  @Test
+  void guideHasTheSameTable() throws IOException {
+    List<String> documented =
+        Files.readAllLines(Path.of("../docs/migrate.md")).stream()
+            .dropWhile(line -> !line.startsWith("| etcd's flag |"))
+            .takeWhile(line -> line.startsWith("|"))
+            .skip(2)
+            .map(line -> line.replace("`, `", " ").replace("`", ""))
+            .toList();
+
+    assertThat(documented)
+        .isEqualTo(
+            EtcdFlags.TABLE.stream()
+                .map(row -> "| " + row.flags() + " | " + row.advice() + " |")
+                .toList());
+  }
+}
