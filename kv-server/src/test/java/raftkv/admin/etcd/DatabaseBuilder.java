@@ -20,6 +20,7 @@ final class DatabaseBuilder {
   private final ByteArrayOutputStream pages = new ByteArrayOutputStream();
   private final List<Element> keys = new ArrayList<>();
   private final List<Element> leases = new ArrayList<>();
+  private final List<Element> meta = new ArrayList<>();
   private long revision = 1;
 
   private record Element(ByteString key, ByteString value) {}
@@ -56,10 +57,19 @@ final class DatabaseBuilder {
   }
 
   private DatabaseBuilder record(String mark, UnknownFieldSet.Builder message) {
-    ByteBuffer id = ByteBuffer.allocate(18).putLong(revision).put((byte) '_').putLong(0);
-    id.put(mark.getBytes(UTF_8));
-    keys.add(new Element(ByteString.copyFrom(id.flip()), message.build().toByteString()));
+    keys.add(new Element(id(revision, mark), message.build().toByteString()));
     return this;
+  }
+
+  /** Records a compaction under that name in the bucket {@code meta}. */
+  DatabaseBuilder compaction(String name, long atRevision) {
+    meta.add(new Element(ByteString.copyFromUtf8(name), id(atRevision, "")));
+    return this;
+  }
+
+  private static ByteString id(long revision, String mark) {
+    ByteBuffer id = ByteBuffer.allocate(18).putLong(revision).put((byte) '_').putLong(0);
+    return ByteString.copyFrom(id.put(mark.getBytes(UTF_8)).flip());
   }
 
   byte[] build() {
@@ -74,7 +84,7 @@ final class DatabaseBuilder {
                 bucket("auth", leaf(List.of())),
                 bucket("key", keyRoot.applyAsLong(tree(keys))),
                 bucket("lease", tree(leases)),
-                bucket("meta", leaf(List.of()))));
+                bucket("meta", leaf(meta))));
     ByteBuffer file = ByteBuffer.wrap(pages.toByteArray()).order(LITTLE_ENDIAN);
     file.putInt(16, 0xED0CDAED).putInt(20, 2).putInt(24, PAGE_BYTES);
     file.putLong(32, root).putLong(56, nextPage());

@@ -73,6 +73,24 @@ final class EtcdSnapshotTest {
   void revisionSurvivesTheCompactionOfItsRecords() throws IOException {
     assertThat(read(saved("auth")).revision()).isEqualTo(252);
     assertThat(read(saved("empty")).revision()).isEqualTo(1);
+
+    // etcd 3.5.30 keeps the deletions of the compacted revision, so its file cannot show this.
+    DatabaseBuilder database = new DatabaseBuilder().put("k", 1, 0);
+    assertThat(read(database.compaction("finishedCompactRev", 7).build()).revision()).isEqualTo(7);
+    assertThat(read(database.compaction("scheduledCompactRev", 9).build()).revision()).isEqualTo(9);
+  }
+
+  @Test
+  void noKeyIsLostBetweenPasses() throws IOException {
+    DatabaseBuilder builder = new DatabaseBuilder();
+    List.of("c", "a", "e", "d", "b", "c").forEach(key -> builder.put(key, 1, 0));
+    BoltFile database = new BoltFile(SnapshotFiles.bytes(builder.delete("d").build()));
+
+    for (int budget = 0; budget < 500; budget += 50) {
+      List<Long> revisions = new ArrayList<>();
+      LiveRecords.find(database, budget, () -> {}).forEach(live -> revisions.add(live.revision()));
+      assertThat(revisions).as("budget %d", budget).containsExactly(3L, 4L, 6L, 7L);
+    }
   }
 
   @Test

@@ -50,6 +50,10 @@ final class SnapshotFiles {
     return new EtcdSnapshot(new ArrayFile(file));
   }
 
+  static SnapshotBytes bytes(byte[] file) throws IOException {
+    return new SnapshotBytes(new ArrayFile(file));
+  }
+
   private static final class ArrayFile implements DiskFile {
     private final byte[] bytes;
 
