@@ -3,6 +3,7 @@ package raftkv.api;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
@@ -28,6 +29,7 @@ public final class ApiServer {
   private final HealthReporter health;
   private final Shared shared;
   private final List<Api> apis;
+  private final GuardedMethods methods;
 
   /**
    * What the services need from the node.
@@ -97,22 +99,33 @@ public final class ApiServer {
     this.apis = factories.stream().map(factory -> factory.create(node, shared)).toList();
     MessageGuard guard = new MessageGuard(errors, log);
     OutboundGuard outbound = new OutboundGuard(service.budget(), node.connections(), loop);
+    List<ServerInterceptor> guards =
+        List.of(
+            new AccessGuard(node.callers(), node.machine()::membership, errors, log),
+            new ConnectionGuard(node.connections(), errors),
+            // Added last, so it runs first: it must see a call while its stream is the newest.
+            outbound);
+    List<ServerServiceDefinition> clientServices =
+        apis.stream().flatMap(api -> api.services().stream()).map(guard::before).toList();
+    UnknownMethods unknown = new UnknownMethods(errors);
+    this.methods = new GuardedMethods(clientServices, guards, outbound, unknown);
     ServerBuilder<?> services =
         builder
             .get()
-            .intercept(new AccessGuard(node.callers(), node.machine()::membership, errors, log))
-            .intercept(new ConnectionGuard(node.connections(), errors))
-            // Added last, so it runs first: it must see a call while its stream is the newest.
-            .intercept(outbound)
             .addTransportFilter(outbound)
             .addStreamTracerFactory(TransportFault.FACTORY)
-            .fallbackHandlerRegistry(new UnknownMethods(errors))
+            .fallbackHandlerRegistry(unknown)
             .addService(guard.before(peers.get()))
             .addService(guard.before(health.service().bindService()))
             .addService(guard.before(ProtoReflectionServiceV1.newInstance().bindService()))
             .addService(guard.before(OldReflection.service().bindService()));
-    apis.forEach(api -> api.services().forEach(each -> services.addService(guard.before(each))));
-    this.server = services.build();
+    guards.forEach(services::intercept);
+    this.server = services.addServices(clientServices).build();
+  }
+
+  /** The methods of all APIs, for HTTP/1.1. */
+  public GuardedMethods methods() {
+    return methods;
   }
 
   /**

@@ -106,7 +106,6 @@ final class Connections extends ChannelInboundHandlerAdapter
     if (tls != null) {
       tls.secure(channel);
     }
-    channel.pipeline().addLast(inbound.newHandler());
     Ends ends = new Ends(channel.localAddress(), channel.remoteAddress());
     open.put(ends, connection);
     var unused = channel.closeFuture().addListener(closed -> forget(ends, connection));

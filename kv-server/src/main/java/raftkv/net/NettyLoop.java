@@ -28,6 +28,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
+import raftkv.net.http.HttpHandler;
+import raftkv.net.http.HttpLimits;
+import raftkv.net.http.HttpServer;
 import raftkv.net.inbound.InboundControl;
 import raftkv.net.inbound.InboundLimits;
 import raftkv.ports.CallerIdentity;
@@ -89,6 +92,8 @@ public final class NettyLoop implements AutoCloseable {
   private final MultiThreadIoEventLoopGroup group;
   private final EventExecutor thread;
   private final Connections connections;
+  private final InboundControl inbound;
+  private volatile @Nullable HttpServer http;
   private final @Nullable NodeTls tls;
   private final InboundLimits inboundLimits =
       InboundLimits.ofThisProcess(ChannelLimits.DEFAULT.messageBytes());
@@ -100,8 +105,13 @@ public final class NettyLoop implements AutoCloseable {
    * @param clientsNeedCertificate false if clients may connect without one; members never may
    * @param isOptional whether connections without TLS are accepted too, and made to members that do
    *     not use it yet
+   * @param prefersHttp1 what ALPN selects for a client that offers both HTTP/1.1 and HTTP/2
    */
-  public record Security(NodeCertificate own, boolean clientsNeedCertificate, boolean isOptional) {}
+  public record Security(
+      NodeCertificate own,
+      boolean clientsNeedCertificate,
+      boolean isOptional,
+      boolean prefersHttp1) {}
 
   /** Starts the thread for connections without TLS. */
   public NettyLoop(String threadName) {
@@ -119,7 +129,7 @@ public final class NettyLoop implements AutoCloseable {
     this.thread = group.next();
     RateLimitedLog warnings = new RateLimitedLog(thread.ticker()::nanoTime);
     this.tls = security == null ? null : new NodeTls(security, threadName + "-tls", warnings);
-    InboundControl inbound =
+    this.inbound =
         new InboundControl(inboundLimits, reason -> warnings.warn("dropped a call", reason));
     this.connections = new Connections(warnings, tls, inbound);
     int interval = InboundControl.CHECK_SECONDS;
@@ -149,6 +159,16 @@ public final class NettyLoop implements AutoCloseable {
     return () -> builder(address);
   }
 
+  /** Serves HTTP/1.1 on the server's port too. Call it before the server starts. */
+  public void serveHttp(HttpHandler handler) {
+    http = new HttpServer(HttpLimits.CLIENTS, handler, thread);
+  }
+
+  /** The limits on incoming calls. */
+  public InboundControl inbound() {
+    return inbound;
+  }
+
   private ServerBuilder<?> builder(InetSocketAddress address) {
     return NettyServerBuilder.forAddress(address)
         .bossEventLoopGroup(group)
@@ -171,7 +191,7 @@ public final class NettyLoop implements AutoCloseable {
   /** Creates the channel that accepts connections. */
   private ServerChannel listener() {
     ServerChannel listener = sockets.listener();
-    listener.pipeline().addLast(connections);
+    listener.pipeline().addLast(connections, new ProtocolDetector(inbound, http));
     return listener;
   }
 

@@ -4,6 +4,8 @@ import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.grpc.netty.shaded.io.netty.handler.ssl.ApplicationProtocolNames;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
 import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
@@ -41,6 +43,7 @@ final class NodeTls implements AutoCloseable {
 
   private final ClientAuth clientAuth;
   private final boolean isOptional;
+  private final ApplicationProtocolConfig protocols;
 
   /** Replaced as a whole by a thread that reads files. */
   private volatile Used used;
@@ -54,6 +57,7 @@ final class NodeTls implements AutoCloseable {
   NodeTls(NettyLoop.Security security, String threadName, RateLimitedLog warnings) {
     this.clientAuth = security.clientsNeedCertificate() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL;
     this.isOptional = security.isOptional();
+    this.protocols = protocols(security.prefersHttp1());
     this.handshakeThread = new DefaultEventExecutor(new DefaultThreadFactory(threadName, true));
     this.handshakes = new HandshakeQueue(handshakeThread);
     this.warnings = warnings;
@@ -73,7 +77,11 @@ final class NodeTls implements AutoCloseable {
   private Used used(NodeCertificate own) {
     return new Used(
         own,
-        context(SslContextBuilder.forServer(own.keys()).clientAuth(clientAuth), own.callers()),
+        context(
+            forGrpc(SslContextBuilder.forServer(own.keys()))
+                .applicationProtocolConfig(protocols)
+                .clientAuth(clientAuth),
+            own.callers()),
         new ConcurrentHashMap<>());
   }
 
@@ -86,9 +94,24 @@ final class NodeTls implements AutoCloseable {
     used = used(own);
   }
 
+  /** Both protocols, the preferred one first. A client that names neither is served too. */
+  private static ApplicationProtocolConfig protocols(boolean prefersHttp1) {
+    String http1 = ApplicationProtocolNames.HTTP_1_1;
+    String http2 = ApplicationProtocolNames.HTTP_2;
+    return new ApplicationProtocolConfig(
+        ApplicationProtocolConfig.Protocol.ALPN,
+        ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+        ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+        prefersHttp1 ? List.of(http1, http2) : List.of(http2, http1));
+  }
+
+  private static SslContextBuilder forGrpc(SslContextBuilder builder) {
+    return GrpcSslContexts.configure(builder, SslProvider.JDK);
+  }
+
   private static SslContext context(SslContextBuilder builder, IdentityCheck trust) {
     try {
-      return GrpcSslContexts.configure(builder, SslProvider.JDK)
+      return builder
           .protocols("TLSv1.3", "TLSv1.2")
           .trustManager(new ResumptionCheck(trust))
           .build();
@@ -105,7 +128,7 @@ final class NodeTls implements AutoCloseable {
             Optional.ofNullable(member),
             id ->
                 context(
-                    SslContextBuilder.forClient().keyManager(now.own().keys()),
+                    forGrpc(SslContextBuilder.forClient()).keyManager(now.own().keys()),
                     now.own().node(member)));
   }
 

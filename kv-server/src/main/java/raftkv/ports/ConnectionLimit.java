@@ -45,6 +45,6 @@ public interface ConnectionLimit {
    */
   @Nullable String admit(CallKind kind, @Nullable Runnable reject);
 
-  /** The stream of the call that is being started; null if the transport is not HTTP/2. */
+  /** The stream of the call that is being started; null if the transport has no sockets. */
   @Nullable StreamControl startingStream();
 }

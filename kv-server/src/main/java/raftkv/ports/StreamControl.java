@@ -1,6 +1,6 @@
 package raftkv.ports;
 
-/** What gRPC does not expose of the HTTP/2 stream of one call. Called on the loop. */
+/** What gRPC does not expose of the stream of one call. Called on the loop. */
 public interface StreamControl {
   /** Runs the action whenever the client reports that it has consumed data of the stream. */
   void onProgress(Runnable action);

@@ -4,13 +4,16 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Executor;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.admin.http.HttpPort;
 import raftkv.admin.http.Metrics;
 import raftkv.admin.http.MonitoringPages;
+import raftkv.admin.http.PageHandler;
 import raftkv.api.CallMetrics;
+import raftkv.net.http.HttpHandler;
 import raftkv.ports.Disk;
 import raftkv.ports.DurationHistogram;
 import raftkv.ports.ExitCode;
@@ -20,7 +23,8 @@ import raftkv.server.runtime.RequestThreads;
 import raftkv.tls.NodeCertificate;
 
 /**
- * The port for monitoring and what it measures. Without {@code --http-port} nothing is measured.
+ * The port for monitoring and what it measures. Without {@code --http-port}, calls and fsyncs are
+ * not measured.
  */
 final class Monitoring implements AutoCloseable {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
@@ -31,12 +35,19 @@ final class Monitoring implements AutoCloseable {
   final CallMetrics calls;
 
   final MonitoringPages pages;
+  final HttpHandler clientPortPages;
   final Disk disk;
   private final @Nullable HttpPort port;
 
-  private Monitoring(CallMetrics calls, MonitoringPages pages, Disk disk, @Nullable HttpPort port) {
+  private Monitoring(
+      CallMetrics calls,
+      MonitoringPages pages,
+      HttpHandler clientPortPages,
+      Disk disk,
+      @Nullable HttpPort port) {
     this.calls = calls;
     this.pages = pages;
+    this.clientPortPages = clientPortPages;
     this.disk = disk;
     this.port = port;
   }
@@ -54,19 +65,19 @@ final class Monitoring implements AutoCloseable {
     DurationHistogram forces = new DurationHistogram();
     MonitoringPages pages =
         new MonitoringPages(version, new Metrics(calls, forces, disk::freeSpaceBytes));
+    Executor renderers = RequestThreads.of("kv-" + config.self() + "-http", THREADS);
+    HttpHandler shared =
+        PageHandler.forClientPort(pages, names(config, config.listen()), renderers);
     ServerConfig.Http http = config.http();
     if (http == null) {
-      return new Monitoring(calls, pages, disk, null);
+      return new Monitoring(calls, pages, shared, disk, null);
     }
-    Set<String> names = new TreeSet<>(http.hosts());
-    names.add(http.listen());
-    names.add(config.advertise().host());
     try {
       HttpPort port =
           HttpPort.open(
               new InetSocketAddress(http.listen(), http.port()),
-              names,
-              RequestThreads.of("kv-" + config.self() + "-http", THREADS),
+              names(config, http.listen()),
+              renderers,
               pages,
               http.isSecured() ? own : null);
       LOG.info(
@@ -74,17 +85,19 @@ final class Monitoring implements AutoCloseable {
           http.isSecured() ? "https" : "http",
           http.listen(),
           port.number());
-      return new Monitoring(calls, pages, new MeasuredDisk(disk, forces), port);
+      return new Monitoring(calls, pages, shared, new MeasuredDisk(disk, forces), port);
     } catch (IOException | IllegalArgumentException e) {
+      String address = http.port() + " on " + http.listen();
       throw new StartFailure(
-          ExitCode.UNAVAILABLE,
-          "--http-port "
-              + http.port()
-              + " on "
-              + http.listen()
-              + " cannot be used: "
-              + e.getMessage());
+          ExitCode.UNAVAILABLE, "--http-port " + address + " cannot be used: " + e.getMessage());
     }
+  }
+
+  private static Set<String> names(ServerConfig config, String listen) {
+    Set<String> names = new TreeSet<>(config.httpHosts());
+    names.add(listen);
+    names.add(config.advertise().host());
+    return names;
   }
 
   /** Uses another certificate for new connections. */

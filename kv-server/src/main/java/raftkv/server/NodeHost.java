@@ -8,6 +8,7 @@ import org.apache.logging.log4j.Logger;
 import raftkv.address.NodeAddress;
 import raftkv.api.ApiServer;
 import raftkv.api.etcd.EtcdServices;
+import raftkv.api.json.Gateway;
 import raftkv.api.kv.KvServices;
 import raftkv.net.NettyLoop;
 import raftkv.node.contract.Requests;
@@ -105,27 +106,38 @@ final class NodeHost implements AutoCloseable {
         LOG::warn);
   }
 
-  /** Creates the gRPC server that passes its calls to these requests. */
+  /** Creates the server that passes gRPC and JSON calls to these requests. */
   ApiServer api(Requests requests) {
     String version = startup.dependencies().version();
     Monitoring monitoring = startup.monitoring();
     var builder = netty.server(NodeSettings.listenAddress(config));
-    return new ApiServer(
-        monitoring.isOpen() ? monitoring.calls.counting(builder) : builder,
-        transport.service(),
-        new ApiServer.Node(
-            requests,
-            machine,
-            loop,
-            netty.connections(),
-            netty.callers(),
-            NodeSettings.endpoints(config),
-            TimeUnit.MILLISECONDS.toNanos(config.times().electionTimeoutMaxMs()),
-            version,
-            new DiagnosticTexts(config, version, monitoring.pages::metricsText),
-            netty::certificateEndMillis),
-        service(requests),
-        List.of(KvServices::of, EtcdServices::of));
+    ApiServer api =
+        new ApiServer(
+            monitoring.isOpen() ? monitoring.calls.counting(builder) : builder,
+            transport.service(),
+            new ApiServer.Node(
+                requests,
+                machine,
+                loop,
+                netty.connections(),
+                netty.callers(),
+                NodeSettings.endpoints(config),
+                TimeUnit.MILLISECONDS.toNanos(config.times().electionTimeoutMaxMs()),
+                version,
+                new DiagnosticTexts(config, version, monitoring.pages::metricsText),
+                netty::certificateEndMillis),
+            service(requests),
+            List.of(KvServices::of, EtcdServices::of));
+    netty.serveHttp(
+        new Gateway(
+            new Gateway.Node(
+                api.methods(),
+                requests,
+                netty.inbound(),
+                readWorker,
+                monitoring.isOpen() ? monitoring.calls : null,
+                monitoring.clientPortPages)));
+    return api;
   }
 
   /** Responses get half of the direct memory. Requests, peers and the log share the rest. */

@@ -119,7 +119,10 @@ final class NodeSettings {
     }
     try {
       return new NettyLoop.Security(
-          tls.files().read(config.self()), tls.clientsNeedCertificate(), tls.isOptional());
+          tls.files().read(config.self()),
+          tls.clientsNeedCertificate(),
+          tls.isOptional(),
+          tls.prefersHttp1());
     } catch (TlsFault fault) {
       throw new StartFailure(ExitCode.USAGE, fault.sentence());
     }

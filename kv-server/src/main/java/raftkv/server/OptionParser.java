@@ -114,6 +114,7 @@ public final class OptionParser {
         new ServerConfig.SessionLimits(
             options.maxSessions, options.sessionWindow, options.maxStoredAnswerBytes),
         http(options),
+        List.copyOf(options.httpHosts),
         tls(options));
   }
 
@@ -122,10 +123,7 @@ public final class OptionParser {
     return options.httpPort == null
         ? null
         : new ServerConfig.Http(
-            options.httpPort,
-            Addresses.parseHost(options.httpListen),
-            options.httpHosts,
-            isSecured);
+            options.httpPort, Addresses.parseHost(options.httpListen), isSecured);
   }
 
   private static ServerConfig.@Nullable Tls tls(Options options) {
@@ -134,6 +132,7 @@ public final class OptionParser {
     Path authorities = options.tlsCa;
     boolean needed = isYes("--tls-client-auth", options.tlsClientAuth);
     boolean optional = isYes("--tls-optional", options.tlsOptional);
+    boolean prefersHttp1 = prefersHttp1(options.tlsPrefer);
     if (certificate == null && key == null && authorities == null) {
       checkPlaintext(options);
       return null;
@@ -144,7 +143,16 @@ public final class OptionParser {
               + (certificate == null ? "--tls-cert" : key == null ? "--tls-key" : "--tls-ca")
               + " is missing");
     }
-    return new ServerConfig.Tls(new TlsFiles(certificate, key, authorities), needed, optional);
+    return new ServerConfig.Tls(
+        new TlsFiles(certificate, key, authorities), needed, optional, prefersHttp1);
+  }
+
+  private static boolean prefersHttp1(String word) {
+    return switch (word.toLowerCase(Locale.ROOT)) {
+      case "http1" -> true;
+      case "h2" -> false;
+      default -> throw new UsageError("invalid --tls-prefer '" + word + "': use http1 or h2");
+    };
   }
 
   private static void checkPlaintext(Options options) {

@@ -155,6 +155,14 @@ final class Options {
   String tlsOptional = "no";
 
   @Option(
+      names = "--tls-prefer",
+      paramLabel = "http1|h2",
+      description =
+          "Protocol for TLS clients that offer both: http1 for JSON from curl, h2 for gRPC through"
+              + " a proxy. Default: h2.")
+  String tlsPrefer = "h2";
+
+  @Option(
       names = "--log-level",
       paramLabel = "LEVEL",
       description = "error, warn, info, debug or trace. Default: info.")
@@ -230,8 +238,8 @@ final class Options {
       paramLabel = "NAMES",
       split = ",",
       description =
-          "Host names under which that port may be asked, besides addresses, localhost and the"
-              + " name in --advertise.")
+          "Host names accepted by that port and by /metrics on --port, besides addresses,"
+              + " localhost and the name in --advertise.")
   List<String> httpHosts = new ArrayList<>();
 
   @Option(

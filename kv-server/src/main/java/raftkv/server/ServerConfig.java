@@ -30,6 +30,7 @@ import raftkv.tls.TlsFiles;
  *     its data formats
  * @param sessions limits for a new cluster
  * @param http the port for monitoring; null if there is none
+ * @param httpHosts further host names under which monitoring pages may be requested
  * @param tls null if connections are not encrypted
  */
 public record ServerConfig(
@@ -47,6 +48,7 @@ public record ServerConfig(
     int upgradeDelaySeconds,
     SessionLimits sessions,
     @Nullable Http http,
+    List<String> httpHosts,
     @Nullable Tls tls) {
   static final int DEFAULT_UPGRADE_DELAY_SECONDS = 600;
 
@@ -107,8 +109,10 @@ public record ServerConfig(
    *
    * @param clientsNeedCertificate false if clients may connect without one; members never may
    * @param isOptional whether connections without TLS are accepted too
+   * @param prefersHttp1 whether a client that offers both HTTP/1.1 and HTTP/2 gets the former
    */
-  public record Tls(TlsFiles files, boolean clientsNeedCertificate, boolean isOptional) {}
+  public record Tls(
+      TlsFiles files, boolean clientsNeedCertificate, boolean isOptional, boolean prefersHttp1) {}
 
   /**
    * Elections and heartbeats, in milliseconds.
@@ -169,14 +173,12 @@ public record ServerConfig(
   /**
    * The port for monitoring.
    *
-   * @param hosts host names of this machine that requests may ask for
    * @param isSecured whether it uses the node's certificate
    */
-  public record Http(int port, String listen, List<String> hosts, boolean isSecured) {
+  public record Http(int port, String listen, boolean isSecured) {
     /** Checks the port. */
     public Http {
       Addresses.checkPort(port);
-      hosts = List.copyOf(hosts);
     }
   }
 

@@ -101,7 +101,8 @@ class LostTrustTest {
 
     Node(int id, NodeCertificate certificate) throws IOException {
       this.id = new NodeId(id);
-      netty = new NettyLoop("kv-test-" + id, new NettyLoop.Security(certificate, true, false));
+      netty =
+          new NettyLoop("kv-test-" + id, new NettyLoop.Security(certificate, true, false, false));
       server =
           netty
               .server(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))

@@ -189,7 +189,8 @@ final class MemberCallsTest {
   }
 
   private static NettyLoop.Security tls(int node, boolean isOptional) {
-    return new NettyLoop.Security(TestCertificates.ofNode("node" + node, node), true, isOptional);
+    return new NettyLoop.Security(
+        TestCertificates.ofNode("node" + node, node), true, isOptional, false);
   }
 
   private static Probe probe(TestLink from, String address) throws Exception {

@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -186,6 +187,7 @@ class ServerLifeTest {
         two.upgradeDelaySeconds(),
         two.sessions(),
         two.http(),
+        List.of(),
         two.tls());
   }
 

@@ -107,6 +107,8 @@ final class Layers {
     return knowsOnlyOfOurs(
         "raftkv.api..",
         "raftkv.api..",
+        "raftkv.net.http..",
+        "raftkv.net.inbound..",
         "raftkv.service..",
         "raftkv.node..",
         "raftkv.state..",

@@ -39,6 +39,7 @@ final class LayersTest {
         "raftkv.peers",
         "raftkv.tls",
         "raftkv.api",
+        "raftkv.api.json",
         "raftkv.admin",
         "raftkv.server.runtime",
         "raftkv.server",

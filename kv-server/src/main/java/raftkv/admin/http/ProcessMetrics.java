@@ -1,15 +1,23 @@
 package raftkv.admin.http;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.lang.management.RuntimeMXBean;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Metrics of the process and its virtual machine, under the names that other programs use. */
 final class ProcessMetrics {
   private static final double MILLIS = 1e3;
   private static final double NANOS = 1e9;
+  private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s*([0-9]+) kB");
 
   private ProcessMetrics() {}
 
@@ -25,6 +33,9 @@ final class ProcessMetrics {
       text.gauge("process_max_fds", "The limit of file descriptors.")
           .value(system.getMaxFileDescriptorCount());
     }
+    residentBytes()
+        .ifPresent(
+            bytes -> text.gauge("process_resident_memory_bytes", "Resident memory.").value(bytes));
     MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
     text.gauge("jvm_memory_used_bytes", "Used memory.").value(heap.getUsed(), "area", "heap");
     text.gauge("jvm_memory_max_bytes", "The limit of memory.").value(heap.getMax(), "area", "heap");
@@ -34,5 +45,19 @@ final class ProcessMetrics {
     }
     text.gauge("jvm_threads_current", "Threads.")
         .value(ManagementFactory.getThreadMXBean().getThreadCount());
+  }
+
+  /** Empty on systems other than Linux. The JVM does not report it. */
+  private static OptionalLong residentBytes() {
+    try {
+      Matcher line =
+          RESIDENT.matcher(
+              Files.readString(Path.of("/proc/self/status"), StandardCharsets.ISO_8859_1));
+      return line.find()
+          ? OptionalLong.of(Long.parseLong(line.group(1)) << 10)
+          : OptionalLong.empty();
+    } catch (IOException unavailable) {
+      return OptionalLong.empty();
+    }
   }
 }

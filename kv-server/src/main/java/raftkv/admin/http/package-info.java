@@ -1,6 +1,6 @@
 /**
  * What a node tells monitoring over HTTP: {@code /metrics}, {@code /livez}, {@code /readyz}, {@code
- * /version}. Its port is separate from the one for clients and off by default. A web page that
+ * /version}. Its own port is off by default; the client port serves some pages too. A web page that
  * somebody has open must not be able to use it, so {@link raftkv.admin.http.HttpPort} only takes
  * requests that read, for the names of this machine. Only {@code server} uses this package.
  */

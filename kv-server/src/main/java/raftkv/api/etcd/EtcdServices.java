@@ -9,6 +9,9 @@ import raftkv.service.lock.LockService;
 
 /** All services of etcd's API on one node. */
 public final class EtcdServices {
+  /** The version of etcd whose API is served. Clients switch features on by it. */
+  public static final String VERSION = "3.5.21";
+
   private EtcdServices() {}
 
   /** Creates the services. */

@@ -34,9 +34,6 @@ import raftkv.state.store.KvView;
 
 /** etcd's service Maintenance. */
 final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
-  /** The version of etcd whose API is served. Clients switch features on by it. */
-  static final String ETCD_VERSION = "3.5.21";
-
   private final EtcdNode node;
   private final EventLoop loop;
 
@@ -63,7 +60,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(node.header())
-            .setVersion(ETCD_VERSION)
+            .setVersion(EtcdServices.VERSION)
             .setDbSize(bytes)
             .setDbSizeInUse(bytes)
             .setRaftIndex(raft.commitIndex())

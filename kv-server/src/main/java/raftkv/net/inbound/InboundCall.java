@@ -5,7 +5,6 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
-import raftkv.ports.StreamControl;
 import raftkv.raft.Check;
 
 /**
@@ -18,7 +17,7 @@ import raftkv.raft.Check;
  *                                                           └──── of a short call ──► HANDLING
  * </pre>
  */
-final class InboundCall implements InboundBudget.Holder, StreamControl {
+final class InboundCall implements InboundBudget.Holder, StartingCall {
   /** For busy sessions, which the default window would limit to 64 KiB per round trip. */
   static final int WIDE_WINDOW_BYTES = 1 << 20;
 
@@ -65,7 +64,8 @@ final class InboundCall implements InboundBudget.Holder, StreamControl {
     this.stream = stream;
   }
 
-  @Nullable String admit(CallKind callKind, @Nullable Runnable rejectCall) {
+  @Override
+  public @Nullable String admit(CallKind callKind, @Nullable Runnable rejectCall) {
     String exceeded = connection.admit(callKind);
     kind = exceeded == null ? callKind : null;
     reject = rejectCall;

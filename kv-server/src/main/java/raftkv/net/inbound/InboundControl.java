@@ -23,8 +23,8 @@ public final class InboundControl {
   /** The number of streams that can still get a wide window. */
   long wideWindows;
 
-  /** The call whose headers gRPC is handling at this moment. */
-  @Nullable InboundCall starting;
+  /** The call whose headers are being handled at this moment. */
+  @Nullable StartingCall starting;
 
   /**
    * Creates the control of a node without connections.

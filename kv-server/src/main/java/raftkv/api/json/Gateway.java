@@ -1,0 +1,137 @@
+package raftkv.api.json;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
+import raftkv.api.CallMetrics;
+import raftkv.api.GuardedMethods;
+import raftkv.net.http.Exchange;
+import raftkv.net.http.HttpHandler;
+import raftkv.net.http.Request;
+import raftkv.net.http.RequestBody;
+import raftkv.net.inbound.InboundControl;
+import raftkv.node.contract.Requests;
+import raftkv.ports.Worker;
+
+/** Routes the HTTP requests of the client port. */
+public final class Gateway implements HttpHandler {
+
+  /** Larger messages are converted on the worker, because the loop also runs Raft. */
+  static final int LOOP_BYTES = 64 << 10;
+
+  private static final Logger LOG = LogManager.getLogger("raftkv.http");
+  private static final Set<String> PAGES =
+      Set.of("/version", "/health", "/livez", "/readyz", "/metrics");
+
+  private final Node node;
+  private final Map<String, Endpoint<?, ?>> endpoints = new HashMap<>();
+
+  /**
+   * What the gateway needs from the node.
+   *
+   * @param inbound counts the open calls of both protocols
+   * @param worker converts large messages
+   * @param metrics null if calls are not measured
+   * @param monitoring serves {@code /livez}, {@code /readyz} and {@code /metrics}
+   */
+  public record Node(
+      GuardedMethods methods,
+      Requests requests,
+      InboundControl inbound,
+      Worker worker,
+      @Nullable CallMetrics metrics,
+      HttpHandler monitoring) {}
+
+  /** Creates the gateway. */
+  public Gateway(Node node) {
+    this.node = node;
+    Routes.all()
+        .forEach(
+            (path, route) ->
+                endpoints.put(
+                    path, Endpoint.of(node.methods().lookup(route.method()), route.isNative())));
+  }
+
+  @Override
+  public void handle(Request request, Exchange exchange) {
+    Endpoint<?, ?> endpoint = endpoints.get(request.path());
+    if (isFromWebPage(request)) {
+      reject(403, "requests from web pages are refused", exchange);
+    } else if (PAGES.contains(request.path())) {
+      page(request, exchange);
+    } else if (endpoint == null) {
+      reject(404, "Not Found", exchange);
+    } else if (!request.method().equals("POST")) {
+      JsonError.rejection(405, "Method Not Allowed").send(exchange, "Allow: POST");
+    } else {
+      call(endpoint, request, exchange);
+    }
+  }
+
+  /**
+   * Any web page can make its visitor's browser post to a local port. Browsers mark every POST with
+   * these headers, even after DNS rebinding, and no GET returns stored data.
+   */
+  private static boolean isFromWebPage(Request request) {
+    return request.header("Origin") != null
+        || (!request.isRead() && request.header("Sec-Fetch-Site") != null);
+  }
+
+  @Override
+  public void reject(int status, String reason, Exchange exchange) {
+    JsonError.rejection(status, reason).send(exchange);
+  }
+
+  private void page(Request request, Exchange exchange) {
+    if (!request.isRead()) {
+      JsonError.rejection(405, "Method Not Allowed").send(exchange, "Allow: GET, HEAD");
+      return;
+    }
+    switch (request.path()) {
+      case "/version" -> EtcdPages.version(exchange);
+      case "/health" -> EtcdPages.health(node.requests(), request, exchange);
+      default -> node.monitoring().handle(request, exchange);
+    }
+  }
+
+  private void call(Endpoint<?, ?> endpoint, Request request, Exchange exchange) {
+    RequestBody body = exchange.takeBody();
+    if (body.size() <= LOOP_BYTES) {
+      parse(endpoint, request, body, exchange).run();
+    } else {
+      node.worker().execute(() -> exchange.execute(parse(endpoint, request, body, exchange)));
+    }
+  }
+
+  /** Parses a request on any thread. Returns what the loop then has to do. */
+  private Runnable parse(
+      Endpoint<?, ?> endpoint, Request request, RequestBody body, Exchange exchange) {
+    try {
+      CallHeaders headers = CallHeaders.of(request);
+      List<byte[]> requests = endpoint.parse(body.bytes());
+      return () -> {
+        if (exchange.hasEnded() || !exchange.channel().isActive()) {
+          body.release();
+        } else {
+          new JsonCall<>(node, endpoint, exchange, headers, body, requests).start();
+        }
+      };
+    } catch (MalformedRequest malformed) {
+      return () -> {
+        body.release();
+        reject(400, String.valueOf(malformed.getMessage()), exchange);
+      };
+    } catch (RuntimeException failure) {
+      // An exception would end the worker, and with it the node.
+      LOG.error("cannot parse a request for {}", request.path(), failure);
+      return () -> {
+        body.release();
+        exchange.abort();
+      };
+    }
+  }
+}

@@ -1,0 +1,240 @@
+package raftkv.api.json;
+
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import com.google.gson.stream.JsonToken;
+import com.google.protobuf.Descriptors;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.OneofDescriptor;
+import com.google.protobuf.WireFormat;
+import java.io.ByteArrayOutputStream;
+import java.io.CharArrayReader;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Converts the JSON objects of a request body to protobuf's wire format. Thread-safe. */
+final class RequestParser {
+
+  static final int MAX_NESTING = 128;
+  static final int MAX_REQUESTS = 1_024;
+
+  private static final Pattern INTEGER = Pattern.compile("-?[0-9]{1,20}");
+  private static final String GSON_ADVICE =
+      "Use JsonReader.setStrictness(Strictness.LENIENT) to accept malformed JSON";
+
+  private final Descriptor type;
+  private final boolean streaming;
+  private final boolean rejectsUnknownFields;
+
+  /** Creates the parser; with {@code streaming}, a body may have any number of requests. */
+  RequestParser(Descriptor type, boolean streaming, boolean rejectsUnknownFields) {
+    this.type = type;
+    this.streaming = streaming;
+    this.rejectsUnknownFields = rejectsUnknownFields;
+  }
+
+  List<byte[]> parse(ByteBuffer body) throws MalformedRequest {
+    CharBuffer text;
+    try {
+      text = StandardCharsets.UTF_8.newDecoder().decode(body);
+    } catch (CharacterCodingException invalid) {
+      throw new MalformedRequest("the body is not UTF-8");
+    }
+    int max = streaming ? MAX_REQUESTS : 1;
+    List<byte[]> requests = new ArrayList<>();
+    while (skipWhitespace(text)) {
+      if (requests.size() == max) {
+        throw new MalformedRequest("too many JSON values in the body: the limit is " + max);
+      }
+      int start = text.position();
+      skipObject(text);
+      requests.add(request(new CharArrayReader(text.array(), start, text.position() - start)));
+    }
+    return requests.isEmpty() && !streaming ? List.of(new byte[0]) : requests;
+  }
+
+  /** Returns whether anything else follows. */
+  private static boolean skipWhitespace(CharBuffer text) {
+    while (text.hasRemaining() && " \t\r\n".indexOf(text.charAt(0)) >= 0) {
+      text.get();
+    }
+    return text.hasRemaining();
+  }
+
+  /** Finds where an object ends, because a strict {@link JsonReader} reads only one. */
+  private static void skipObject(CharBuffer text) throws MalformedRequest {
+    if (text.get() != '{') {
+      throw new MalformedRequest("malformed JSON: expected an object");
+    }
+    boolean inString = false;
+    for (int depth = 1; depth > 0 && text.hasRemaining(); ) {
+      char next = text.get();
+      if (next == '"') {
+        inString = !inString;
+      } else if (inString && next == '\\' && text.hasRemaining()) {
+        text.get();
+      } else if (!inString && next == '{') {
+        depth++;
+      } else if (!inString && next == '}') {
+        depth--;
+      }
+    }
+  }
+
+  private byte[] request(CharArrayReader text) throws MalformedRequest {
+    JsonReader json = new JsonReader(text);
+    json.setStrictness(Strictness.STRICT);
+    json.setNestingLimit(MAX_NESTING);
+    try {
+      return message(json, type);
+    } catch (IOException | IllegalStateException malformed) {
+      // Gson's further lines, and its advice, are for programmers who use it.
+      String reason = String.valueOf(malformed.getMessage()).lines().findFirst().orElse("");
+      throw new MalformedRequest("malformed JSON: " + reason.replace(GSON_ADVICE, "syntax error"));
+    }
+  }
+
+  private byte[] message(JsonReader json, Descriptor message) throws IOException, MalformedRequest {
+    ByteArrayOutputStream wire = new ByteArrayOutputStream();
+    Set<Descriptors.GenericDescriptor> seen = new HashSet<>();
+    json.beginObject();
+    while (json.hasNext()) {
+      String name = json.nextName();
+      FieldDescriptor field = fieldNamed(message, name);
+      if (field == null && rejectsUnknownFields) {
+        throw new MalformedRequest(message.getName() + " has no field '" + name + "'");
+      } else if (field != null && !seen.add(field)) {
+        throw new MalformedRequest("duplicate field '" + name + "'");
+      } else if (field == null || json.peek() == JsonToken.NULL) {
+        json.skipValue();
+      } else {
+        OneofDescriptor oneof = field.getContainingOneof();
+        if (oneof != null && !seen.add(oneof)) {
+          throw new MalformedRequest("'" + name + "' excludes another field of the request");
+        }
+        field(json, field, wire);
+      }
+    }
+    json.endObject();
+    return wire.toByteArray();
+  }
+
+  private static @Nullable FieldDescriptor fieldNamed(Descriptor message, String name) {
+    for (FieldDescriptor field : message.getFields()) {
+      if (field.getName().equals(name) || field.getJsonName().equals(name)) {
+        return field;
+      }
+    }
+    return null;
+  }
+
+  private void field(JsonReader json, FieldDescriptor field, ByteArrayOutputStream wire)
+      throws IOException, MalformedRequest {
+    if (!field.isRepeated()) {
+      value(json, field, wire);
+      return;
+    }
+    json.beginArray();
+    while (json.hasNext()) {
+      value(json, field, wire);
+    }
+    json.endArray();
+  }
+
+  private void value(JsonReader json, FieldDescriptor field, ByteArrayOutputStream wire)
+      throws IOException, MalformedRequest {
+    try {
+      switch (field.getType()) {
+        case MESSAGE -> writeBytes(wire, field, message(json, field.getMessageType()));
+        case STRING -> writeBytes(wire, field, utf8(string(json)));
+        case BYTES -> writeBytes(wire, field, base64(string(json)));
+        case BOOL -> writeNumber(wire, field, json.nextBoolean() ? 1 : 0);
+        case ENUM -> writeNumber(wire, field, enumNumber(json.nextString(), field));
+        case INT32 -> writeNumber(wire, field, Integer.parseInt(digits(json)));
+        case UINT32 ->
+            writeNumber(
+                wire, field, Integer.toUnsignedLong(Integer.parseUnsignedInt(digits(json))));
+        case INT64 -> writeNumber(wire, field, Long.parseLong(digits(json)));
+        case UINT64 -> writeNumber(wire, field, Long.parseUnsignedLong(digits(json)));
+        default -> throw new UnsupportedOperationException("no JSON for " + field.getFullName());
+      }
+    } catch (IllegalArgumentException | CharacterCodingException invalid) {
+      throw new MalformedRequest("'" + field.getName() + "' must be " + expected(field));
+    }
+  }
+
+  private static String expected(FieldDescriptor field) {
+    return switch (field.getType()) {
+      case STRING -> "a string of valid Unicode";
+      case BYTES -> "a string in base64";
+      case ENUM -> "one of " + field.getEnumType().getValues();
+      default -> "an integer of type " + field.getType().name().toLowerCase(Locale.ROOT);
+    };
+  }
+
+  /** Gson would convert a number. */
+  private static String string(JsonReader json) throws IOException {
+    if (json.peek() != JsonToken.STRING) {
+      throw new IllegalArgumentException("not a string");
+    }
+    return json.nextString();
+  }
+
+  /** Read as text, whether quoted or not: a double would lose bits of a lease id. */
+  private static String digits(JsonReader json) throws IOException {
+    String text = json.nextString();
+    if (!INTEGER.matcher(text).matches()) {
+      throw new IllegalArgumentException("not an integer");
+    }
+    return text;
+  }
+
+  private static int enumNumber(String text, FieldDescriptor field) {
+    EnumValueDescriptor named = field.getEnumType().findValueByName(text);
+    return named == null ? Integer.parseInt(text) : named.getNumber();
+  }
+
+  /** {@link String#getBytes} would replace an unpaired surrogate, and so change a key. */
+  private static byte[] utf8(String text) throws CharacterCodingException {
+    ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
+    byte[] copy = new byte[bytes.remaining()];
+    bytes.get(copy);
+    return copy;
+  }
+
+  private static byte[] base64(String text) {
+    return Base64.getDecoder().decode(text.replace('-', '+').replace('_', '/'));
+  }
+
+  private static void writeNumber(ByteArrayOutputStream wire, FieldDescriptor field, long value) {
+    writeVarint(wire, ((long) field.getNumber() << 3) | WireFormat.WIRETYPE_VARINT);
+    writeVarint(wire, value);
+  }
+
+  private static void writeBytes(ByteArrayOutputStream wire, FieldDescriptor field, byte[] value) {
+    writeVarint(wire, ((long) field.getNumber() << 3) | WireFormat.WIRETYPE_LENGTH_DELIMITED);
+    writeVarint(wire, value.length);
+    wire.writeBytes(value);
+  }
+
+  private static void writeVarint(ByteArrayOutputStream wire, long value) {
+    long rest = value;
+    for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
+      wire.write((int) (rest & 0x7F) | 0x80);
+    }
+    wire.write((int) rest);
+  }
+}

@@ -1,0 +1,128 @@
+package raftkv.net;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
+import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import raftkv.net.http.HttpLimits;
+import raftkv.net.http.HttpServer;
+import raftkv.net.inbound.InboundControl;
+
+/**
+ * Sorts accepted connections by their first bytes, after TLS (ADR 66). It sits in the listener's
+ * pipeline, before gRPC's acceptor, and passes on only the connections that speak HTTP/2.
+ */
+final class ProtocolDetector extends ChannelInboundHandlerAdapter {
+
+  /** "PRI ", the start of HTTP/2's connection preface. */
+  private static final int HTTP2_PREFACE = 0x50524920;
+
+  private final InboundControl inbound;
+  private final @Nullable HttpServer http;
+
+  /** Creates the detector; without {@code http}, gRPC gets all connections. */
+  ProtocolDetector(InboundControl inbound, @Nullable HttpServer http) {
+    this.inbound = inbound;
+    this.http = http;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext listener, Object accepted) {
+    Channel connection = (Channel) accepted;
+    connection.pipeline().addLast(new FirstBytes(listener));
+    var unused = listener.channel().eventLoop().register(connection);
+  }
+
+  /** gRPC closes the listener when the node begins to stop. */
+  @Override
+  public void channelInactive(ChannelHandlerContext listener) {
+    if (http != null) {
+      http.drain();
+    }
+    listener.fireChannelInactive();
+  }
+
+  /** HTTP/1.1 has no pings, so TCP has to find watchers that have vanished. */
+  private static void enableKeepAlive(Channel connection) {
+    connection.config().setOption(ChannelOption.SO_KEEPALIVE, true);
+    // NIO ignores these, and uses the system's intervals.
+    connection.config().setOption(EpollChannelOption.TCP_KEEPIDLE, 30);
+    connection.config().setOption(EpollChannelOption.TCP_KEEPINTVL, 5);
+    connection.config().setOption(EpollChannelOption.TCP_KEEPCNT, 3);
+  }
+
+  /** Holds a connection's first bytes. Its removal replays them to the handlers after it. */
+  private final class FirstBytes extends ByteToMessageDecoder {
+    private final ChannelHandlerContext listener;
+    private @Nullable Future<?> timeout;
+    private boolean handingOver;
+
+    FirstBytes(ChannelHandlerContext listener) {
+      this.listener = listener;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+      long nanos = HttpLimits.CLIENTS.receive().toNanos();
+      Runnable close = () -> Connections.cutOff(context.channel());
+      timeout = context.executor().schedule(close, nanos, TimeUnit.NANOSECONDS);
+    }
+
+    @Override
+    protected void handlerRemoved0(ChannelHandlerContext context) {
+      if (timeout != null) {
+        timeout.cancel(false);
+      }
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+      Channel connection = context.channel();
+      if (handingOver || in.readableBytes() < Integer.BYTES || !connection.isActive()) {
+        return;
+      }
+      if (!listener.channel().isActive()) {
+        Connections.cutOff(connection);
+      } else if (http == null || in.getInt(in.readerIndex()) == HTTP2_PREFACE) {
+        handingOver = true;
+        // gRPC's acceptor registers the connection itself.
+        var unused = connection.deregister().addListener(done -> handOver(connection));
+      } else {
+        enableKeepAlive(connection);
+        http.serve(connection);
+        context.pipeline().remove(this);
+      }
+    }
+
+    private void handOver(Channel connection) {
+      if (listener.channel().isActive() && connection.isActive()) {
+        connection.pipeline().addLast(inbound.newHandler());
+        listener.fireChannelRead(connection);
+      } else {
+        Connections.cutOff(connection);
+      }
+    }
+
+    /** gRPC adds its handlers during this event, and fires it once more when it has. */
+    @Override
+    public void channelRegistered(ChannelHandlerContext context) {
+      context.fireChannelRegistered();
+      if (handingOver && !context.isRemoved()) {
+        context.pipeline().remove(this);
+      }
+    }
+
+    /** A reset, or a failed handshake, which {@link NodeTls} logs. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      var unused = context.close();
+    }
+  }
+}

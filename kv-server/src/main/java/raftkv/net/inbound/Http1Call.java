@@ -1,0 +1,63 @@
+package raftkv.net.inbound;
+
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.ConnectionLimit.CallKind;
+
+/** The only call of an HTTP/1.1 connection, as the node's limits see it. */
+public final class Http1Call implements StartingCall {
+
+  private final InboundControl node;
+  private final Runnable reset;
+  private Runnable onProgress = () -> {};
+  private @Nullable CallKind counted;
+
+  /** Creates the call; {@code reset} closes its connection. */
+  public Http1Call(InboundControl node, Runnable reset) {
+    this.node = node;
+    this.reset = reset;
+  }
+
+  /** Runs the guards, which find this call through {@link raftkv.ports.ConnectionLimit}. */
+  public void start(Runnable guards) {
+    node.starting = this;
+    try {
+      guards.run();
+    } finally {
+      node.starting = null;
+    }
+  }
+
+  /** The request has arrived completely, so it is never dropped with {@code reject}. */
+  @Override
+  public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
+    String exceeded = new CallCounts().exceededBy(kind, node.calls, node.limits);
+    if (exceeded == null) {
+      counted = kind;
+      node.calls.add(kind, 1);
+    }
+    return exceeded;
+  }
+
+  @Override
+  public void onProgress(Runnable action) {
+    onProgress = action;
+  }
+
+  /** Reports that the client has consumed data. */
+  public void progressed() {
+    onProgress.run();
+  }
+
+  @Override
+  public void reset() {
+    reset.run();
+  }
+
+  /** Stops counting the call. Idempotent. */
+  public void end() {
+    if (counted != null) {
+      node.calls.add(counted, -1);
+      counted = null;
+    }
+  }
+}

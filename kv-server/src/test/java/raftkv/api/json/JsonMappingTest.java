@@ -1,0 +1,247 @@
+package raftkv.api.json;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonParser;
+import com.google.gson.Strictness;
+import com.google.gson.stream.JsonReader;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import java.io.StringReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.proto.etcd.AuthGrpc;
+import raftkv.proto.etcd.ClusterGrpc;
+import raftkv.proto.etcd.KVGrpc;
+import raftkv.proto.etcd.LeaseGrpc;
+import raftkv.proto.etcd.MaintenanceGrpc;
+import raftkv.proto.etcd.TxnRequest;
+import raftkv.proto.etcd.WatchGrpc;
+import raftkv.proto.etcd.election.ElectionGrpc;
+import raftkv.proto.etcd.lock.LockGrpc;
+import raftkv.proto.kv.v1.ClusterServiceGrpc;
+import raftkv.proto.kv.v1.KvServiceGrpc;
+import raftkv.proto.kv.v1.PutRequest;
+
+/** The parser and the printer, with protobuf's own JSON mapping as the reference. */
+class JsonMappingTest {
+
+  private static final List<Descriptors.MethodDescriptor> METHODS =
+      Stream.of(
+              KVGrpc.getServiceDescriptor(),
+              WatchGrpc.getServiceDescriptor(),
+              LeaseGrpc.getServiceDescriptor(),
+              ClusterGrpc.getServiceDescriptor(),
+              MaintenanceGrpc.getServiceDescriptor(),
+              AuthGrpc.getServiceDescriptor(),
+              LockGrpc.getServiceDescriptor(),
+              ElectionGrpc.getServiceDescriptor(),
+              KvServiceGrpc.getServiceDescriptor(),
+              ClusterServiceGrpc.getServiceDescriptor())
+          .flatMap(service -> service.getMethods().stream())
+          .map(
+              each ->
+                  ((ProtoMethodDescriptorSupplier) each.getSchemaDescriptor())
+                      .getMethodDescriptor())
+          .filter(method -> !method.getName().equals("Pipeline"))
+          .toList();
+
+  private static final RequestParser TXN =
+      new RequestParser(TxnRequest.getDescriptor(), false, false);
+  private static final RequestParser TXNS =
+      new RequestParser(TxnRequest.getDescriptor(), true, false);
+
+  private final Random random = new Random(30);
+
+  @Test
+  void everyPathButThoseOfUsersLeadsToAMethod() {
+    List<String> known =
+        METHODS.stream()
+            .map(each -> each.getService().getFullName() + "/" + each.getName())
+            .toList();
+
+    assertThat(Routes.all().values())
+        .map(Routes.Route::method)
+        .filteredOn(method -> !method.startsWith("etcdserverpb.Auth/"))
+        .isSubsetOf(known);
+    assertThat(Routes.all()).containsKeys("/v1/compare-and-set", "/v1/cluster/state-hash");
+  }
+
+  @Test
+  void printsEveryResponseAsProtobufDoesInPiecesOfAnySize() throws Exception {
+    JsonFormat.Printer reference = JsonFormat.printer().preservingProtoFieldNames();
+    for (Descriptors.MethodDescriptor method : METHODS) {
+      for (int i = 0; i < 10; i++) {
+        Message response = message(method.getOutputType(), 0);
+        String expected =
+            reference
+                .print(response)
+                .replace("bytes_value\"", "value_bytes\"")
+                .replace("bytes_key\"", "key_bytes\"");
+
+        assertThat(strictly(print(response))).isEqualTo(strictly(expected));
+      }
+    }
+  }
+
+  @Test
+  void parsesEveryRequestUnderBothNames() throws Exception {
+    for (Descriptors.MethodDescriptor method : METHODS) {
+      for (int i = 0; i < 10; i++) {
+        Descriptor type = method.getInputType();
+        Message request = message(type, 0);
+        String json = i % 2 == 0 ? JsonFormat.printer().print(request) : print(request);
+
+        byte[] wire = parse(new RequestParser(type, false, true), json).get(0);
+
+        assertThat(DynamicMessage.parseFrom(type, wire)).isEqualTo(request);
+      }
+    }
+  }
+
+  @Test
+  void damagedBodyIsRejectedOrIsValidJsonAndProtobuf() throws Exception {
+    byte[] alphabet = "{}[]\",:\\-0e.u \n".getBytes(StandardCharsets.US_ASCII);
+    int rejected = 0;
+    for (int i = 0; i < 3_000; i++) {
+      byte[] body = print(message(TxnRequest.getDescriptor(), 1)).getBytes(StandardCharsets.UTF_8);
+      body[random.nextInt(body.length)] =
+          random.nextBoolean()
+              ? alphabet[random.nextInt(alphabet.length)]
+              : (byte) random.nextInt();
+      int length = random.nextInt(8) == 0 ? 1 + random.nextInt(body.length) : body.length;
+      try {
+        var unused = TxnRequest.parseFrom(TXN.parse(ByteBuffer.wrap(body, 0, length)).get(0));
+        strictly(new String(body, 0, length, StandardCharsets.UTF_8));
+      } catch (MalformedRequest expected) {
+        rejected++;
+      }
+    }
+    assertThat(rejected).isBetween(1_000, 2_900);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "[]",
+        "null",
+        "{",
+        "{}{}",
+        "{}x",
+        "{compare:[]}",
+        "{'compare':[]}",
+        "{\"compare\":[],}",
+        "{/**/}",
+        "{\"unknown\":01}",
+        "{\"compare\":[],\"compare\":[]}",
+        "{\"compare\":{}}",
+        "{\"compare\":[null]}",
+        "{\"compare\":[{\"range_end\":\"\",\"rangeEnd\":\"\"}]}",
+        "{\"compare\":[{\"version\":1,\"mod_revision\":1}]}",
+        "{\"compare\":[{\"target\":\"MODD\"}]}",
+        "{\"compare\":[{\"key\":\"*\"}]}",
+        "{\"compare\":[{\"key\":1234}]}",
+        "{\"compare\":[{\"version\":1.5}]}",
+        "{\"compare\":[{\"version\":\"\"}]}",
+        "{\"compare\":[{\"version\":9223372036854775808}]}",
+        "{\"success\":[{\"request_put\":{\"prev_kv\":\"true\"}}]}"
+      })
+  void rejects(String body) {
+    assertThatThrownBy(() -> parse(TXN, body))
+        .isInstanceOf(MalformedRequest.class)
+        .hasMessageNotContainingAny("setStrictness", "http");
+  }
+
+  @Test
+  void rejectsTextThatIsNotUnicode() {
+    RequestParser put = new RequestParser(PutRequest.getDescriptor(), false, true);
+    byte[] latin1 = "{\"key\":\"é\"}".getBytes(StandardCharsets.ISO_8859_1);
+
+    assertThatThrownBy(() -> parse(put, "{\"key\":\"\\ud800\"}")).hasMessageContaining("Unicode");
+    assertThatThrownBy(() -> put.parse(ByteBuffer.wrap(latin1))).hasMessageContaining("UTF-8");
+  }
+
+  @Test
+  void nestingAndRequestsAreBounded() throws Exception {
+    int arrays = RequestParser.MAX_NESTING - 1;
+    String nested = "[".repeat(arrays) + "]".repeat(arrays);
+    String many = "{\"a\":\"}\\\"{\"}\n".repeat(RequestParser.MAX_REQUESTS);
+
+    assertThat(parse(TXN, "{\"a\":" + nested + "}")).hasSize(1);
+    assertThatThrownBy(() -> parse(TXN, "{\"a\":[" + nested + "]}")).hasMessageContaining("128");
+    assertThat(parse(TXNS, many)).hasSize(RequestParser.MAX_REQUESTS);
+    assertThatThrownBy(() -> parse(TXNS, many + "{}")).hasMessageContaining("1024");
+  }
+
+  private static List<byte[]> parse(RequestParser parser, String body) throws MalformedRequest {
+    return parser.parse(ByteBuffer.wrap(body.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  private static JsonElement strictly(String json) {
+    JsonReader reader = new JsonReader(new StringReader(json));
+    reader.setStrictness(Strictness.STRICT);
+    return JsonParser.parseReader(reader);
+  }
+
+  private String print(Message message) {
+    JsonMessage json =
+        new JsonMessage(
+            message.getDescriptorForType(), Unpooled.wrappedBuffer(message.toByteArray()), false);
+    json.measure();
+    ByteBuf out = Unpooled.buffer();
+    for (boolean done = false; !done; ) {
+      done = json.writeTo(out, out.readableBytes() + 1 + random.nextInt(100));
+    }
+    assertThat(json.length()).isEqualTo(out.readableBytes());
+    return out.toString(StandardCharsets.UTF_8);
+  }
+
+  private Message message(Descriptor type, int depth) {
+    DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
+    for (FieldDescriptor field : type.getFields()) {
+      // An Any is printed as a plain message, unlike in the reference.
+      boolean isAny = field.getFullName().equals("google.rpc.Status.details");
+      boolean skipped = isAny || depth > 3 || random.nextInt(3) == 0;
+      if (type.getOptions().getMapEntry() || (!skipped && !field.isRepeated())) {
+        message.setField(field, value(field, depth));
+      } else if (!skipped) {
+        // Two random entries of a map could have the same key.
+        for (int i = field.isMapField() ? 1 : 1 + random.nextInt(2); i > 0; i--) {
+          message.addRepeatedField(field, value(field, depth));
+        }
+      }
+    }
+    return message.build();
+  }
+
+  private Object value(FieldDescriptor field, int depth) {
+    int length = random.nextInt(200) == 0 ? 4_000 : random.nextInt(4);
+    return switch (field.getJavaType()) {
+      case MESSAGE -> message(field.getMessageType(), depth + 1);
+      case STRING -> "a\"\\\n\1é😀".repeat(length);
+      case BYTE_STRING -> ByteString.copyFromUtf8("?>ÿ".repeat(length));
+      case BOOLEAN -> random.nextBoolean();
+      case INT -> length == 0 ? 0 : random.nextInt();
+      case LONG -> length == 0 ? 0L : random.nextLong();
+      case ENUM ->
+          field.getEnumType().getValues().get(length % field.getEnumType().getValues().size());
+      case FLOAT, DOUBLE -> throw new AssertionError("no JSON for " + field.getFullName());
+    };
+  }
+}
