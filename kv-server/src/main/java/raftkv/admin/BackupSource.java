@@ -3,7 +3,6 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.function.BiConsumer;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;

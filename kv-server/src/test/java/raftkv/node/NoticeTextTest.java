@@ -63,7 +63,7 @@ class NoticeTextTest {
   /** Every notice except these two has a log line, so that none is forgotten. */
   @Test
   void everyKindOfNoticeIsHandled() {
-    assertThat(Notice.class.getPermittedSubclasses()).hasSize(20);
+    assertThat(Notice.class.getPermittedSubclasses()).hasSize(21);
     assertThat(NoticeText.of(new Notice.BecamePreCandidate(3), ONE)).isNull();
     assertThat(NoticeText.of(new Notice.WaitingForMembers(List.of(TWO)), ONE)).isNull();
   }
