@@ -64,6 +64,8 @@ class NoticeTextTest {
   @Test
   void everyKindOfNoticeIsHandled() {
     assertThat(Notice.class.getPermittedSubclasses()).hasSize(21);
+    // Suspension logs the removal, with the next step.
+    assertThat(NoticeText.of(new Notice.Removed(812), ONE)).isNull();
     assertThat(NoticeText.of(new Notice.BecamePreCandidate(3), ONE)).isNull();
     assertThat(NoticeText.of(new Notice.WaitingForMembers(List.of(TWO)), ONE)).isNull();
   }
