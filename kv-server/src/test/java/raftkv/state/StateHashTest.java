@@ -14,7 +14,7 @@ import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.store.HashSum;
 
-/** The state hash of docs/storage-format.md. Its test vectors are part of the format. */
+/** The state hash of docs/internals/storage-format.md. Its test vectors are part of the format. */
 final class StateHashTest {
   @Test
   void theVectorsOfTheDocumentHold() {

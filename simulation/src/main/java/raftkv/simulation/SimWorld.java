@@ -44,7 +44,7 @@ import raftkv.storage.wal.RecoveredLog;
 
 /** One run of one seed. */
 public final class SimWorld {
-  /** What a standard seed has at least (docs/testing.md, "The simulator"). */
+  /** What a standard seed has at least (docs/internals/testing.md, "The simulator"). */
   private static final long STANDARD_NANOS = 60 * Timeline.SECOND;
 
   private static final long STANDARD_OPERATIONS = 1_000;

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 /**
  * Finds citations that a reader cannot look up. A safety rule is cited by the word "safety" and its
  * number, a section by the name of the paper or thesis and the section sign, and a decision by the
- * number of its page in docs/adr. A citation may continue in the next line of a comment.
+ * number of its page in docs/internals/adr. A citation may continue in the next line of a comment.
  */
 final class CitationFinder {
   private static final String RULE = "\\d+\\.\\d+";
@@ -38,7 +38,7 @@ final class CitationFinder {
    * Creates a finder for the given citable rules, decisions and files.
    *
    * @param rules the numbers of the safety rules, such as "5.3"
-   * @param decisions the numbers of the pages in docs/adr
+   * @param decisions the numbers of the pages in docs/internals/adr
    * @param exists whether the source tree has a file or directory at a path relative to its root
    */
   CitationFinder(Set<String> rules, Set<Integer> decisions, Predicate<Path> exists) {

@@ -19,9 +19,9 @@ import raftkv.e2e.cluster.Installation;
 
 /** The texts in the source tree: code, scripts, planted bugs and pages, without generated files. */
 final class SourceTree {
-  static final Path SAFETY_RULES = Path.of("docs/safety.md");
+  static final Path SAFETY_RULES = Path.of("docs/internals/safety.md");
 
-  private static final Path DECISIONS = Path.of("docs/adr");
+  private static final Path DECISIONS = Path.of("docs/internals/adr");
   private static final Pattern RULE_HEADING = Pattern.compile("(?m)^### (\\d+\\.\\d+) \\S");
   private static final Pattern DECISION_NAME = Pattern.compile("/(\\d{4})-[^/]+$");
 

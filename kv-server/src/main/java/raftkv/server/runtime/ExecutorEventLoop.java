@@ -10,7 +10,7 @@ import raftkv.raft.Check;
 
 /**
  * An event loop on the single thread of a scheduled executor. In a node this is the network's
- * thread: it reads what has arrived, and then handles it itself (docs/adr/0035).
+ * thread: it reads what has arrived, and then handles it itself (docs/internals/adr/0035).
  *
  * <p>If a task throws, that is reported at once, and no other task runs afterwards. The executor
  * alone would keep the exception in a future that nobody reads.

@@ -41,7 +41,7 @@ public record Lease(
     return new Lease(id, ttlMillis, index, ttlMillis, 0, ofOneKey);
   }
 
-  /** Reads a lease from a captured state (docs/storage-format.md). */
+  /** Reads a lease from a captured state (docs/internals/storage-format.md). */
   public static Lease read(ByteReader reader, int level) {
     return new Lease(
         reader.eightBytes(),

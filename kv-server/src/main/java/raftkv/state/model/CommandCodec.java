@@ -20,7 +20,7 @@ import raftkv.raft.Bytes;
  *      8  ack_seq, if flagged
  *      8  session_start, 0 if none
  *  the rest:
- *     ..  see the command's class, and docs/storage-format.md
+ *     ..  see the command's class, and docs/internals/storage-format.md
  * </pre>
  */
 public final class CommandCodec {

@@ -78,7 +78,7 @@ public final class CompletedRequest {
   }
 
   /**
-   * Reads a completed request from a captured state (docs/storage-format.md).
+   * Reads a completed request from a captured state (docs/internals/storage-format.md).
    *
    * @throws MalformedInput if it is malformed
    */

@@ -65,7 +65,7 @@ public final class Session {
   }
 
   /**
-   * Reads a session from a captured state (docs/storage-format.md), up to its number of completed
+   * Reads a session from a captured state (docs/internals/storage-format.md), up to its number of completed
    * requests.
    *
    * @throws MalformedInput if it is malformed

@@ -160,7 +160,7 @@ final class LogRecoveryTest {
             + " nothing was changed");
   }
 
-  /** The one double fault that is not detected; docs/storage-format.md describes it. */
+  /** The one double fault that is not detected; docs/internals/storage-format.md describes it. */
   @Test
   void treatsDamageInTheLastUnmarkedBatchAsATornTail() {
     WalFixture node = promised(write(1, term(1), entries(1, 1, 1, 50), 0));
