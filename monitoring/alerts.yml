@@ -1,4 +1,4 @@
-# Alerts for Prometheus. docs/operations.md says what to do about each.
+# Alerts for Prometheus. docs/monitoring.md says what to do about each.
 groups:
   - name: raftkv
     rules:

@@ -6,7 +6,7 @@ import raftkv.raft.NodeId;
 import raftkv.raft.Notice;
 
 /**
- * The log lines for the core's notices. The documentation names some of them (docs/operations.md).
+ * The log lines for the core's notices. The documentation names some of them (docs/troubleshooting.md).
  */
 final class NoticeText {
   private NoticeText() {}

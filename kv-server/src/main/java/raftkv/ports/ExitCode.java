@@ -1,6 +1,6 @@
 package raftkv.ports;
 
-/** The documented exit codes of a server process (docs/operations.md). */
+/** The documented exit codes of a server process (docs/troubleshooting.md). */
 public enum ExitCode {
   /** Stopped on request. */
   CLEAN(0),

@@ -63,7 +63,7 @@ class MonitoringTest {
   void filesForMonitoringFitTheMetrics() throws Exception {
     Path files = Path.of("../monitoring");
     String alerts = Files.readString(files.resolve("alerts.yml"));
-    String manual = Files.readString(Path.of("../docs/operations.md"));
+    String manual = Files.readString(Path.of("../docs/monitoring.md"));
     String used = alerts + Files.readString(files.resolve("dashboard.json"));
     Path certificate = TestCertificates.directory().resolve("node1");
     try (LocalCluster cluster = new LocalCluster(directory, 1)) {

@@ -113,7 +113,7 @@
  *   Xoshiro256        a random generator that never changes
  * </pre>
  *
- * <p>Words of our own that this package needs (all of them: docs/glossary.md):
+ * <p>Words of our own that this package needs (all of them: docs/internals/glossary.md):
  *
  * <ul>
  *   <li><b>matched</b>: the highest index up to which a follower knows that its log equals that of
