@@ -6,7 +6,8 @@ import raftkv.raft.NodeId;
 import raftkv.raft.Notice;
 
 /**
- * The log lines for the core's notices. The documentation names some of them (docs/troubleshooting.md).
+ * The log lines for the core's notices. The documentation names some of them
+ * (docs/troubleshooting.md).
  */
 final class NoticeText {
   private NoticeText() {}

@@ -7,8 +7,8 @@ import raftkv.raft.Bytes;
 
 /**
  * The 128-bit hash of one item of the replicated state: two independent 64-bit passes over the same
- * words (docs/internals/storage-format.md). It detects faults, not attacks. The first word is the domain, and
- * byte strings start with their length. So different items never give the same words.
+ * words (docs/internals/storage-format.md). It detects faults, not attacks. The first word is the
+ * domain, and byte strings start with their length. So different items never give the same words.
  */
 public final class ItemHash {
   public static final long ENTRY = 1;

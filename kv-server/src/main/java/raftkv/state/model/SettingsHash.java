@@ -3,7 +3,10 @@ package raftkv.state.model;
 import raftkv.raft.Membership;
 import raftkv.raft.Roster;
 
-/** The part of the state hash that covers cluster, members and limits (docs/internals/storage-format.md). */
+/**
+ * The part of the state hash that covers cluster, members and limits
+ * (docs/internals/storage-format.md).
+ */
 public final class SettingsHash {
   private SettingsHash() {}
 

@@ -65,8 +65,8 @@ public final class Session {
   }
 
   /**
-   * Reads a session from a captured state (docs/internals/storage-format.md), up to its number of completed
-   * requests.
+   * Reads a session from a captured state (docs/internals/storage-format.md), up to its number of
+   * completed requests.
    *
    * @throws MalformedInput if it is malformed
    */
