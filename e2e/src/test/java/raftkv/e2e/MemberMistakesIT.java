@@ -87,7 +87,7 @@ class MemberMistakesIT {
     try (ClosedPort wrong = new ClosedPort()) {
       NodeProcess node = outsider(4);
       node.join(cluster.endpoints(), "--advertise", wrong.endpoint());
-      assertThat(node.awaitLine("cannot join", wrong.endpoint())).contains("--advertise");
+      node.awaitLine("cannot join", wrong.endpoint(), "--advertise");
     }
   }
 
@@ -96,7 +96,7 @@ class MemberMistakesIT {
     try (ClosedPort wrong = new ClosedPort()) {
       NodeProcess node = outsider(4);
       node.join(List.of(wrong.endpoint()));
-      assertThat(node.awaitLine("cannot join", wrong.endpoint())).contains("check --join");
+      node.awaitLine("cannot join", wrong.endpoint(), "check --join");
       assertThat(statusOf(node).getCondition()).startsWith("joining");
     }
   }
@@ -105,12 +105,11 @@ class MemberMistakesIT {
   void joiningUnderTheIdOfARunningMember() {
     NodeProcess twin = outsider(2);
     twin.join(cluster.endpoints());
-    assertThat(twin.awaitLine("cannot join"))
-        .contains("node 2 is already a member", "another --id");
+    twin.awaitLine("cannot join", "node 2 is already a member", "another --id");
     assertThat(twin.exitCode()).isEqualTo(WRONG_IDENTITY);
 
     twin.join(cluster.endpoints(), "--replace");
-    assertThat(twin.awaitLine("cannot join")).contains("node 2 still responds");
+    twin.awaitLine("cannot join", "node 2 still responds");
     assertThat(refusal("add", "2=" + twin.endpoint())).contains("node 2 is already a member");
     assertThat(refusal("replace", "2=" + twin.endpoint())).contains("node 2 still responds");
   }
@@ -150,7 +149,7 @@ class MemberMistakesIT {
     node.kill();
     node.wipe();
     node.start();
-    assertThat(node.awaitLine("cannot join")).contains("removed", "member add");
+    node.awaitLine("cannot join", "removed", "member add");
     assertThat(statusOf(cluster.awaitVoters()).getTerm()).isEqualTo(term);
 
     assertThat(operator.run("member", "add", "6=" + node.endpoint())).contains("node 6 is a voter");
@@ -213,7 +212,11 @@ class MemberMistakesIT {
     List<NodeProcess> followers = cluster.without(cluster.awaitLeader());
     NodeProcess down = followers.get(0);
     down.kill();
-    try {
+    try (KvClient client = cluster.connect()) {
+      // Until an election timeout has passed, the leader still takes the node for responsive.
+      cluster.awaitValue(
+          "the leader to miss " + down,
+          () -> client.cluster().membership().list().join().getSpareVoters() == 0 ? true : null);
       assertThat(refusal("remove", "" + followers.get(1).id()))
           .contains("restart, replace or remove " + down);
     } finally {

@@ -80,9 +80,17 @@ class EtcdctlClusterIT extends ClustersFixture {
             .out();
     String learner = added.split(" +", 3)[1];
     String follower = idOf(etcdctl, "false");
+    String founderUrl =
+        etcdctl
+            .run("member", "list")
+            .lines()
+            .filter(line -> line.startsWith(follower + ", "))
+            .findFirst()
+            .orElseThrow()
+            .split(", ", -1)[3];
     List<String> errors =
         List.of(
-            error(etcdctl, add),
+            error(etcdctl, "member", "add", "node5", "--learner", "--peer-urls=" + founderUrl),
             error(etcdctl, "member", "promote", learner),
             error(etcdctl, "member", "promote", follower),
             error(etcdctl, "member", "update", follower, url),
