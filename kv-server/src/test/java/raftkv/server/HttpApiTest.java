@@ -250,6 +250,34 @@ class HttpApiTest {
   }
 
   @Test
+  void waitingCallsKeepTheirBodiesInTheBudget() throws IOException {
+    String padding = " ".repeat(HttpLimits.CLIENTS.bodyBytes() - 100);
+    String lock = "{\"name\":\"" + base64("mutex") + "\",\"lease\":%d}" + padding;
+    int waiters = (int) (HttpLimits.CLIENTS.bufferedBytes() / HttpLimits.CLIENTS.bodyBytes());
+    List<RawHttp> callers = new ArrayList<>();
+    for (int i = 0; i <= waiters; i++) {
+      int keys = i + 1;
+      http.post("/v3/lease/grant", "{\"TTL\":600,\"ID\":" + (100 + i) + "}");
+      callers.add(connect().send("POST /v3/lock/lock", lock.formatted(100 + i)));
+      await(() -> lockKeys() == keys);
+    }
+
+    assertThat(statusOfCount(padding)).isEqualTo(429);
+
+    for (int i = waiters; i >= 0; i--) {
+      callers.get(i).close();
+      http.post("/v3/lease/revoke", "{\"ID\":" + (100 + i) + "}");
+    }
+    await(() -> statusOfCount(padding) == 200);
+  }
+
+  private static int statusOfCount(String body) throws IOException {
+    try (RawHttp caller = connect()) {
+      return caller.post("/v1/count", body).status();
+    }
+  }
+
+  @Test
   void nodeWithoutLeaderIsUnhealthyAndEndsItsStreamsWhenItStops(@TempDir Path other)
       throws IOException {
     try (LocalCluster three = new LocalCluster(other, 3)) {

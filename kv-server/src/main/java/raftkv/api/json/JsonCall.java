@@ -49,7 +49,10 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
   /** Null until the call is closed. */
   private @Nullable Status status;
 
-  /** Creates the call. It releases the body when the handler has read all requests. */
+  /**
+   * Creates the call. A unary call keeps its body in the budget until it ends, because the parsed
+   * request stays on the heap while it waits. A stream releases it once the handler has read it.
+   */
   JsonCall(
       Gateway.Node node,
       Endpoint<Q, A> endpoint,
@@ -106,7 +109,9 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
     deliveryDue = false;
     if (status == null && requests.isEmpty() && !halfClosed) {
       halfClosed = true;
-      body.release();
+      if (endpoint.streamsResponses()) {
+        body.release();
+      }
       callHandler(handler::onHalfClose);
     }
   }
