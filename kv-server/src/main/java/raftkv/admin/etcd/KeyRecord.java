@@ -28,6 +28,7 @@ final class KeyRecord {
   private final long offset;
   private final long revision;
   private final boolean deletion;
+  private final boolean revisionOnly;
   private final ProtoFields fields;
 
   KeyRecord(byte[] id, Extent contents) {
@@ -35,7 +36,8 @@ final class KeyRecord {
     revision = revisionIn(id, offset);
     deletion = id.length > REVISION_BYTES;
     fields = new ProtoFields(contents);
-    Damage.unless(fields.bytes(KEY).length() > 0, offset, "a record has no key");
+    revisionOnly = contents.length() == 0;
+    Damage.unless(revisionOnly || fields.bytes(KEY).length() > 0, offset, "a record has no key");
   }
 
   /** Decodes a revision as etcd stores it, here and in its bucket {@code meta}. */
@@ -50,6 +52,11 @@ final class KeyRecord {
 
   long revision() {
     return revision;
+  }
+
+  /** Whether this is the empty record that {@code etcdutl --bump-revision} writes. */
+  boolean isRevisionOnly() {
+    return revisionOnly;
   }
 
   boolean isDeletion() {

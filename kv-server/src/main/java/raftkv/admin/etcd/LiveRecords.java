@@ -79,6 +79,9 @@ final class LiveRecords {
       int number = records;
       records = Math.incrementExact(records);
       lastRevision = record.revision();
+      if (record.isRevisionOnly()) {
+        return;
+      }
       byte[] key = record.key();
       if (Arrays.compareUnsigned(key, from) < 0
           || (to != null && Arrays.compareUnsigned(key, to) >= 0)) {

@@ -56,6 +56,11 @@ final class DatabaseBuilder {
     return record("t", UnknownFieldSet.newBuilder().addField(1, bytes(key.getBytes(UTF_8))));
   }
 
+  DatabaseBuilder bumpRevision() {
+    revision++;
+    return record("", UnknownFieldSet.newBuilder());
+  }
+
   private DatabaseBuilder record(String mark, UnknownFieldSet.Builder message) {
     keys.add(new Element(id(revision, mark), message.build().toByteString()));
     return this;

@@ -81,6 +81,17 @@ final class EtcdSnapshotTest {
   }
 
   @Test
+  void aBumpedRevisionCountsButIsNotAKey() throws IOException {
+    DatabaseBuilder database = new DatabaseBuilder().put("k", 1, 0);
+    long before = read(database.build()).revision();
+
+    EtcdSnapshot.Contents contents = read(database.bumpRevision().build());
+
+    assertThat(contents.revision()).isEqualTo(before + 1);
+    assertThat(contents.entries()).hasSize(1);
+  }
+
+  @Test
   void noKeyIsLostBetweenPasses() throws IOException {
     DatabaseBuilder builder = new DatabaseBuilder();
     List.of("c", "a", "e", "d", "b", "c").forEach(key -> builder.put(key, 1, 0));
