@@ -40,9 +40,10 @@ final class MemberCheck {
   }
 
   private void checkProposal(LogEntry change) {
-    SortedMap<Long, LogEntry> before = committed.headMap(change.index());
+    // A deposed leader may not know that a later term has committed entries since.
+    SortedMap<Long, LogEntry> known = committed.headMap(core.commitIndex() + 1);
     Check.that(
-        !before.isEmpty() && before.get(before.lastKey()).term() == change.term(),
+        !known.isEmpty() && known.get(known.lastKey()).term() == change.term(),
         "an entry of its term is committed before " + change);
     for (long index = core.commitIndex() + 1; index < change.index(); index++) {
       Check.that(!isChange(core.log().entry(index)), "no change is pending before " + change);
