@@ -42,7 +42,7 @@ class StatusPageIT {
 
       assertThat(shown.out())
           .contains("<title>node 1: leader</title>")
-          .contains("Yes: the only member has every acknowledged write on disk.");
+          .contains("Yes: the only voter has every acknowledged write on disk.");
       // The browser reports a style that the page's policy does not allow.
       assertThat(shown.err()).doesNotContain("Content Security Policy");
     }
