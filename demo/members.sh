@@ -1,5 +1,5 @@
 #!/bin/sh
-# Membership changes under load, in about a minute: `demo/members.sh [--tls]`. One node grows to three and then
+# Membership changes under load, in a few minutes: `demo/members.sh [--tls]`. One node grows to three and then
 # to five. A node is killed and replaced, and the leader is removed. At the end, three nodes are left, and none
 # of them is one of the first three.
 # Meanwhile kv-client and jetcd, a client of etcd, write, watch and hold locks. Prints each step and a report.

@@ -37,6 +37,7 @@ public final class NodeProcess {
   private List<String> programOptions = List.of();
   private int openFiles;
   private int runs;
+  private boolean shortLived;
 
   /**
    * Creates a node without starting it.
@@ -135,6 +136,9 @@ public final class NodeProcess {
       command.addAll(0, List.of("sh", "-c", limited, Integer.toString(openFiles)));
     }
     ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
+    if (shortLived) {
+      builder.environment().putIfAbsent("KV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+    }
     builder.environment().putAll(environment);
     builder.redirectErrorStream(true).redirectOutput(consoleFile().toFile());
     try {
@@ -142,6 +146,11 @@ public final class NodeProcess {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Turns off the optimizing compiler, for a node that stops before it would pay off. */
+  void markShortLived() {
+    shortLived = true;
   }
 
   /** Whether the process exists. A paused process counts as running. */
