@@ -25,7 +25,7 @@ final class MemberOptions {
   }
 
   private static NodeAddress contact(String item) {
-    // The items of --peers are accepted too. Whoever answers is asked, so the id is not needed.
+    // The items of --peers are accepted too. Any node that responds will do, so no id is needed.
     String address = item.replaceFirst("^[0-9]+ *=", "");
     return !address.isEmpty() && Addresses.isBarePort(address)
         ? new NodeAddress(Addresses.LOOPBACK, Addresses.parsePort(address))

@@ -110,7 +110,7 @@ final class Progress {
     return isDeparting() && (matchIndex >= removalIndex || nowNanos >= departureDeadlineNanos);
   }
 
-  /** Begins to measure the peer's silence anew. */
+  /** Restarts the measurement of the peer's silence. */
   void silentSince(long nowNanos) {
     heardNanos = nowNanos;
   }
