@@ -1,14 +1,12 @@
 package raftkv.tls;
 
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
-import java.security.PublicKey;
-import java.security.Signature;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import raftkv.pem.Pem;
 import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
@@ -20,8 +18,6 @@ import raftkv.raft.NodeId;
  * @param authorities whose certificates this node accepts. While an authority is replaced, both
  */
 public record TlsFiles(Path certificate, Path key, Path authorities) {
-  private static final byte[] PROBE = {1, 2, 3};
-
   /**
    * Reads the files and checks that they fit together.
    *
@@ -33,7 +29,7 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
     PrivateKey secret = PemFiles.readKey(key);
     List<X509Certificate> trusted = PemFiles.readCertificates(authorities);
     X509Certificate own = chain.get(0);
-    if (!fits(secret, own.getPublicKey())) {
+    if (!Pem.isKeyOf(secret, own)) {
       throw new TlsFault(key + " is not the key of " + certificate);
     }
     checkTime(own);
@@ -63,27 +59,6 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
               + " is not valid before "
               + own.getNotBefore().toInstant()
               + ": is this machine's clock right?");
-    }
-  }
-
-  private static boolean fits(PrivateKey secret, PublicKey open) {
-    String kind = secret.getAlgorithm();
-    String algorithm =
-        switch (kind) {
-          case "EC" -> "SHA256withECDSA";
-          case "RSA" -> "SHA256withRSA";
-          default -> kind;
-        };
-    try {
-      Signature signer = Signature.getInstance(algorithm);
-      signer.initSign(secret);
-      signer.update(PROBE);
-      byte[] signed = signer.sign();
-      signer.initVerify(open);
-      signer.update(PROBE);
-      return signer.verify(signed);
-    } catch (GeneralSecurityException otherKind) {
-      return false;
     }
   }
 }
