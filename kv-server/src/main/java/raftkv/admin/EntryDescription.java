@@ -7,12 +7,14 @@ import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
 import raftkv.raft.Roster;
 import raftkv.raft.Settings;
+import raftkv.state.model.AuthCommand;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvLimits;
+import raftkv.state.model.Principal;
 import raftkv.state.model.RequestIdentity;
 
-/** Describes a log entry in a few words. Shows only the sizes of values. */
+/** Describes a log entry in a few words. Shows only the sizes of values and secrets. */
 final class EntryDescription {
   private EntryDescription() {}
 
@@ -20,7 +22,7 @@ final class EntryDescription {
     try {
       return switch (entry.kind()) {
         case NOOP -> "no-op: the beginning of a term";
-        case COMMAND -> command(CommandCodec.decode(entry.body()));
+        case COMMAND -> command(CommandCodec.decode(entry.body())) + caller(entry.body());
         case SETTINGS -> settings(Settings.decode(entry.body()));
         case ADMIT -> admission(Admission.decode(entry.body()));
         case CONFIG -> roster(Roster.decode(entry.body()));
@@ -43,12 +45,21 @@ final class EntryDescription {
         words.append(" (").append(operation.valueBytes()).append(" bytes)");
       }
     }
+    if (command instanceof AuthCommand auth) {
+      words.append(' ').append(auth.change());
+    }
     RequestIdentity identity = command.identity();
     if (identity != null) {
       words.append(" by ").append(text(identity.clientId()));
       words.append(" number ").append(identity.seqNum());
     }
     return words.toString();
+  }
+
+  private static String caller(Bytes command) {
+    Principal caller = CommandCodec.callerOf(command);
+    String title = caller.kind() == Principal.Kind.OPERATOR ? " as operator " : " as user ";
+    return caller.isAnonymous() ? "" : title + caller.name();
   }
 
   private static String settings(Settings settings) {

@@ -65,13 +65,14 @@ record EtcdSource(
     HashSum sum = new HashSum();
     contents.entries().forEach(sum::add);
     contents.leases().forEach(lease -> sum.add(lease.hash()));
+    contents.auth().addTo(sum);
     return sum.value();
   }
 
   @Override
   public NewBeginning beginning(RestoreSelection selection) {
     contents.entries().forEach(entry -> selection.keep(entry, NewBeginning.IMPORT_LEVEL));
-    return NewBeginning.imported(contents.entries(), contents.leases());
+    return NewBeginning.imported(contents.entries(), contents.leases(), contents.auth());
   }
 
   @Override

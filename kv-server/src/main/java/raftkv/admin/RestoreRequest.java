@@ -40,8 +40,8 @@ record RestoreRequest(
 
   static final String SKIP_DAMAGED = "--skip-damaged";
 
-  static final List<String> ETCD_FLAGS =
-      List.of(EtcdSnapshot.NO_CHECKSUM, EtcdSnapshot.WITHOUT_USERS);
+  private static final List<String> FLAGS =
+      List.of(UNCOMMITTED, SKIP_DAMAGED, EtcdSnapshot.NO_CHECKSUM, EtcdSnapshot.WITHOUT_USERS);
 
   /**
    * The default and minimum gap. The old cluster may have issued indexes after the backup, as
@@ -64,7 +64,7 @@ record RestoreRequest(
         --skip-damaged  from a data directory, drop the keys whose values are damaged,
                         and list them on stderr; the log is applied up to the first
                         entry whose effect cannot be determined
-        --without-users from etcd with authentication enabled, import the data anyway;
+        --without-users drop all users and roles, and turn authentication off;
                         every client can then read and write all keys
         --no-checksum   from etcd, accept a file without a checksum, such as the
                         member/snap/db of a stopped member
@@ -99,9 +99,7 @@ record RestoreRequest(
         check(equals >= 0 || i + 1 < arguments.size(), name + " needs a value");
         String value = equals >= 0 ? word.substring(equals + 1) : arguments.get(++i);
         check(options.put(name, value) == null, name + " is given twice");
-      } else if (word.equals(UNCOMMITTED)
-          || word.equals(SKIP_DAMAGED)
-          || ETCD_FLAGS.contains(word)) {
+      } else if (FLAGS.contains(word)) {
         flags.add(word);
       } else {
         check(!word.startsWith("--"), "unknown option " + word);

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StateHash;
 import raftkv.ports.StorageFailure;
@@ -31,10 +32,9 @@ interface RestoreSource extends AutoCloseable {
       throw new StorageFailure(ExitCode.UNAVAILABLE, source + " does not exist");
     }
     boolean fromEtcd = EtcdSource.recognizes(source, progress);
-    for (String flag : RestoreRequest.ETCD_FLAGS) {
-      if (request.has(flag) && !fromEtcd) {
-        throw new RestoreRequest.Wrong(flag + " needs a snapshot written by etcd");
-      }
+    if (request.has(EtcdSnapshot.NO_CHECKSUM) && !fromEtcd) {
+      throw new RestoreRequest.Wrong(
+          EtcdSnapshot.NO_CHECKSUM + " needs a snapshot written by etcd");
     }
     if (Files.isDirectory(source)) {
       return DirectorySource.read(

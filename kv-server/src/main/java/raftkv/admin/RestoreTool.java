@@ -6,11 +6,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
+import raftkv.state.auth.AuthState;
 import raftkv.state.image.NewBeginning;
 import raftkv.storage.io.IoCause;
 
@@ -75,6 +77,10 @@ final class RestoreTool {
     RestoreSelection selection = new RestoreSelection(source, this::note);
     progress.begin("checking values", 0);
     NewBeginning beginning = source.beginning(selection);
+    if (request.has(EtcdSnapshot.WITHOUT_USERS)) {
+      beginning.dropUsers();
+      note("warning: without users, every client can read and write all keys");
+    }
     selection.printSummary();
     Membership members =
         RestoredIdentities.of(source.last(), selection.fingerprint(source.hash()), request);
@@ -85,12 +91,24 @@ final class RestoreTool {
       target.write(source, selection, progress);
     }
     source.report().forEach(this::note);
+    reportUsers(machine.auth(), members);
     out.println(
         "restored the state at index "
             + source.last().index()
             + (": " + machine.summary() + ", hash " + machine.hash())
             + ("; node " + request.self() + " of cluster " + members.clusterId())
             + (" goes on at index " + machine.appliedIndex()));
+  }
+
+  private void reportUsers(AuthState auth, Membership members) {
+    if (auth.revision() != 0) {
+      note(
+          ("users: " + auth.users().size() + ", roles: " + auth.roles().size())
+              + (", authentication: " + (auth.isEnabled() ? "enabled" : "disabled")));
+    }
+    if (auth.isEnabled() && members.members().size() > 1) {
+      note("start every member with --cluster-secret-file, or with certificates of kv-server cert");
+    }
   }
 
   private void note(String line) {

@@ -7,6 +7,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.ports.StateHash;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
@@ -25,10 +26,13 @@ final class RestoredIdentities {
 
   static Membership of(LogPosition last, StateHash hash, RestoreRequest request) {
     Collection<NodeId> members = request.members();
-    // Different gaps give different states, which must not form one cluster. The default is left
+    // Different options give different states, which must not form one cluster. Defaults are left
     // out, so that all releases derive the same identities.
     long gap = request.indexGap();
     String word = request.word() + (gap == RestoreRequest.DEFAULT_GAP ? "" : "\0" + gap);
+    if (request.has(EtcdSnapshot.WITHOUT_USERS)) {
+      word += "\0" + EtcdSnapshot.WITHOUT_USERS;
+    }
     byte[] text = word.getBytes(StandardCharsets.UTF_8);
     ByteBuffer seed = ByteBuffer.allocate(4 * Long.BYTES + members.size() + 1 + text.length);
     seed.putLong(last.index()).putLong(last.term()).putLong(hash.high()).putLong(hash.low());

@@ -6,13 +6,17 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
+import raftkv.state.auth.AuthSettings;
+import raftkv.state.auth.Role;
+import raftkv.state.auth.User;
 import raftkv.state.image.KvStateReader;
 import raftkv.state.image.StateListener;
 import raftkv.state.model.KvEntry;
+import raftkv.state.model.Permission;
 import raftkv.storage.DumpLine;
 import raftkv.storage.snapshot.SnapshotDump;
 
-/** {@code snapshot-dump FILE}: prints every part of a snapshot, and every key and session in it. */
+/** {@code snapshot-dump FILE}: prints every part of a snapshot, and every item in it. */
 record SnapshotDumpTool(Path file) implements Tool {
   @Override
   public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
@@ -34,7 +38,7 @@ record SnapshotDumpTool(Path file) implements Tool {
     return printer.exitCode();
   }
 
-  /** Prints keys, sessions and answers. Their offset is always 0: only chunks have offsets. */
+  /** Prints the items, without secrets. Their offset is always 0: only chunks have offsets. */
   private record Contents(String name, Printer printer) implements StateListener {
     @Override
     public void entry(KvEntry entry) {
@@ -46,6 +50,35 @@ record SnapshotDumpTool(Path file) implements Tool {
               .with("createIndex", entry.createIndex())
               .with("modIndex", entry.modIndex())
               .with("version", entry.version()));
+    }
+
+    @Override
+    public void authentication(AuthSettings settings) {
+      printer.accept(
+          DumpLine.of("auth", name, 0)
+              .with("enabled", settings.enabled())
+              .with("tokenKeyIndex", settings.keyIndex()));
+    }
+
+    @Override
+    public void user(User user) {
+      printer.accept(
+          DumpLine.of("user", name, 0)
+              .with("name", user.name())
+              .with("hasPassword", user.hasPassword())
+              .with("roles", String.join(",", user.roles())));
+    }
+
+    @Override
+    public void role(Role role) {
+      printer.accept(DumpLine.of("role", name, 0).with("name", role.name()));
+      for (Permission permission : role.permissions()) {
+        printer.accept(
+            DumpLine.of("permission", name, 0)
+                .with("access", permission.access().name())
+                .with("key", EntryDescription.text(permission.key()))
+                .with("rangeEnd", EntryDescription.text(permission.rangeEnd())));
+      }
     }
 
     @Override

@@ -232,6 +232,8 @@ public final class Errors {
           CHANGE_IN_PROGRESS,
           LEVEL_TOO_LOW ->
           Code.UNAVAILABLE;
+      case UNAUTHENTICATED -> Code.UNAUTHENTICATED;
+      case PERMISSION_DENIED -> Code.PERMISSION_DENIED;
       case MEMBERS_CHANGED -> Code.ABORTED;
       case MEMBER_EXISTS, ADDRESS_IN_USE -> Code.ALREADY_EXISTS;
       case DISK_FULL,
@@ -255,6 +257,7 @@ public final class Errors {
           ANSWER_TOO_LARGE ->
           Code.INVALID_ARGUMENT;
       case NO_TARGET,
+          AUTH_CHANGE_REFUSED,
           MEMBER_UNREACHABLE,
           MEMBER_UNFIT,
           MEMBER_NOT_CAUGHT_UP,

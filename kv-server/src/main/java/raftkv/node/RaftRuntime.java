@@ -7,6 +7,7 @@ import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.node.auth.TokenKeyRotation;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.integrity.HashRing;
@@ -80,6 +81,7 @@ public final class RaftRuntime {
   private final AfterTurn afterTurn;
   private final Leases leases;
   private final LimitMonitor limits;
+  private final TokenKeyRotation tokenKeys;
   private final Values values;
   private final Members members;
   private final Handlers handlers;
@@ -117,6 +119,7 @@ public final class RaftRuntime {
     this.stopping = new StopSequence(context, routers);
     this.turnClock = new TurnClock(context);
     this.limits = new LimitMonitor(context, ports, routers.writes::begin);
+    this.tokenKeys = new TokenKeyRotation(context, ports, routers.writes::begin);
     this.members = new Members(context, ports, inbox, routers, snapshots.sending, level::heldBack);
     this.afterTurn = new AfterTurn(inbox);
     this.leases = new Leases(context, ports, routers, random);
@@ -227,6 +230,7 @@ public final class RaftRuntime {
     snapshots.watch();
     level.watch();
     limits.check();
+    tokenKeys.check();
     notices.watch();
     stopping.advance();
     if (context.isEnded()) {

@@ -88,6 +88,10 @@ public record Refusal(
     LEASE_EXISTS(Retry.UNSAID),
     LEASE_FULL(Retry.UNSAID),
     TOO_MANY_LEASES(Retry.UNSAID),
+    // Users and rights.
+    UNAUTHENTICATED(Retry.UNSAID),
+    PERMISSION_DENIED(Retry.UNSAID),
+    AUTH_CHANGE_REFUSED(Retry.UNSAID),
     // Limits of the cluster.
     KEY_TOO_LARGE(Retry.UNSAID),
     VALUE_TOO_LARGE(Retry.UNSAID),

@@ -51,6 +51,9 @@ public interface SnapshotStore {
    */
   SnapshotSource open(SnapshotFile file);
 
+  /** As {@link #open}, but without the state's secrets. It must be read in order. */
+  SnapshotSource openBackup(SnapshotFile file);
+
   /**
    * Begins to receive a snapshot from a peer. Abandons an earlier one that is not finished.
    *

@@ -2,6 +2,7 @@ package raftkv.ports;
 
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
@@ -85,7 +86,7 @@ public interface StateMachine {
 
   /**
    * Frees the state's memory before another is loaded. Until {@link #restore}, the state is empty
-   * and its applied index is 0, but it keeps its level and limits.
+   * and its applied index is 0, but it keeps its level, limits and users.
    */
   void release();
 
@@ -164,6 +165,20 @@ public interface StateMachine {
   /** Returns the mark of a command, or null. */
   default @Nullable Mark markOf(Bytes command) {
     return null;
+  }
+
+  default boolean isAuthEnabled() {
+    return false;
+  }
+
+  /** The index at which the key that signs tokens was set; 0 if there is none. */
+  default long tokenKeyIndex() {
+    return 0;
+  }
+
+  /** Returns the command that replaces the present token key, and no later one. */
+  default Bytes tokenKeyCommand(RandomGenerator secure) {
+    throw new UnsupportedOperationException("this state has no users");
   }
 
   /** The leases, whose time the leader counts. */

@@ -49,6 +49,16 @@ public interface StateReader {
     throw new UnsupportedOperationException("this state has no checkpoints");
   }
 
+  /**
+   * Returns the first piece of a state as a backup has it: without secrets, but with the same size
+   * and state hash. Does not advance this reader.
+   *
+   * @throws IllegalArgumentException as in {@link #take}
+   */
+  default Bytes withoutSecrets(Bytes firstPiece) {
+    return firstPiece;
+  }
+
   /** Returns an expansion whose output this reader checks. */
   default Expansion expanding(Function<ValueHandle, byte[]> values) {
     throw new UnsupportedOperationException("this state has no checkpoints");

@@ -17,6 +17,7 @@ import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.recovery.RepairSources;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.EventLoop;
 import raftkv.ports.ExitCode;
 import raftkv.ports.FenceStore;
@@ -29,6 +30,7 @@ import raftkv.raft.SnapshotMeta;
 import raftkv.raft.Xoshiro256;
 import raftkv.server.runtime.FatalListener;
 import raftkv.server.runtime.MachineClock;
+import raftkv.server.runtime.MachineRandom;
 import raftkv.server.runtime.ThreadWorker;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
@@ -142,6 +144,7 @@ public final class Server {
                 host.snapshots(storage.snapshots()),
                 host.values,
                 NodeSettings.valueCacheBytes(),
+                TokenKeySource.daily(MachineRandom.secure()),
                 dependencies.failures()),
             random);
     this.api = host.api(runtime.requests());

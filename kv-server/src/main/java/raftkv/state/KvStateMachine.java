@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LeaseBook;
@@ -30,11 +32,16 @@ import raftkv.raft.MalformedBody;
 import raftkv.raft.Membership;
 import raftkv.raft.Roster;
 import raftkv.raft.Settings;
+import raftkv.state.auth.AuthState;
+import raftkv.state.auth.RequestWalk;
+import raftkv.state.auth.Rights;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.KvImage;
 import raftkv.state.image.KvStateReader;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.AuthChange;
+import raftkv.state.model.AuthCommand;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KeyRange;
@@ -46,6 +53,7 @@ import raftkv.state.model.MalformedInput;
 import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.OutcomeQuery;
 import raftkv.state.model.RaiseLevel;
+import raftkv.state.model.Rejection;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.RequestOutcome;
 import raftkv.state.model.SetLimits;
@@ -97,6 +105,9 @@ public final class KvStateMachine implements StateMachine {
   public Examined examine(Bytes command) {
     try {
       KvCommand decoded = CommandCodec.decode(command);
+      if (level() < CommandCodec.CALLER_LEVEL && !CommandCodec.callerOf(command).isAnonymous()) {
+        return new Examined(null, false, 0, CommandCodec.CALLER_LEVEL);
+      }
       if (!(decoded instanceof KvCommand.Operation operation)) {
         return new Examined(null, false, sessions.storedBytes(decoded.identity()));
       }
@@ -149,9 +160,55 @@ public final class KvStateMachine implements StateMachine {
 
   @Override
   public @Nullable Bytes answerTo(Bytes command) {
-    return CommandCodec.decode(command) instanceof KvCommand.Operation operation
-        ? sessions.answerTo(operation.identity(), operation.fingerprint())
-        : null;
+    try {
+      long user = auth().rightsOf(CommandCodec.callerOf(command)).userId();
+      return CommandCodec.decode(command) instanceof KvCommand.Operation operation
+          ? sessions.answerTo(operation.identity(), user, operation.fingerprint())
+          : null;
+    } catch (Rejection unknownCaller) {
+      return null;
+    }
+  }
+
+  /**
+   * Returns why this state would deny a command to its caller, or null. For a write that was
+   * refused before apply, so the refusal says nothing about earlier copies (safety rule 14.4).
+   */
+  public @Nullable Refusal denialOf(Bytes encoded) {
+    KvCommand command = CommandCodec.decode(encoded);
+    Rejection.Reason reason = Rejection.Reason.PERMISSION_DENIED;
+    try {
+      if (RequestWalk.allows(rightsFor(command, encoded), command, leases())) {
+        return null;
+      }
+    } catch (Rejection unknownCaller) {
+      reason = unknownCaller.reason();
+    }
+    return refusedOutsideSession(command, reason, 0).refusal();
+  }
+
+  /** The users, roles and token keys. Every change of them replaces the object. */
+  public AuthState auth() {
+    return operations.auth.state();
+  }
+
+  @Override
+  public boolean isAuthEnabled() {
+    return auth().isEnabled();
+  }
+
+  @Override
+  public long tokenKeyIndex() {
+    return auth().tokenKeys().isEmpty() ? 0 : auth().settings().keyIndex();
+  }
+
+  @Override
+  public Bytes tokenKeyCommand(RandomGenerator secure) {
+    byte[] secret = new byte[AuthChange.TOKEN_SECRET_BYTES];
+    secure.nextBytes(secret);
+    long replaced = auth().settings().keyIndex();
+    return CommandCodec.encode(
+        new AuthCommand(new AuthChange.RotateTokenKey(replaced, Bytes.wrap(secret))));
   }
 
   @Override
@@ -356,7 +413,7 @@ public final class KvStateMachine implements StateMachine {
 
   /** Returns a view for one read of bounded work. Valid until the next entry is applied. */
   public ReadView view(long maxWork) {
-    return new ReadView(now(), this::capture, history(), past, maxWork);
+    return new ReadView(now(), this::capture, history(), auth(), past, maxWork);
   }
 
   /** Captures a view for one read of any size, in O(1). */
@@ -364,7 +421,12 @@ public final class KvStateMachine implements StateMachine {
     KvView entries = capture();
     History history = operations.history();
     return new ReadView(
-        entries, () -> entries, history == null ? null : history.capture(), past, Long.MAX_VALUE);
+        entries,
+        () -> entries,
+        history == null ? null : history.capture(),
+        auth(),
+        past,
+        Long.MAX_VALUE);
   }
 
   /** Estimates the values in a command's result from the present state; 0 if it returns none. */
@@ -395,9 +457,9 @@ public final class KvStateMachine implements StateMachine {
     return history == null ? null : history.current();
   }
 
-  /** Returns the outcome of a request, as far as this state knows it. */
-  public RequestOutcome requestOutcome(OutcomeQuery query) {
-    return sessions.outcome(query, appliedIndex + 1);
+  /** Returns the outcome of a request, as far as this state knows it and the caller may. */
+  public RequestOutcome requestOutcome(OutcomeQuery query, Rights caller) {
+    return sessions.outcome(query, caller.userId(), appliedIndex + 1);
   }
 
   /** Captures all entries in O(1). The capture never changes and is readable by any thread. */
@@ -483,15 +545,25 @@ public final class KvStateMachine implements StateMachine {
     KvCommand command = CommandCodec.decode(entry.body());
     long index = entry.index();
     Membership members = formedMembership();
+    Rights rights;
+    try {
+      rights = rightsFor(command, entry.body());
+    } catch (Rejection unknownCaller) {
+      return refusedOutsideSession(command, unknownCaller.reason(), index).encode();
+    }
     if (command instanceof Cancel cancel) {
-      return sessions.cancel(cancel.identity(), index);
+      return sessions.cancel(cancel.identity(), rights.userId(), index);
+    }
+    if (!RequestWalk.allows(rights, command, leases())) {
+      KvAnswer denied = new Rejection(Rejection.Reason.PERMISSION_DENIED, 0).answer(index);
+      return answer((KvCommand.Operation) command, rights, index, () -> denied);
     }
     if (command instanceof SetLimits set && members.roster() != null) {
       // A heap report may commit after its sender's removal, and nothing would drop it again.
       command = new SetLimits(set.change().withHeapsOf(members.allMembers()));
     }
     operations.prepare((KvCommand.Operation) command, entry, valueCache);
-    Bytes answer = applyOperation((KvCommand.Operation) command, index);
+    Bytes answer = applyOperation((KvCommand.Operation) command, rights, index);
     if (command instanceof RaiseLevel) {
       // A second leader may have raised it again, with other limits. Those of the first one count.
       sessions.limit(Check.present(operations.modelLimits(), "the state has level 2"));
@@ -499,12 +571,33 @@ public final class KvStateMachine implements StateMachine {
     return answer;
   }
 
-  private Bytes applyOperation(KvCommand.Operation operation, long index) {
+  private Rights rightsFor(KvCommand command, Bytes encoded) throws Rejection {
+    return !isAuthEnabled() || RequestWalk.isInternal(command)
+        ? Rights.UNCHECKED
+        : auth().rightsOf(CommandCodec.callerOf(encoded));
+  }
+
+  private static KvAnswer.Refused refusedOutsideSession(
+      KvCommand command, Rejection.Reason reason, long index) {
+    return command.identity() == null
+        ? new Rejection(reason, 0).answer(index)
+        : new KvAnswer.UnknownCaller(reason);
+  }
+
+  private Bytes applyOperation(KvCommand.Operation operation, Rights rights, long index) {
+    return answer(
+        operation, rights, index, () -> rights.visiblePart(operations.apply(operation, index)));
+  }
+
+  /**
+   * A duplicate gets its stored answer, whatever the caller's rights are now (safety rule 14.3).
+   */
+  private Bytes answer(
+      KvCommand.Operation operation, Rights rights, long index, Supplier<KvAnswer> ifNew) {
     RequestIdentity request = operation.identity();
     return request == null
-        ? AnswerCodec.encode(localResults.report(operation, operations.apply(operation, index)))
-        : sessions.answer(
-            request, operation.fingerprint(), index, () -> operations.apply(operation, index));
+        ? AnswerCodec.encode(localResults.report(operation, ifNew.get()))
+        : sessions.answer(request, rights.userId(), operation.fingerprint(), index, ifNew);
   }
 
   /** Applies SETTINGS. The first one forms the cluster; later ones change only the limits. */

@@ -11,9 +11,12 @@ import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.LogEntry;
 import raftkv.raft.NodeId;
+import raftkv.state.auth.AuthState;
+import raftkv.state.auth.AuthTable;
 import raftkv.state.image.KvImage;
 import raftkv.state.image.ModelCapture;
 import raftkv.state.lease.LeaseTable;
+import raftkv.state.model.Accounts;
 import raftkv.state.model.Entries;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
@@ -35,6 +38,7 @@ import raftkv.state.store.KvStore;
 final class Operations implements Entries {
   final KvStore store;
   final LeaseTable leases;
+  final AuthTable auth;
 
   private final HashSum hash;
   private KvLimits limits = KvLimits.DEFAULTS;
@@ -56,13 +60,14 @@ final class Operations implements Entries {
   private BiConsumer<ValueHandle, Bytes> newValues = (handle, source) -> {};
 
   Operations(HashSum hash) {
-    this(new KvStore(), new LeaseTable(hash), hash);
+    this(new KvStore(), new LeaseTable(hash), AuthState.NONE, hash);
   }
 
-  private Operations(KvStore store, LeaseTable leases, HashSum hash) {
+  private Operations(KvStore store, LeaseTable leases, AuthState users, HashSum hash) {
     this.store = store;
     this.hash = hash;
     this.leases = leases;
+    this.auth = new AuthTable(hash, users);
     leases.deleteBy(this::removeKey);
   }
 
@@ -70,7 +75,8 @@ final class Operations implements Entries {
   static Operations of(KvImage.Parts parts, KvLimits limits) {
     KvImage.Model model = parts.model();
     LeaseTable leases = model == null ? new LeaseTable(parts.sum()) : model.leases();
-    Operations operations = new Operations(parts.store(), leases, parts.sum());
+    AuthState users = model == null ? AuthState.NONE : model.auth();
+    Operations operations = new Operations(parts.store(), leases, users, parts.sum());
     operations.limit(limits);
     if (model != null) {
       operations.level = model.level();
@@ -119,9 +125,11 @@ final class Operations implements Entries {
     return history;
   }
 
-  /** The approximate heap that entries and leases take. */
+  /** The approximate heap that entries, leases, users and roles take. */
   long dataBytes() {
-    return (level >= 3 ? store.indexBytes() : store.residentBytes()) + leases.heapBytes();
+    return (level >= 3 ? store.indexBytes() : store.residentBytes())
+        + leases.heapBytes()
+        + auth.state().heapBytes();
   }
 
   /** The approximate heap that the history takes. */
@@ -140,6 +148,7 @@ final class Operations implements Entries {
   void addTo(HashSum sum) {
     store.current().scan(entry -> addRecomputed(sum, entry));
     leases.addTo(sum);
+    auth.state().addTo(sum);
     if (history != null && modelLimits != null) {
       history.addTo(sum);
       sum.add(modelLimits.hash(level));
@@ -156,7 +165,12 @@ final class Operations implements Entries {
     return history == null || modelLimits == null
         ? null
         : new ModelCapture(
-            level, modelLimits, leases.capture(), leases.tickedMillis(), history.capture());
+            level,
+            modelLimits,
+            leases.capture(),
+            leases.tickedMillis(),
+            history.capture(),
+            auth.state());
   }
 
   /** Returns the refusal of an operation whatever the entries are, or null. */
@@ -177,9 +191,10 @@ final class Operations implements Entries {
     }
   }
 
-  /** Returns an empty state with this level and these limits. */
+  /** Returns a state without keys. It keeps the level, the limits and the users' rights. */
   Operations emptied(HashSum sum) {
-    Operations empty = new Operations(sum);
+    auth.state().addTo(sum);
+    Operations empty = new Operations(new KvStore(), new LeaseTable(sum), auth.state(), sum);
     empty.limit(limits);
     if (modelLimits != null) {
       empty.raise(level, modelLimits);
@@ -298,6 +313,11 @@ final class Operations implements Entries {
   @Override
   public LeaseTable leases() {
     return leases;
+  }
+
+  @Override
+  public Accounts accounts() {
+    return auth;
   }
 
   @Override

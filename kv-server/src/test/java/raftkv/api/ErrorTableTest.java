@@ -171,6 +171,11 @@ class ErrorTableTest {
             Code.INVALID_ARGUMENT,
             "TOO_MANY_OPERATIONS",
             "max"),
+        Arguments.of(Rejection.Reason.NO_CREDENTIALS, Code.UNAUTHENTICATED, "UNAUTHENTICATED", ""),
+        Arguments.of(
+            Rejection.Reason.PERMISSION_DENIED, Code.PERMISSION_DENIED, "PERMISSION_DENIED", ""),
+        Arguments.of(
+            Rejection.Reason.USER_EXISTS, Code.FAILED_PRECONDITION, "AUTH_CHANGE_REFUSED", ""),
         Arguments.of(Rejection.Reason.KEY_NOT_FOUND, Code.NOT_FOUND, "KEY_NOT_FOUND", ""),
         Arguments.of(
             Rejection.Reason.LEASE_NOT_FOUND, Code.NOT_FOUND, "LEASE_NOT_FOUND", "lease_id"),

@@ -15,6 +15,7 @@ import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.Outcome;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateImage;
@@ -76,6 +77,7 @@ public final class ClusterNode {
             snapshots.open(driven),
             new NoValues(),
             0,
+            TokenKeySource.daily(new Xoshiro256(id.value())),
             failures::add);
     Xoshiro256 random = new Xoshiro256(cluster.seed * 1_000 + id.value() * 100L + starts);
     runtime = assembly.assemble(log.durable(newest == null ? null : newest.meta()), ports, random);

@@ -13,6 +13,7 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.node.recovery.LogRestoration;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.ExitCode;
 import raftkv.ports.LogFragments;
 import raftkv.ports.Outcome;
@@ -108,6 +109,7 @@ final class DiskNode {
             new MemorySnapshots(cluster.time).open(machine),
             new NoValues(),
             0,
+            TokenKeySource.daily(new Xoshiro256(id.value())),
             failures::add);
     RaftRuntime runtime =
         assembly.assemble(

@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
+import java.io.ByteArrayOutputStream;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -14,6 +15,7 @@ import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
@@ -23,6 +25,7 @@ import raftkv.ports.ValueLocation;
 import raftkv.ports.ValueUnavailable;
 import raftkv.ports.Worker;
 import raftkv.ports.Written;
+import raftkv.raft.Bytes;
 import raftkv.raft.DurableState;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
@@ -45,6 +48,8 @@ import raftkv.storage.wal.SegmentedWal;
  * cache.
  */
 final class KvNode {
+  static final long TOKEN_KEY_NANOS = 10_000 * MILLI;
+
   final NodeId id;
   final MemoryFence fence = new MemoryFence();
   MemoryDisk disk = new MemoryDisk();
@@ -101,6 +106,7 @@ final class KvNode {
             new FileSnapshotStore(files, saver, Runnable::run, readers, found.stored(), line -> {}),
             new FileValueStore(files, this::load),
             0,
+            new TokenKeySource(new Xoshiro256(id.value()), TOKEN_KEY_NANOS),
             cluster.failures::add);
     runtime = assembly.assemble(durable, ports, new Xoshiro256(on.nowNanos() + id.value()));
     runtime.start();
@@ -165,6 +171,21 @@ final class KvNode {
     Answer<Outcome<SnapshotFile>> answer = new Answer<>();
     requests().snapshot(new SnapshotRequest(cluster.deadline()), answer);
     assertThat(cluster.await(answer).refusal()).isNull();
+  }
+
+  /** Reads a whole backup in pieces of that size. */
+  byte[] backup(int pieceBytes) {
+    Answer<Outcome<Backup>> answer = new Answer<>();
+    requests().backup(new SnapshotRequest(cluster.deadline()), answer);
+    Backup backup = cluster.await(answer).get();
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    while (all.size() < backup.file().sizeBytes()) {
+      Answer<Bytes> piece = new Answer<>();
+      backup.source().read(all.size(), pieceBytes, piece);
+      all.writeBytes(cluster.await(piece).toByteArray());
+    }
+    backup.source().close();
+    return all.toByteArray();
   }
 
   /** Whether a backup can be read to its end. */

@@ -147,6 +147,11 @@ public final class MemorySnapshots {
     }
 
     @Override
+    public SnapshotSource openBackup(SnapshotFile file) {
+      return open(file);
+    }
+
+    @Override
     public SnapshotSource open(SnapshotFile file) {
       Stored opened = stored.get(file.meta().lastIncluded().index());
       return new SnapshotSource() {

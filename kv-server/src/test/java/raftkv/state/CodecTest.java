@@ -14,7 +14,10 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.StateMachine.Mark;
 import raftkv.raft.Bytes;
+import raftkv.state.model.Access;
 import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.AuthChange;
+import raftkv.state.model.AuthCommand;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.CommandKind;
@@ -35,6 +38,7 @@ import raftkv.state.model.Limit;
 import raftkv.state.model.MalformedInput;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.OnlineLimits;
+import raftkv.state.model.Permission;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RangeResult;
@@ -93,6 +97,10 @@ final class CodecTest {
           new SetLimits(OnlineLimits.of(Map.of(Limit.DATA_BYTES, 9L))),
           new SetLimits(OnlineLimits.ofHeap(2, 1 << 30)),
           new TrimHistory(99),
+          new AuthCommand(new AuthChange.AddUser("é", bytes("hash"))),
+          new AuthCommand(
+              new AuthChange.GrantPermission(
+                  "r", new Permission(bytes("a"), bytes("b"), Access.WRITE))),
           new RaiseLevel(2, ModelLimits.withHistory(1_000)));
 
   private static final List<KvAnswer> ANSWERS =
@@ -119,6 +127,8 @@ final class CodecTest {
           new Compact.Done(5, true),
           new SetLimits.Done(5, false),
           new TrimHistory.Done(5, false),
+          new AuthCommand.Done(5, false),
+          new KvAnswer.UnknownCaller(Rejection.Reason.STALE_CREDENTIALS),
           new RaiseLevel.Done(5, false),
           new KvAnswer.Rejected(5, Rejection.Reason.LEASE_NOT_FOUND, 7, true),
           new KvAnswer.SeqNumReused(4),

@@ -12,6 +12,7 @@ import raftkv.raft.Incarnation;
 import raftkv.raft.LogPosition;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.state.auth.Rights;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.NewBeginning;
 import raftkv.state.model.AnswerCodec;
@@ -91,7 +92,10 @@ final class NewBeginningTest {
 
         assertThat(answer).isInstanceOf(KvAnswer.SessionExpired.class);
         assertThat(((Cancel.Done) sealed).outcome().kind()).isEqualTo(RequestOutcome.Kind.EXPIRED);
-        assertThat(machine.requestOutcome(new OutcomeQuery(bytes(client), 2, start)).kind())
+        assertThat(
+                machine
+                    .requestOutcome(new OutcomeQuery(bytes(client), 2, start), Rights.UNCHECKED)
+                    .kind())
             .isEqualTo(RequestOutcome.Kind.EXPIRED);
       }
     }

@@ -17,6 +17,7 @@ import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.raft.Settings;
+import raftkv.state.auth.Rights;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;
@@ -27,6 +28,7 @@ import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.OutcomeQuery;
+import raftkv.state.model.Principal;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RequestIdentity;
@@ -107,6 +109,10 @@ final class TestLog {
     return AnswerCodec.decode(append(EntryKind.COMMAND, CommandCodec.encode(command)));
   }
 
+  KvAnswer apply(Principal caller, KvCommand command) {
+    return AnswerCodec.decode(append(EntryKind.COMMAND, CommandCodec.encode(command, caller)));
+  }
+
   /**
    * Puts a text that depends only on the sequence number, so that copies of a request have the same
    * payload.
@@ -144,7 +150,8 @@ final class TestLog {
   }
 
   RequestOutcome outcome(String client, long seqNum, long sessionStart) {
-    return machine.requestOutcome(new OutcomeQuery(bytes(client), seqNum, sessionStart));
+    return machine.requestOutcome(
+        new OutcomeQuery(bytes(client), seqNum, sessionStart), Rights.UNCHECKED);
   }
 
   Bytes snapshot() {

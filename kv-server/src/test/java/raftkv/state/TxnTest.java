@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.raft.Bytes;
+import raftkv.state.auth.Rights;
 import raftkv.state.model.Compare;
 import raftkv.state.model.Compare.Property;
 import raftkv.state.model.Compare.Relation;
@@ -154,7 +155,7 @@ final class TxnTest {
 
     KvAnswer duplicate = small.apply(txn);
     RequestOutcome outcome =
-        small.machine.requestOutcome(new OutcomeQuery(request.clientId(), 1, 0));
+        small.machine.requestOutcome(new OutcomeQuery(request.clientId(), 1, 0), Rights.UNCHECKED);
 
     assertThat(reason(duplicate)).isEqualTo(Rejection.Reason.LEASE_NOT_FOUND);
     assertThat(outcome.answer()).isInstanceOf(KvAnswer.Rejected.class);

@@ -11,6 +11,7 @@ import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
+import raftkv.state.auth.AuthState;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.KvEntry;
 
@@ -19,7 +20,7 @@ public final class EtcdSnapshot {
   /** The option that accepts a database without a checksum. */
   public static final String NO_CHECKSUM = "--no-checksum";
 
-  /** The option that accepts the loss of access control. */
+  /** The option that drops users and roles, and turns authentication off. */
   public static final String WITHOUT_USERS = "--without-users";
 
   private final SnapshotBytes file;
@@ -36,7 +37,8 @@ public final class EtcdSnapshot {
    *
    * @param entries in key order; their large values have to be read with {@link #value}
    */
-  public record Contents(long revision, List<KvEntry> entries, List<Lease> leases) {}
+  public record Contents(
+      long revision, List<KvEntry> entries, List<Lease> leases, AuthState auth) {}
 
   /** The caller closes the file, after the last call of {@link #value}. */
   public EtcdSnapshot(DiskFile file) throws IOException {
@@ -62,12 +64,12 @@ public final class EtcdSnapshot {
     for (String bucket : List.of(KeyRecord.BUCKET, "lease", "meta", "auth")) {
       Damage.unless(database.hasBucket(bucket), 0, "there is no bucket '" + bucket + "'");
     }
-    checkUsers(database, options, notes);
+    AuthState auth = options.withoutUsers ? AuthState.NONE : ImportedUsers.read(database);
     LiveRecords live =
         LiveRecords.find(
             database, options.heapBytes / 2, () -> phases.accept("scanning the history", size));
     phases.accept("reading keys", size);
-    ImportedState state = new ImportedState(options.heapBytes);
+    ImportedState state = new ImportedState(options.heapBytes, auth.heapBytes());
     database.scan("lease", (id, lease) -> state.addLease(lease));
     live.forEach(state::addKey);
     long revision = Math.max(live.lastRevision(), compactedRevision(database));
@@ -76,7 +78,7 @@ public final class EtcdSnapshot {
     }
     state.check(notes);
     // The revision of an empty etcd is 1.
-    return new Contents(Math.max(1, revision), state.sortedEntries(), state.leases());
+    return new Contents(Math.max(1, revision), state.sortedEntries(), state.leases(), auth);
   }
 
   /** Reads a large value of {@link Contents#entries}, whose handle has not been moved yet. */
@@ -96,32 +98,6 @@ public final class EtcdSnapshot {
           ExitCode.DAMAGED,
           "the etcd snapshot does not end with a checksum, so it is probably truncated; if it is"
               + (" the file member/snap/db of a stopped etcd, add " + NO_CHECKSUM));
-    }
-  }
-
-  private static void checkUsers(BoltFile database, Options options, Consumer<String> notes) {
-    database.scan(
-        "auth",
-        (name, value) -> {
-          boolean enabled = text(name).equals("authEnabled") && value.part(0, 1).read().get() != 0;
-          if (enabled && !options.withoutUsers) {
-            throw new StorageFailure(
-                ExitCode.USAGE,
-                "this etcd has authentication enabled, but raft-kv has no users: every client that"
-                    + " can connect could read and write all keys. To accept that, add "
-                    + WITHOUT_USERS);
-          }
-        });
-    reportDropped(database, "authUsers", "users", notes);
-    reportDropped(database, "authRoles", "roles", notes);
-  }
-
-  private static void reportDropped(
-      BoltFile database, String bucket, String what, Consumer<String> notes) {
-    NameList names = new NameList();
-    database.scan(bucket, (name, value) -> names.add(name));
-    if (!names.isEmpty()) {
-      notes.accept(names.describe("warning: dropping etcd's " + what));
     }
   }
 

@@ -42,6 +42,7 @@ final class ImportedState {
   private static final long GRANT_INDEX = 1;
 
   private final long heapBytes;
+  private final long authBytes;
   private final TreeMap<Long, LeaseUse> leases = new TreeMap<>();
   private final List<KvEntry> entries = new ArrayList<>();
   private final NameList longKeys = new NameList();
@@ -62,8 +63,9 @@ final class ImportedState {
     }
   }
 
-  ImportedState(long heapBytes) {
+  ImportedState(long heapBytes, long authBytes) {
     this.heapBytes = heapBytes;
+    this.authBytes = authBytes;
   }
 
   /** Adds a record of the bucket {@code lease}. All leases come before the first key. */
@@ -137,7 +139,7 @@ final class ImportedState {
   }
 
   private long indexBytes() {
-    return entryBytes + LeaseTable.heapBytes(leases.size(), leasedKeys);
+    return entryBytes + authBytes + LeaseTable.heapBytes(leases.size(), leasedKeys);
   }
 
   private boolean fitsHeap() {

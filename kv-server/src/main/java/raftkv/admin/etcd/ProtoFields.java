@@ -1,6 +1,8 @@
 package raftkv.admin.etcd;
 
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +21,10 @@ final class ProtoFields {
   private final @Nullable Extent[] strings = new Extent[MAX_FIELD + 1];
 
   ProtoFields(Extent encoded) {
+    this(encoded, (value, field) -> {});
+  }
+
+  private ProtoFields(Extent encoded, ObjIntConsumer<Extent> onBytes) {
     message = encoded.load();
     ByteBuffer in = message.read();
     while (in.hasRemaining()) {
@@ -32,10 +38,24 @@ final class ProtoFields {
       if (type == VARINT) {
         numbers[field] = number;
       } else {
-        strings[field] = message.part(in.position(), number);
+        Extent value = message.part(in.position(), number);
+        strings[field] = value;
+        onBytes.accept(value, field);
         in.position(in.position() + (int) number);
       }
     }
+  }
+
+  /** Visits the elements of a repeated field of bytes or messages. */
+  static void forEach(Extent encoded, int repeated, Consumer<Extent> visitor) {
+    ProtoFields unused =
+        new ProtoFields(
+            encoded,
+            (value, field) -> {
+              if (field == repeated) {
+                visitor.accept(value);
+              }
+            });
   }
 
   /** An integer field; 0 if it is absent. */

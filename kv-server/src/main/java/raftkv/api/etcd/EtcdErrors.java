@@ -98,6 +98,9 @@ enum EtcdErrors {
       case QUORUM_AT_RISK, CHANGE_IN_PROGRESS -> UNHEALTHY.status(refusal);
       case MEMBERS_CHANGED, MEMBER_UNREACHABLE, MEMBER_UNFIT ->
           inOurWords(Code.FAILED_PRECONDITION, refusal);
+      case UNAUTHENTICATED -> inOurWords(Code.UNAUTHENTICATED, refusal);
+      case PERMISSION_DENIED -> inOurWords(Code.PERMISSION_DENIED, refusal);
+      case AUTH_CHANGE_REFUSED -> inOurWords(Code.FAILED_PRECONDITION, refusal);
       case VALUE_DAMAGED -> inOurWords(Code.DATA_LOSS, refusal);
       case RESPONSE_TOO_LARGE -> inOurWords(Code.RESOURCE_EXHAUSTED, refusal);
       case INVALID_REQUEST,

@@ -11,6 +11,7 @@ import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.OutcomeQuery;
+import raftkv.state.model.Principal;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.RequestOutcome;
 
@@ -42,7 +43,12 @@ final class RequestOutcomeMethod
     data.read(
         answerBy,
         caller,
-        machine -> response(machine.requestOutcome(query), data).setHeader(data.header()).build());
+        machine ->
+            response(
+                    machine.requestOutcome(query, machine.auth().rightsOf(Principal.ANONYMOUS)),
+                    data)
+                .setHeader(data.header())
+                .build());
   }
 
   private static RequestIdentity identity(GetRequestOutcomeRequest request) {

@@ -83,7 +83,7 @@ public final class Backups {
   }
 
   private Backup open(SnapshotFile file) {
-    return new Backup(file, new Counted(ports.snapshots().open(file)));
+    return new Backup(file, new Counted(ports.snapshots().openBackup(file)));
   }
 
   /** Gives its place free when it is closed. */

@@ -24,4 +24,5 @@ public record NodePorts(
     SnapshotStore snapshots,
     ValueStore values,
     long valueCacheBytes,
+    TokenKeySource tokenKeys,
     Consumer<NodeFailure> failures) {}

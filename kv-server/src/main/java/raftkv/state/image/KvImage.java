@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateImage;
 import raftkv.raft.Membership;
+import raftkv.state.auth.AuthState;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.ModelLimits;
@@ -27,6 +28,7 @@ public record KvImage(
    */
   public record Parts(KvStore store, Sessions sessions, HashSum sum, @Nullable Model model) {}
 
-  /** Leases and history. */
-  public record Model(int level, ModelLimits limits, LeaseTable leases, History history) {}
+  /** Leases, history and users. */
+  public record Model(
+      int level, ModelLimits limits, LeaseTable leases, History history, AuthState auth) {}
 }

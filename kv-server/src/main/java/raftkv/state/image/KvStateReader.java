@@ -11,6 +11,7 @@ import raftkv.ports.StateReader;
 import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
+import raftkv.state.auth.AuthState;
 import raftkv.state.lease.Lease;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.ByteReader;
@@ -35,6 +36,7 @@ public final class KvStateReader implements StateReader {
   private final ItemCutter cutter = new ItemCutter(this::takeItem);
   private final HashSum sum = new HashSum();
   private final CrossChecks crossChecks = new CrossChecks();
+  private final AuthReader accounts = new AuthReader();
 
   /** Collects the contents; null if the state is only checked. */
   private final @Nullable StateBuilder builder;
@@ -99,6 +101,11 @@ public final class KvStateReader implements StateReader {
   }
 
   @Override
+  public Bytes withoutSecrets(Bytes firstPiece) {
+    return AuthHead.withoutSecrets(firstPiece);
+  }
+
+  @Override
   public void take(Bytes piece) {
     cutter.take(piece);
   }
@@ -118,6 +125,8 @@ public final class KvStateReader implements StateReader {
       LeaseTable.hashOfTicks(more.tickedMillis()).ifPresent(sum::add);
       sum.add(History.hashOfBounds(more.start(), more.compacted()));
     }
+    AuthState auth = accounts.finish(listener);
+    auth.addTo(sum);
     crossChecks.finish();
     if (conversion != null) {
       conversion.flush();
@@ -127,7 +136,7 @@ public final class KvStateReader implements StateReader {
     if (read.evictedThrough() > 0) {
       sum.add(Sessions.hashOfEvictedThrough(read.evictedThrough()));
     }
-    KvImage.Parts parts = builder == null ? null : builder.build();
+    KvImage.Parts parts = builder == null ? null : builder.build(auth);
     return new KvImage(read.index(), sum.value(), membership, read.limits(), parts);
   }
 
@@ -143,7 +152,9 @@ public final class KvStateReader implements StateReader {
       case StateFormat.LEASE -> takeLease(reader);
       case StateFormat.CHANGE -> entry = takeChange(reader, null);
       case StateFormat.STORED -> takeStored(reader);
-      default -> throw MalformedInput.newer("kind of item", kind, StateFormat.STORED);
+      case StateFormat.USER -> accounts.takeUser(reader);
+      case StateFormat.ROLE -> accounts.takeRole(reader);
+      default -> throw MalformedInput.newer("kind of item", kind, StateFormat.ROLE);
     }
     reader.end();
     if (conversion != null) {
@@ -184,6 +195,7 @@ public final class KvStateReader implements StateReader {
     head = StateHead.read(reader);
     if (head.model() != null) {
       crossChecks.historyStartsAt(model().start());
+      accounts.expect(model().auth());
     }
     if (builder != null) {
       builder.begin(head, sum);
@@ -292,9 +304,12 @@ public final class KvStateReader implements StateReader {
     MalformedInput.unless(ascends, "sessions are not in the order in which they were opened");
     lastOpened = session.createIndex;
     sessions++;
+    completedMissing = reader.fourBytes();
+    if (accounts.areInUse() && !reader.isAtEnd()) {
+      session.readOwner(reader);
+    }
     sum.add(session.hash());
     crossChecks.session(session);
-    completedMissing = reader.fourBytes();
     MalformedInput.unless(completedMissing >= 0, "a number of completed requests is negative");
     lastNumber = session.floor;
     slot = builder == null ? new SessionSlot(session, SessionSlot.NOWHERE) : builder.slot(session);

@@ -2,6 +2,7 @@ package raftkv.state.image;
 
 import java.util.Comparator;
 import java.util.List;
+import raftkv.state.auth.AuthState;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.store.CapturedTable;
@@ -13,7 +14,8 @@ public record ModelCapture(
     ModelLimits limits,
     CapturedTable.View<Lease> leases,
     long tickedMillis,
-    History.View history) {
+    History.View history,
+    AuthState auth) {
 
   /** Returns the leases by ascending id. */
   List<Lease> leasesInOrder() {

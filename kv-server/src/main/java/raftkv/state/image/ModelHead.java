@@ -18,7 +18,8 @@ record ModelHead(
     long changes,
     long start,
     long compacted,
-    long tickedMillis) {
+    long tickedMillis,
+    AuthHead auth) {
 
   static ModelHead read(ByteReader reader, int level, long index) {
     ModelHead head =
@@ -29,11 +30,8 @@ record ModelHead(
             reader.eightBytes(),
             reader.eightBytes(),
             reader.eightBytes(),
-            level >= 3 ? reader.eightBytes() : 0);
-    long accounts = reader.eightBytes();
-    if (accounts != 0) {
-      throw MalformedInput.newer("users and roles", 1, 0);
-    }
+            level >= 3 ? reader.eightBytes() : 0,
+            AuthHead.read(reader, level, index));
     MalformedInput.unless(head.leases >= 0 && head.changes >= 0, "counts are negative");
     long maxCompacted = level >= 3 ? index : head.start;
     MalformedInput.unless(head.tickedMillis >= 0, "the sum of the lease ticks is negative");

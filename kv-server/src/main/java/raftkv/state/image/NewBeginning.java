@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Membership;
+import raftkv.state.auth.AuthState;
 import raftkv.state.lease.Lease;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.KvEntry;
@@ -20,10 +21,10 @@ import raftkv.state.store.History;
 import raftkv.state.store.KvStore;
 
 /**
- * The first state of a restored cluster (safety rule 5.10). It has the keys, values and limits of
- * an earlier state. Its leases have ended, together with their keys; its history begins at its
- * index; and all its sessions count as evicted, so that no request from before is taken for a new
- * one. Only a state that is {@link #imported} keeps its leases.
+ * The first state of a restored cluster (safety rule 5.10). It has the keys, values, limits and
+ * users of an earlier state, but no token key. Its leases have ended, together with their keys; its
+ * history begins at its index; and all its sessions count as evicted, so that no request from
+ * before is taken for a new one. Only a state that is {@link #imported} keeps its leases.
  */
 public final class NewBeginning {
   /** Fixed, so that members that import with different versions get the same state. */
@@ -38,6 +39,7 @@ public final class NewBeginning {
   private final HashSum sum = new HashSum();
   private final KvLimits keyLimits;
   private final int level;
+  private AuthState auth;
   private final @Nullable ModelLimits modelLimits;
 
   /**
@@ -49,6 +51,7 @@ public final class NewBeginning {
   public NewBeginning(KvCapture old, Predicate<KvEntry> filter) {
     ModelCapture model = old.model();
     keptLeases = List.of();
+    auth = model == null ? AuthState.NONE : model.auth().withoutTokenKeys();
     keyLimits = old.limits();
     level = model == null ? 1 : model.level();
     // The members of the new cluster have yet to report their heaps.
@@ -65,7 +68,8 @@ public final class NewBeginning {
             });
   }
 
-  private NewBeginning(List<KvEntry> entries, List<Lease> leases) {
+  private NewBeginning(List<KvEntry> entries, List<Lease> leases, AuthState auth) {
+    this.auth = auth;
     this.entries = entries;
     keptLeases = leases;
     keyLimits = KvLimits.DEFAULTS;
@@ -80,8 +84,13 @@ public final class NewBeginning {
    * @param entries in key order
    * @param leases all that the entries name
    */
-  public static NewBeginning imported(List<KvEntry> entries, List<Lease> leases) {
-    return new NewBeginning(entries, leases);
+  public static NewBeginning imported(List<KvEntry> entries, List<Lease> leases, AuthState auth) {
+    return new NewBeginning(entries, leases, auth);
+  }
+
+  /** Drops all users and roles, which turns authentication off. */
+  public void dropUsers() {
+    auth = AuthState.NONE;
   }
 
   public static boolean keeps(KvEntry entry) {
@@ -114,11 +123,12 @@ public final class NewBeginning {
 
   private KvImage.Model model(ModelLimits limits, long index) {
     sum.add(limits.hash(level));
+    auth.addTo(sum);
     LeaseTable leases = new LeaseTable(sum);
     leases.limit(limits);
     keptLeases.forEach(leases::add);
     entries.stream().filter(leases::owns).forEach(leases::attach);
     return new KvImage.Model(
-        level, limits, leases, History.beginningAt(index, limits.maxHistoryBytes(), sum));
+        level, limits, leases, History.beginningAt(index, limits.maxHistoryBytes(), sum), auth);
   }
 }

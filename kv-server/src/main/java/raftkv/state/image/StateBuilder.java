@@ -8,6 +8,7 @@ import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
+import raftkv.state.auth.AuthState;
 import raftkv.state.lease.Lease;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.KvEntry;
@@ -121,7 +122,7 @@ final class StateBuilder {
   }
 
   /** Returns the contents for a state machine. */
-  KvImage.Parts build() {
+  KvImage.Parts build(AuthState auth) {
     StateHead read = Check.present(head, "the head came first");
     slots.sort(Comparator.comparingLong(slot -> slot.session.lastUsedIndex));
     stored.sort(Comparator.comparingLong(done -> done.index));
@@ -134,14 +135,14 @@ final class StateBuilder {
     slots.forEach(sessions::admit);
     stored.forEach(sessions::admitAnswer);
     KvStore store = tree();
-    return new KvImage.Parts(store, sessions, sum, model == null ? null : model(model));
+    return new KvImage.Parts(store, sessions, sum, model == null ? null : model(model, auth));
   }
 
-  private KvImage.Model model(ModelHead model) {
+  private KvImage.Model model(ModelHead model, AuthState auth) {
     long maxBytes = model.limits().maxHistoryBytes();
     History history = new History(sum, maxBytes, model.start(), model.compacted());
     changes.moveTo(history);
     leases().limit(model.limits());
-    return new KvImage.Model(model.level(), model.limits(), leases(), history);
+    return new KvImage.Model(model.level(), model.limits(), leases(), history, auth);
   }
 }

@@ -15,8 +15,15 @@ package raftkv.state.image;
  *     from level 2 on:
  *     n limits (ModelLimits)   8 number of leases       8 number of changes
  *     8 start of the history   8 compacted
- *     8 sum of all lease ticks in ms, from level 3 on   8 number of users and roles, 0
+ *     8 sum of all lease ticks in ms, from level 3 on   8 revision of the users, or 0
+ *     unless that is 0, from level 3 on:
+ *     4 number of users   4 number of roles   n switch and token keys (AuthSettings)
  *     4 + n roster (Roster), from the first CONFIG entry on
+ *   user (8), by ascending name:
+ *     4 + n name   8 id   8 index of the password   4 + n password hash
+ *     4 number of roles   for each, ascending: 4 + n name
+ *   role (9), by ascending name:
+ *     4 + n name   4 number of permissions   the permissions (Permission)
  *   lease (5), by ascending id:
  *     8 id   8 ttl in ms   8 index of its grant   8 ms left
  *     8 sum of the ticks when that was stored, from level 3 on   1 if of one key else 0
@@ -26,7 +33,7 @@ package raftkv.state.image;
  *   session (3), by ascending create index:
  *     4 + n client id   8 create index   8 evictedThrough at its opening   1 kind
  *     8 index of last use   8 floor   8 highest number   1 ring, 1 if not the single writes
- *     4 number of completed requests
+ *     4 number of completed requests   8 owner   8 index of its first request, if it has one
  *   completed request (4), after its session, by ascending number:
  *     8 number   8 index   16 fingerprint   1 what (0 dropped, 1 stored, 2 sealed)
  *     4 + n answer, if stored
@@ -49,6 +56,8 @@ public final class StateFormat {
   static final int LEASE = 5;
   static final int CHANGE = 6;
   static final int STORED = 7;
+  static final int USER = 8;
+  static final int ROLE = 9;
 
   /**
    * The maximum size of an item. The largest items are an entry with the longest key and value, and

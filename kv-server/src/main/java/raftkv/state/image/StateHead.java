@@ -31,6 +31,25 @@ public record StateHead(
 
   /** Reads the fields after the kind. */
   static StateHead read(ByteReader reader) {
+    StateHead head = readBeforeRoster(reader);
+    if (head.model == null || head.model.level() < StateMachine.CONFIG_LEVEL || reader.isAtEnd()) {
+      return head;
+    }
+    List<Membership.Named> voters = head.membership.members();
+    Membership membership =
+        new Membership(head.membership.clusterId(), voters, roster(reader, voters, head.index));
+    return new StateHead(
+        head.index,
+        head.evictedThrough,
+        head.entries,
+        head.sessions,
+        head.limits,
+        membership,
+        head.model);
+  }
+
+  /** Reads the fields up to the roster, which alone can make the head longer than a piece. */
+  static StateHead readBeforeRoster(ByteReader reader) {
     int level = reader.formatUpTo(RaiseLevel.NEWEST, "format of states");
     long index = reader.eightBytes();
     long evictedThrough = reader.eightBytes();
@@ -44,9 +63,7 @@ public record StateHead(
     MalformedInput.unless(evictedBefore, "sessions were evicted that were not opened yet");
     MalformedInput.unless(entries >= 0 && sessions >= 0, "counts are negative");
     ModelHead model = level == 1 ? null : ModelHead.read(reader, level, index);
-    boolean hasRoster = level >= StateMachine.CONFIG_LEVEL && !reader.isAtEnd();
-    Membership membership =
-        new Membership(cluster, voters, hasRoster ? roster(reader, voters, index) : null);
+    Membership membership = new Membership(cluster, voters, null);
     return new StateHead(index, evictedThrough, entries, sessions, limits, membership, model);
   }
 

@@ -2,6 +2,9 @@ package raftkv.state.image;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
+import raftkv.state.auth.AuthSettings;
+import raftkv.state.auth.Role;
+import raftkv.state.auth.User;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.SessionKind;
@@ -9,6 +12,13 @@ import raftkv.state.model.SessionKind;
 /** Receives the items of a captured state while it is read, for tools that print a snapshot. */
 public interface StateListener {
   void entry(KvEntry entry);
+
+  /** The switch and the token keys, if the state has ever had a user or role. */
+  default void authentication(AuthSettings settings) {}
+
+  default void user(User user) {}
+
+  default void role(Role role) {}
 
   /** A lease. */
   default void lease(Lease lease) {}

@@ -1,16 +1,22 @@
 package raftkv.state.image;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Queue;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateReader;
 import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
+import raftkv.state.auth.AuthState;
+import raftkv.state.auth.Role;
+import raftkv.state.auth.User;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.KvEntry;
 import raftkv.state.sessions.CompletedRequest;
@@ -20,13 +26,16 @@ import raftkv.state.store.History;
 /** Writes a captured state in {@link StateFormat}, one piece at a time. For one thread. */
 final class StateWriter implements Iterator<Bytes> {
   private static final int ENTRY_FIELD_BYTES = 2 * Integer.BYTES + 1 + 3 * Long.BYTES;
-  private static final int MODEL_HEAD_BYTES = 5 * Long.BYTES;
+  private static final int MODEL_HEAD_BYTES = 4 * Long.BYTES;
   private static final byte[] FIRST_KEY = {};
 
   private final KvCapture state;
   private final @Nullable ModelCapture model;
   private final List<Session> sessions;
   private final List<Lease> leases;
+  private final AuthState auth;
+  private final Queue<User> users;
+  private final Queue<Role> roles;
   private ByteBuffer piece = ByteBuffer.allocate(StateFormat.PIECE_BYTES);
   private Step step = Step.HEAD;
 
@@ -47,6 +56,7 @@ final class StateWriter implements Iterator<Bytes> {
 
   private enum Step {
     HEAD,
+    ACCOUNTS,
     LEASES,
     ENTRIES,
     SESSIONS,
@@ -59,6 +69,9 @@ final class StateWriter implements Iterator<Bytes> {
     this.model = state.model();
     this.sessions = state.sessions().all();
     this.leases = model == null ? List.of() : model.leasesInOrder();
+    this.auth = model == null ? AuthState.NONE : model.auth();
+    this.users = new ArrayDeque<>(auth.users());
+    this.roles = new ArrayDeque<>(auth.roles());
     this.nextChange = model == null ? 0 : model.history().first;
     sessions.sort(Comparator.comparingLong(session -> session.createIndex));
   }
@@ -76,6 +89,11 @@ final class StateWriter implements Iterator<Bytes> {
     piece = ByteBuffer.allocate(StateFormat.PIECE_BYTES);
     if (step == Step.HEAD) {
       head();
+      step = Step.ACCOUNTS;
+    }
+    if (step == Step.ACCOUNTS
+        && writeAll(StateFormat.USER, users, User::encode)
+        && writeAll(StateFormat.ROLE, roles, Role::encode)) {
       step = Step.LEASES;
     }
     if (step == Step.LEASES && writeLeases()) {
@@ -144,9 +162,7 @@ final class StateWriter implements Iterator<Bytes> {
             + sized(limits)
             + 1
             + 18 * membership.members().size()
-            + (model == null
-                ? 0
-                : model.limits().encode(model.level()).length() + MODEL_HEAD_BYTES + tickBytes())
+            + (model == null ? 0 : modelHeadBytes(model))
             + (roster == null ? 0 : sized(roster)));
     piece.put((byte) (model == null ? 1 : model.level()));
     piece.putLong(state.index()).putLong(state.evictedThrough());
@@ -167,14 +183,21 @@ final class StateWriter implements Iterator<Bytes> {
     }
   }
 
+  private int modelHeadBytes(ModelCapture captured) {
+    return captured.limits().encode(captured.level()).length()
+        + MODEL_HEAD_BYTES
+        + tickBytes()
+        + AuthHead.of(auth).encode().length();
+  }
+
   private void putModelHead(ModelCapture captured) {
     Bytes limits = captured.limits().encode(captured.level());
     History.View history = captured.history();
-    piece.put(limits.array(), limits.offset(), limits.length());
+    putRaw(limits);
     piece.putLong(leases.size()).putLong(history.end - history.first);
     piece.putLong(history.start).putLong(history.compacted);
     putTicks(captured.tickedMillis());
-    piece.putLong(0);
+    putRaw(AuthHead.of(auth).encode());
   }
 
   /** The size of a sum of lease ticks, which the format has from level 3 on. */
@@ -186,6 +209,18 @@ final class StateWriter implements Iterator<Bytes> {
     if (tickBytes() > 0) {
       piece.putLong(millis);
     }
+  }
+
+  /** Writes and removes items of the queue. Returns false if the piece is full. */
+  private <T> boolean writeAll(int kind, Queue<T> items, Function<T, Bytes> encoder) {
+    for (; !items.isEmpty(); items.remove()) {
+      Bytes fields = encoder.apply(items.element());
+      if (!begin(kind, fields.length())) {
+        return false;
+      }
+      putRaw(fields);
+    }
+    return true;
   }
 
   private boolean writeLeases() {
@@ -286,7 +321,8 @@ final class StateWriter implements Iterator<Bytes> {
 
   private boolean writeSession(Session session) {
     int fieldBytes = sized(session.clientId) + 5 * Long.BYTES + 2 + Integer.BYTES;
-    if (!begin(StateFormat.SESSION, fieldBytes)) {
+    boolean owned = session.owner != Session.NO_USER;
+    if (!begin(StateFormat.SESSION, fieldBytes + (owned ? 2 * Long.BYTES : 0))) {
       return false;
     }
     put(session.clientId);
@@ -294,6 +330,9 @@ final class StateWriter implements Iterator<Bytes> {
     piece.put((byte) session.kind.code()).putLong(session.lastUsedIndex);
     piece.putLong(session.floor).putLong(session.highest);
     piece.put((byte) (session.longLived ? 1 : 0)).putInt(session.completed.size());
+    if (owned) {
+      piece.putLong(session.owner).putLong(session.ownedSince);
+    }
     return true;
   }
 
@@ -314,7 +353,12 @@ final class StateWriter implements Iterator<Bytes> {
   }
 
   private void put(Bytes bytes) {
-    piece.putInt(bytes.length()).put(bytes.array(), bytes.offset(), bytes.length());
+    piece.putInt(bytes.length());
+    putRaw(bytes);
+  }
+
+  private void putRaw(Bytes bytes) {
+    piece.put(bytes.array(), bytes.offset(), bytes.length());
   }
 
   private static int sized(Bytes bytes) {

@@ -232,6 +232,12 @@ public final class LeaseTable implements Leases {
     return slot == null ? List.of() : slot.keys();
   }
 
+  /** Returns the smallest key of a lease that is not below {@code from}, or null. */
+  public byte @Nullable [] firstKeyFrom(long id, byte[] from) {
+    Slot slot = byId.get(id);
+    return slot == null ? null : slot.ceiling(from);
+  }
+
   /** The number of keys of a lease. */
   public int keyCount(long id) {
     Slot slot = byId.get(id);

@@ -54,6 +54,14 @@ final class Slot {
     return keys != null && keys.remove(key);
   }
 
+  /** Returns the smallest key that is not below {@code from}, or null. */
+  byte @Nullable [] ceiling(byte[] from) {
+    if (keys != null) {
+      return keys.ceiling(from);
+    }
+    return onlyKey != null && Arrays.compareUnsigned(onlyKey, from) >= 0 ? onlyKey : null;
+  }
+
   int size() {
     return keys == null ? keys().size() : keys.size();
   }

@@ -18,6 +18,7 @@ import raftkv.raft.Check;
  *  wrong session kind:  1 kind
  *  limit exceeded:      1 limit, 8 size, 8 max
  *  rejected:            1 reason, 8 index, 8 number
+ *  unknown caller:      1 reason
  *  other refusals:      8 or 8 + 8, the numbers of the record in its order
  *  an entry:            4 length and key, 1 kind of value, 4 length and value,
  *                       8 create index, 8 mod index, 8 version, 8 lease if it has one
@@ -39,6 +40,7 @@ public final class AnswerCodec {
   static final int WRONG_SESSION_KIND = 22;
   static final int LIMIT_EXCEEDED = 23;
   static final int REJECTED = 24;
+  static final int UNKNOWN_CALLER = 25;
 
   private static final int FORMAT = 1;
   private static final int HEAD_BYTES = 3;
@@ -115,7 +117,8 @@ public final class AnswerCodec {
           new KvAnswer.LimitExceeded(
               SizeLimit.ofCode(reader.oneByte()), reader.eightBytes(), reader.eightBytes());
       case REJECTED -> KvAnswer.Rejected.read(new AnswerReader(reader, flags));
-      default -> throw MalformedInput.newer("kind of answer", code, REJECTED);
+      case UNKNOWN_CALLER -> new KvAnswer.UnknownCaller(Rejection.Reason.ofCode(reader.oneByte()));
+      default -> throw MalformedInput.newer("kind of answer", code, UNKNOWN_CALLER);
     };
   }
 

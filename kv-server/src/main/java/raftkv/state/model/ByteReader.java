@@ -3,6 +3,7 @@ package raftkv.state.model;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import raftkv.raft.Bytes;
 
 /**
@@ -76,8 +77,14 @@ public final class ByteReader {
     return raw(fourBytes());
   }
 
+  /** As {@link #sized}, in UTF-8. */
+  public String text() {
+    Bytes bytes = sized();
+    return new String(bytes.array(), bytes.offset(), bytes.length(), StandardCharsets.UTF_8);
+  }
+
   /** Reads a number of items in four bytes. Each of them takes at least one byte. */
-  int count() {
+  public int count() {
     int count = fourBytes();
     MalformedInput.unless(count >= 0 && count <= left(), "a list is longer than the body");
     return count;
@@ -95,7 +102,7 @@ public final class ByteReader {
   }
 
   /** The number of bytes that are not read yet. */
-  int left() {
+  public int left() {
     return body.length() - next;
   }
 

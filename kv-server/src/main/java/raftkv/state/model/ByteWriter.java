@@ -3,13 +3,14 @@ package raftkv.state.model;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 
 /** Writes fields, big-endian, into an array of known size; or only adds their sizes up. */
-final class ByteWriter {
+public final class ByteWriter {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
   private static final VarHandle LONG =
@@ -35,7 +36,14 @@ final class ByteWriter {
     return counter.next;
   }
 
-  ByteWriter oneByte(int value) {
+  /** Returns these fields in an array of their size. */
+  public static Bytes encode(Consumer<ByteWriter> fields) {
+    ByteWriter writer = new ByteWriter(sizeOf(fields));
+    fields.accept(writer);
+    return writer.bytes();
+  }
+
+  public ByteWriter oneByte(int value) {
     if (array != null) {
       array[(int) next] = (byte) value;
     }
@@ -43,7 +51,7 @@ final class ByteWriter {
     return this;
   }
 
-  ByteWriter fourBytes(int value) {
+  public ByteWriter fourBytes(int value) {
     if (array != null) {
       INT.set(array, (int) next, value);
     }
@@ -51,7 +59,7 @@ final class ByteWriter {
     return this;
   }
 
-  ByteWriter eightBytes(long value) {
+  public ByteWriter eightBytes(long value) {
     if (array != null) {
       LONG.set(array, (int) next, value);
     }
@@ -60,8 +68,13 @@ final class ByteWriter {
   }
 
   /** Writes the length in four bytes, then the bytes. */
-  ByteWriter sized(Bytes bytes) {
+  public ByteWriter sized(Bytes bytes) {
     return fourBytes(bytes.length()).raw(bytes);
+  }
+
+  /** As {@link #sized}, in UTF-8. */
+  public ByteWriter text(String text) {
+    return sized(Bytes.wrap(text.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** As {@link #sized}, but does not load a value only to count it. */
@@ -73,7 +86,7 @@ final class ByteWriter {
     return this;
   }
 
-  ByteWriter raw(Bytes bytes) {
+  public ByteWriter raw(Bytes bytes) {
     if (array != null) {
       System.arraycopy(bytes.array(), bytes.offset(), array, (int) next, bytes.length());
     }

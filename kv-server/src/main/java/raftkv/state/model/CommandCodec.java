@@ -14,6 +14,8 @@ import raftkv.raft.Bytes;
  *      1  flags: 1 identity, 2 ack_seq, 64 mark, 128 user; others are the kind's own
  *  with a mark, at level 2:
  *      8  run, 4 number of the copy
+ *  with a user, at level 3:
+ *     ..  the caller ({@link Principal})
  *  with an identity:
  *      1  length of client_id, then client_id
  *      8  seq_num
@@ -27,12 +29,14 @@ public final class CommandCodec {
   /** The format that this version writes, and the newest that it reads. */
   public static final int FORMAT = 1;
 
+  /** The level from which a command may name its caller. */
+  public static final int CALLER_LEVEL = 3;
+
   private static final int HAS_IDENTITY = 1;
   private static final int HAS_ACK = 2;
 
   private static final int HAS_MARK = 64;
 
-  /** Reserved: no version writes it yet. */
   private static final int HAS_USER = 128;
 
   private static final int FLAGS_OFFSET = 2;
@@ -41,12 +45,20 @@ public final class CommandCodec {
 
   private CommandCodec() {}
 
-  /** Encodes a command. */
+  /** Encodes a command without a caller. */
   public static Bytes encode(KvCommand command) {
+    return encode(command, Principal.ANONYMOUS);
+  }
+
+  /** Encodes a command. A caller other than the anonymous one needs {@link #CALLER_LEVEL}. */
+  public static Bytes encode(KvCommand command, Principal caller) {
     RequestIdentity identity = command.identity();
     int identityBytes = identity == null ? 0 : identityBytes(identity);
-    ByteWriter writer = new ByteWriter(HEAD_BYTES + identityBytes + command.bodyBytes());
-    writer.oneByte(FORMAT).oneByte(command.kind().code()).oneByte(flagsOf(command));
+    Bytes user = caller.isAnonymous() ? Bytes.EMPTY : ByteWriter.encode(caller::writeTo);
+    int flags = flagsOf(command) | (caller.isAnonymous() ? 0 : HAS_USER);
+    ByteWriter writer =
+        new ByteWriter(HEAD_BYTES + user.length() + identityBytes + command.bodyBytes());
+    writer.oneByte(FORMAT).oneByte(command.kind().code()).oneByte(flags).raw(user);
     if (identity != null) {
       writer.oneByte(identity.clientId().length()).raw(identity.clientId());
       writer.eightBytes(identity.seqNum());
@@ -68,13 +80,13 @@ public final class CommandCodec {
     ByteReader reader = new ByteReader(body).format(FORMAT, "format of commands");
     int code = reader.oneByte();
     int marked = reader.oneByte();
-    if ((marked & HAS_USER) != 0) {
-      throw MalformedInput.newer("user of a command", 1, 0);
-    }
     if ((marked & HAS_MARK) != 0) {
       reader.raw(MARK_BYTES);
     }
-    int flags = marked & ~HAS_MARK;
+    if ((marked & HAS_USER) != 0) {
+      Principal.read(reader);
+    }
+    int flags = marked & ~(HAS_MARK | HAS_USER);
     RequestIdentity identity = identity(reader, flags);
     CommandKind kind = CommandKind.ofCode(code);
     if (kind == null) {
@@ -84,6 +96,16 @@ public final class CommandCodec {
     reader.end();
     MalformedInput.unless(flags == flagsOf(command), "flags of the command do not fit");
     return command;
+  }
+
+  /** Returns the caller of a well-formed command. */
+  public static Principal callerOf(Bytes command) {
+    int flags = command.at(FLAGS_OFFSET);
+    if ((flags & HAS_USER) == 0) {
+      return Principal.ANONYMOUS;
+    }
+    int offset = HEAD_BYTES + ((flags & HAS_MARK) == 0 ? 0 : MARK_BYTES);
+    return Principal.read(new ByteReader(command.from(offset)));
   }
 
   /** Returns the level to which the command raises the state, or 0. Decodes nothing else. */

@@ -22,7 +22,8 @@ public enum CommandKind {
   RAISE_LEVEL(11, 1, "raise level", RaiseLevel::read, RaiseLevel.Done::read),
   LEASE_TICK(12, 3, "lease tick", LeaseTick::read, LeaseTick.Done::read),
   SET_LIMITS(13, 3, "set limits", SetLimits::read, SetLimits.Done::read),
-  TRIM_HISTORY(14, 3, "trim history", TrimHistory::read, TrimHistory.Done::read);
+  TRIM_HISTORY(14, 3, "trim history", TrimHistory::read, TrimHistory.Done::read),
+  AUTH(15, 3, "auth", AuthCommand::read, AuthCommand.Done::read);
 
   private static final CommandKind[] BY_CODE = values();
 

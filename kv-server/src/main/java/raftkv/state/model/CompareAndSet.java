@@ -74,6 +74,11 @@ public record CompareAndSet(
     }
 
     @Override
+    public boolean hasEntries() {
+      return entry != null;
+    }
+
+    @Override
     public Bytes encode() {
       return AnswerCodec.result(CommandKind.COMPARE_AND_SET, this, succeeded, entry);
     }

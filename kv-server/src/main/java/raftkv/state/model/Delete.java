@@ -107,7 +107,8 @@ public record Delete(@Nullable RequestIdentity identity, Bytes key, long expecte
    * The result.
    *
    * @param succeeded whether the key was removed
-   * @param entry the entry before the command; null if the key did not exist
+   * @param entry the entry before the command; null if the key did not exist, or the caller may not
+   *     read it
    */
   public record Done(long index, boolean succeeded, @Nullable KvEntry entry, boolean deduplicated)
       implements KvAnswer.Result {
@@ -118,6 +119,11 @@ public record Delete(@Nullable RequestIdentity identity, Bytes key, long expecte
 
     /** Whether the key existed. */
     public boolean found() {
+      return succeeded || entry != null;
+    }
+
+    @Override
+    public boolean hasEntries() {
       return entry != null;
     }
 

@@ -36,6 +36,9 @@ public interface Entries {
 
   Leases leases();
 
+  /** Requires level 3. */
+  Accounts accounts();
+
   /** Forgets the history in front of the index. */
   void compact(long oldest) throws Rejection;
 

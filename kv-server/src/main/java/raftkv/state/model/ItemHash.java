@@ -22,6 +22,9 @@ public final class ItemHash {
   public static final long LEASE = 9;
   public static final long LEVEL = 10;
   public static final long LEASE_TICKS = 11;
+  public static final long AUTH_SETTINGS = 12;
+  public static final long USER = 13;
+  public static final long ROLE = 14;
 
   /** The version of the hash, which SETTINGS contains. */
   static final int VERSION = 1;

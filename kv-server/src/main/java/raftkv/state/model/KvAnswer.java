@@ -20,6 +20,11 @@ public interface KvAnswer {
   interface Result extends KvAnswer {
     /** The log index of the copy that took effect. */
     long index();
+
+    /** Whether the result reveals stored keys or values. */
+    default boolean hasEntries() {
+      return false;
+    }
   }
 
   /** A refusal. The command changed no keys, and no answer was stored for duplicates. */
@@ -226,6 +231,22 @@ public interface KvAnswer {
           .eightBytes(index)
           .eightBytes(number)
           .bytes();
+    }
+  }
+
+  /**
+   * The caller of a request with an identity is not a user, so its session was not consulted. This
+   * copy is not applied, but an earlier one may have been (safety rule 14.4).
+   */
+  record UnknownCaller(Rejection.Reason reason) implements Refused {
+    @Override
+    public Refusal refusal() {
+      return reason.refusal(0).withFate(Fate.UNKNOWN);
+    }
+
+    @Override
+    public Bytes encode() {
+      return AnswerCodec.begin(AnswerCodec.UNKNOWN_CALLER, 0, 1).oneByte(reason.code()).bytes();
     }
   }
 

@@ -10,6 +10,9 @@ import raftkv.ports.Refusal.Fate;
 public final class Rejection extends Exception {
   private static final long serialVersionUID = 1L;
 
+  /** The detail of a refusal about users or rights that holds the name of its {@link Reason}. */
+  public static final String CAUSE = "cause";
+
   private final Reason reason;
   private final long number;
 
@@ -45,7 +48,34 @@ public final class Rejection extends Exception {
     /** A transaction compares, sorts or rewrites too many bytes. The number is the maximum. */
     TOO_MUCH_DATA(
         Refusal.Reason.TOO_MANY_KEYS,
-        "the transaction would process too much data: split it up; the limit in bytes is");
+        "the transaction would process too much data: split it up; the limit in bytes is"),
+
+    // The caller.
+    PERMISSION_DENIED(Refusal.Reason.PERMISSION_DENIED, "permission denied"),
+    NO_CREDENTIALS(Refusal.Reason.UNAUTHENTICATED, "authentication is enabled: log in first"),
+    STALE_CREDENTIALS(
+        Refusal.Reason.UNAUTHENTICATED, "the token is invalid or has expired: log in again"),
+
+    // Changes of users and roles. The number of a limit is its maximum.
+    USER_NAME_EMPTY("the user name is empty"),
+    ROLE_NAME_EMPTY("the role name is empty"),
+    USER_EXISTS("the user already exists"),
+    ROLE_EXISTS("the role already exists"),
+    USER_NOT_FOUND("the user does not exist"),
+    ROLE_NOT_FOUND("the role does not exist"),
+    ROLE_NOT_GRANTED("the user does not have this role"),
+    PERMISSION_NOT_GRANTED("the role has no permission with this range"),
+    INVALID_RANGE("the range of the permission is empty or reversed"),
+    ROOT_USER_MISSING("authentication needs the user root"),
+    ROOT_ROLE_MISSING("authentication needs the user root to have the role root"),
+    ROOT_MUST_STAY("user root and its role cannot be removed while authentication is enabled"),
+    NAME_TOO_LONG("the name is too long; the limit in bytes is"),
+    PASSWORD_HASH_TOO_LONG("the password hash is too long; the limit in bytes is"),
+    TOO_MANY_USERS("too many users; the limit is"),
+    TOO_MANY_ROLES("too many roles; the limit is"),
+    TOO_MANY_PERMISSIONS("too many permissions in one role; the limit is"),
+    ROLE_TOO_LARGE("the ranges of one role are too large; the limit in bytes is"),
+    ACCOUNTS_TOO_LARGE("users and roles need too much memory; the limit in bytes is");
 
     private static final Reason[] BY_CODE = values();
 
@@ -55,6 +85,10 @@ public final class Rejection extends Exception {
     Reason(Refusal.Reason reason, String sentence) {
       this.reason = reason;
       this.sentence = sentence;
+    }
+
+    Reason(String sentence) {
+      this(Refusal.Reason.AUTH_CHANGE_REFUSED, sentence);
     }
 
     int code() {
@@ -70,7 +104,8 @@ public final class Rejection extends Exception {
 
     Refusal refusal(long number) {
       String text = number == 0 ? sentence : sentence + " " + number;
-      return new Refusal(reason, Fate.NOT_APPLIED, text).with("number", number);
+      Refusal refusal = new Refusal(reason, Fate.NOT_APPLIED, text).with("number", number);
+      return compareTo(PERMISSION_DENIED) < 0 ? refusal : refusal.with(CAUSE, name());
     }
   }
 
@@ -87,6 +122,10 @@ public final class Rejection extends Exception {
 
   public long number() {
     return number;
+  }
+
+  public Refusal refusal() {
+    return reason.refusal(number);
   }
 
   /** Returns the answer of a command that was rejected at the index. */

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * The outcome of a request, as far as the replicated state knows it (safety rule 4.6).
  *
  * @param index the log index at which it was applied; 0 unless APPLIED
- * @param answer the first answer; null unless APPLIED and still stored
+ * @param answer the first answer; null unless APPLIED, still stored, and visible to the caller
  */
 public record RequestOutcome(Kind kind, long index, KvAnswer.@Nullable Result answer) {
   /** What is known. */

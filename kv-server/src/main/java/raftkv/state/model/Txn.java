@@ -180,6 +180,11 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long
     }
 
     @Override
+    public boolean hasEntries() {
+      return !result.entries().isEmpty();
+    }
+
+    @Override
     public Bytes encode() {
       int flags = deduplicated ? AnswerCodec.DEDUPLICATED : 0;
       int bytes = Math.toIntExact(2 * Long.BYTES + ByteWriter.sizeOf(result::writeFields));

@@ -143,6 +143,10 @@ public final class CompletedRequest {
     return answer != null && answer != SEAL && AnswerCodec.isRejection(answer);
   }
 
+  boolean hasEntries() {
+    return answer != null && answer != SEAL && AnswerCodec.decodeStored(answer).hasEntries();
+  }
+
   int answerBytes() {
     return answer == null ? 0 : answer.length;
   }

@@ -20,6 +20,9 @@ import raftkv.state.store.CapturedTable;
  * never answered: completed requests are removed only when the floor rises above them.
  */
 public final class Session {
+  /** In place of a user's id: authentication is off, or the session has no owner. */
+  public static final long NO_USER = 0;
+
   public final Bytes clientId;
 
   /** The log index of the entry that opened the session. It is unique. */
@@ -44,6 +47,12 @@ public final class Session {
 
   /** Whether the session has completed more than one request. Determines its ring. */
   public boolean longLived;
+
+  /** The id of the first user that has used the session (safety rule 14.5). */
+  public long owner = NO_USER;
+
+  /** The index of the owner's first request; 0 without an owner. */
+  public long ownedSince;
 
   private final long epoch;
 
@@ -91,6 +100,33 @@ public final class Session {
     return session;
   }
 
+  /** Reads the fields that end the item of a session with an owner. */
+  public void readOwner(ByteReader reader) {
+    owner = reader.eightBytes();
+    ownedSince = reader.eightBytes();
+    boolean inLifetime = createIndex <= ownedSince && ownedSince <= lastUsedIndex;
+    MalformedInput.unless(owner != NO_USER && inLifetime, "the owner of a session is invalid");
+  }
+
+  /** Whether the session belongs to another user. */
+  boolean isClosedTo(long user) {
+    return user != NO_USER && owner != NO_USER && owner != user;
+  }
+
+  /** Makes the user the owner, unless there is one. */
+  void claim(long user, long index) {
+    if (user != NO_USER && owner == NO_USER) {
+      owner = user;
+      ownedSince = index;
+    }
+  }
+
+  /** Returns the request as the user may see it: without entries that no user had asked for. */
+  CompletedRequest visibleTo(long user, CompletedRequest done) {
+    boolean anonymous = owner == NO_USER || done.index < ownedSince;
+    return user != NO_USER && anonymous && done.hasEntries() ? done.withoutAnswer() : done;
+  }
+
   boolean isOwnedBy(long currentEpoch) {
     return epoch == currentEpoch;
   }
@@ -104,6 +140,8 @@ public final class Session {
     copy.floor = floor;
     copy.highest = highest;
     copy.longLived = longLived;
+    copy.owner = owner;
+    copy.ownedSince = ownedSince;
     return copy;
   }
 
@@ -166,14 +204,16 @@ public final class Session {
 
   /** The part of the state hash that covers the session without its completed requests. */
   public ItemHash hash() {
-    return new ItemHash(ItemHash.SESSION)
-        .bytes(clientId)
-        .number(createIndex)
-        .number(openedAbove)
-        .number(kind.code())
-        .number(lastUsedIndex)
-        .number(floor)
-        .number(highest)
-        .number(longLived ? 1 : 0);
+    ItemHash hash =
+        new ItemHash(ItemHash.SESSION)
+            .bytes(clientId)
+            .number(createIndex)
+            .number(openedAbove)
+            .number(kind.code())
+            .number(lastUsedIndex)
+            .number(floor)
+            .number(highest)
+            .number(longLived ? 1 : 0);
+    return owner == NO_USER ? hash : hash.number(owner).number(ownedSince);
   }
 }

@@ -124,28 +124,33 @@ public final class Sessions {
    * Applies the operation if the request is new, and stores its result. Returns the stored answer
    * to a duplicate, or a refusal.
    *
+   * @param user the caller's id, or {@link Session#NO_USER} while authentication is off
    * @param print the fingerprint of the operation
    * @param operation returns a {@link KvAnswer.Result}, or a refusal, which is not stored
    */
   public Bytes answer(
-      RequestIdentity request, ItemHash print, long index, Supplier<KvAnswer> operation) {
-    SessionSlot slot = use(request, index);
+      RequestIdentity request,
+      long user,
+      ItemHash print,
+      long index,
+      Supplier<KvAnswer> operation) {
+    SessionSlot slot = use(request, user, index);
     if (slot == null) {
       return AnswerCodec.encode(new KvAnswer.SessionExpired(index));
     }
-    Bytes answer = answerIn(slot, request, print, index, operation);
+    Bytes answer = answerIn(slot, request, user, print, index, operation);
     hash.add(slot.session.hash());
     keepWithinBudget();
     return answer;
   }
 
   /** Seals the request's sequence number, unless the request was answered (safety rule 4.6). */
-  public Bytes cancel(RequestIdentity request, long index) {
-    SessionSlot slot = use(request, index);
+  public Bytes cancel(RequestIdentity request, long user, long index) {
+    SessionSlot slot = use(request, user, index);
     if (slot == null) {
       return outcome(RequestOutcome.of(RequestOutcome.Kind.EXPIRED));
     }
-    Bytes answer = sealIn(slot, request, index);
+    Bytes answer = sealIn(slot, request, user, index);
     hash.add(slot.session.hash());
     return answer;
   }
@@ -155,14 +160,14 @@ public final class Sessions {
    *
    * @param nextIndex the index after the last applied one
    */
-  public RequestOutcome outcome(OutcomeQuery query, long nextIndex) {
+  public RequestOutcome outcome(OutcomeQuery query, long user, long nextIndex) {
     SessionSlot slot = byClient.get(query.clientId());
     Session session = slot == null ? null : slot.session;
     boolean forgotten =
         session == null
             ? mayBeEvicted(query.sessionStart(), nextIndex)
             : session.mayPrecede(query.sessionStart());
-    if (forgotten) {
+    if (forgotten || (session != null && session.isClosedTo(user))) {
       return RequestOutcome.of(RequestOutcome.Kind.EXPIRED);
     }
     if (session == null) {
@@ -170,7 +175,7 @@ public final class Sessions {
     }
     CompletedRequest done = session.completed.find(query.seqNum());
     if (done != null) {
-      return done.outcome();
+      return session.visibleTo(user, done).outcome();
     }
     return RequestOutcome.of(
         query.seqNum() <= session.floor
@@ -185,13 +190,15 @@ public final class Sessions {
    * @return null if there is no completed request with that sequence number
    */
   @Nullable
-  public Bytes answerTo(@Nullable RequestIdentity request, ItemHash print) {
+  public Bytes answerTo(@Nullable RequestIdentity request, long user, ItemHash print) {
     SessionSlot slot = request == null ? null : byClient.get(request.clientId());
     if (request == null || slot == null || slot.session.mayPrecede(request.sessionStart())) {
       return null;
     }
     CompletedRequest done = slot.session.completed.find(request.seqNum());
-    return done == null ? null : done.answerTo(print);
+    return done == null || slot.session.isClosedTo(user)
+        ? null
+        : slot.session.visibleTo(user, done).answerTo(print);
   }
 
   /** Returns the size of the stored answer to the request. */
@@ -229,6 +236,7 @@ public final class Sessions {
   private Bytes answerIn(
       SessionSlot slot,
       RequestIdentity request,
+      long user,
       ItemHash print,
       long index,
       Supplier<KvAnswer> operation) {
@@ -239,7 +247,7 @@ public final class Sessions {
     raiseFloor(session, request.ackSeq());
     CompletedRequest done = session.completed.find(request.seqNum());
     if (done != null) {
-      return done.answerTo(print);
+      return session.visibleTo(user, done).answerTo(print);
     }
     KvAnswer.Refused refusal = session.refusalOf(request.seqNum(), limits.sessionWindow());
     if (refusal != null) {
@@ -255,7 +263,7 @@ public final class Sessions {
     return answer;
   }
 
-  private Bytes sealIn(SessionSlot slot, RequestIdentity request, long index) {
+  private Bytes sealIn(SessionSlot slot, RequestIdentity request, long user, long index) {
     Session session = slot.session;
     if (request.isWindowed() && !session.accepts(request)) {
       return AnswerCodec.encode(new KvAnswer.WrongSessionKind(session.kind));
@@ -263,7 +271,7 @@ public final class Sessions {
     raiseFloor(session, request.ackSeq());
     CompletedRequest done = session.completed.find(request.seqNum());
     if (done != null) {
-      return outcome(done.outcome());
+      return outcome(session.visibleTo(user, done).outcome());
     }
     if (request.seqNum() <= session.floor) {
       return outcome(RequestOutcome.of(RequestOutcome.Kind.EXPIRED));
@@ -345,6 +353,22 @@ public final class Sessions {
     }
     boolean smallIsOlder = large == null || (small != null && small.index < large.index);
     return smallIsOlder ? small : large;
+  }
+
+  /**
+   * As {@link #use(RequestIdentity, long)}, for a user. Another user's session looks evicted, so
+   * the client opens a new one and learns nothing about it (safety rule 14.5).
+   */
+  private @Nullable SessionSlot use(RequestIdentity request, long user, long index) {
+    SessionSlot known = user == Session.NO_USER ? null : byClient.get(request.clientId());
+    if (known != null && known.session.isClosedTo(user)) {
+      return null;
+    }
+    SessionSlot slot = use(request, index);
+    if (slot != null) {
+      slot.session.claim(user, index);
+    }
+    return slot;
   }
 
   /**

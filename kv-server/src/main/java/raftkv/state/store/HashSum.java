@@ -25,6 +25,10 @@ public final class HashSum {
     subtract(entry.hashHigh(), entry.hashLow());
   }
 
+  public void add(HashSum other) {
+    add(other.high, other.low);
+  }
+
   public StateHash value() {
     return new StateHash(high, low);
   }

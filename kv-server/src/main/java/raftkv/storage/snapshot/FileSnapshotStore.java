@@ -118,6 +118,15 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   @Override
   public SnapshotSource open(SnapshotFile file) {
+    return sender(file);
+  }
+
+  @Override
+  public SnapshotSource openBackup(SnapshotFile file) {
+    return sender(file).withoutSecrets();
+  }
+
+  private SnapshotSender sender(SnapshotFile file) {
     stored.hold(file.meta().lastIncluded());
     return new SnapshotSender(
         values,

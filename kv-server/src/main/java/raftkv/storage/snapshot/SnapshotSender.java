@@ -44,6 +44,9 @@ final class SnapshotSender implements SnapshotSource {
 
   private long expandedBytes;
 
+  /** Null unless this is a backup. */
+  private @Nullable RedactedSnapshot redacted;
+
   /** The whole file was read and is intact. */
   private boolean verified;
 
@@ -69,6 +72,12 @@ final class SnapshotSender implements SnapshotSource {
     this.warnings = warnings;
     this.whenDamaged = whenDamaged;
     this.whenClosed = whenClosed;
+  }
+
+  /** Makes this the source of a backup. Called before the first read. */
+  SnapshotSender withoutSecrets() {
+    redacted = new RedactedSnapshot(file, checker, this::readVerified);
+    return this;
   }
 
   @Override
@@ -99,7 +108,7 @@ final class SnapshotSender implements SnapshotSource {
       return null;
     }
     try {
-      return readVerified(offset, maxBytes);
+      return redacted == null ? readVerified(offset, maxBytes) : redacted.read(offset, maxBytes);
     } catch (ValueUnavailable value) {
       unreadable = value;
       return afterFailure(value.getMessage());

@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
+import raftkv.state.model.Permission;
 
 /** Writes databases that etcd would not write, or only slowly. They have no checksum. */
 final class DatabaseBuilder {
@@ -21,6 +22,9 @@ final class DatabaseBuilder {
   private final List<Element> keys = new ArrayList<>();
   private final List<Element> leases = new ArrayList<>();
   private final List<Element> meta = new ArrayList<>();
+  private final List<Element> auth = new ArrayList<>();
+  private final List<Element> users = new ArrayList<>();
+  private final List<Element> roles = new ArrayList<>();
   private long revision = 1;
 
   private record Element(ByteString key, ByteString value) {}
@@ -72,6 +76,42 @@ final class DatabaseBuilder {
     return this;
   }
 
+  DatabaseBuilder enableAuth() {
+    auth.add(new Element(ByteString.copyFromUtf8("authEnabled"), ByteString.copyFromUtf8("\1")));
+    return this;
+  }
+
+  /** Names have to ascend. */
+  DatabaseBuilder user(String name, String hash, String... granted) {
+    Field.Builder names = Field.newBuilder();
+    for (String role : granted) {
+      names.addLengthDelimited(ByteString.copyFromUtf8(role));
+    }
+    UnknownFieldSet.Builder user =
+        UnknownFieldSet.newBuilder()
+            .addField(2, bytes(hash.getBytes(UTF_8)))
+            .addField(3, names.build());
+    users.add(new Element(ByteString.copyFromUtf8(name), user.build().toByteString()));
+    return this;
+  }
+
+  /** Names have to ascend. */
+  DatabaseBuilder role(String name, Permission... permissions) {
+    Field.Builder all = Field.newBuilder();
+    for (Permission each : permissions) {
+      all.addLengthDelimited(
+          UnknownFieldSet.newBuilder()
+              .addField(1, number(each.access().ordinal()))
+              .addField(2, bytes(each.key().toByteArray()))
+              .addField(3, bytes(each.rangeEnd().toByteArray()))
+              .build()
+              .toByteString());
+    }
+    UnknownFieldSet role = UnknownFieldSet.newBuilder().addField(2, all.build()).build();
+    roles.add(new Element(ByteString.copyFromUtf8(name), role.toByteString()));
+    return this;
+  }
+
   private static ByteString id(long revision, String mark) {
     ByteBuffer id = ByteBuffer.allocate(18).putLong(revision).put((byte) '_').putLong(0);
     return ByteString.copyFrom(id.put(mark.getBytes(UTF_8)).flip());
@@ -86,7 +126,9 @@ final class DatabaseBuilder {
     long root =
         leaf(
             List.of(
-                bucket("auth", leaf(List.of())),
+                bucket("auth", leaf(auth)),
+                bucket("authRoles", tree(roles)),
+                bucket("authUsers", tree(users)),
                 bucket("key", keyRoot.applyAsLong(tree(keys))),
                 bucket("lease", tree(leases)),
                 bucket("meta", leaf(meta))));

@@ -33,7 +33,8 @@ final class EtcdRestoreTest {
     for (int id = 1; id <= 2; id++) {
       Run run = restore(saved("history"), id);
       assertThat(run.code).as(run.output).isEqualTo(ExitCode.CLEAN);
-      assertThat(run.output).contains("at index 251: 77 keys", "users (2): alice, root");
+      assertThat(run.output)
+          .contains("at index 251: 77 keys", "users: 2, roles: 2, authentication: disabled");
       assertThat(run(List.of("verify", directory(id).toString())).output)
           .contains("applied=1000000251 keys=77", "faults=0 intact");
     }
@@ -70,11 +71,18 @@ final class EtcdRestoreTest {
   }
 
   @Test
-  void losingAuthenticationNeedsConsent() throws IOException {
-    assertRejected(saved("auth"), ExitCode.USAGE, "could read and write all keys");
+  void usersAreKeptUnlessTheOperatorDropsThem() throws IOException {
+    assertThat(restore(saved("auth"), 1).output)
+        .contains("users: 2, roles: 2, authentication: enabled", "--cluster-secret-file");
+    assertThat(run(List.of("snapshot-dump", checkpoint(1).toString())).output)
+        .contains("auth enabled=true tokenKeyIndex=0", "user name=root hasPassword=true roles=root")
+        .doesNotContain("$2a$");
 
-    Run run = restore(saved("auth"), 1, "--without-users");
-    assertThat(run.output).contains("at index 252: 6 keys", "roles (2): reader, root");
+    assertThat(restore(saved("auth"), 2, "--without-users").output)
+        .contains("at index 252: 6 keys", "every client can read and write all keys");
+    assertThat(run(List.of("snapshot-dump", checkpoint(2).toString())).output)
+        .contains("entry key=")
+        .doesNotContain("auth enabled", "user name");
   }
 
   @Test
@@ -106,7 +114,6 @@ final class EtcdRestoreTest {
   @Test
   void optionsMustFitTheSource() throws IOException {
     assertRejected(new byte[100], ExitCode.USAGE, "written by etcd", "--no-checksum");
-    assertRejected(new byte[100], ExitCode.USAGE, "written by etcd", "--without-users");
     assertRejected(saved("empty"), ExitCode.USAGE, "needs a data directory", "--skip-damaged");
   }
 

@@ -55,10 +55,7 @@ final class EtcdSnapshotTest {
     assertThat(contents.leases())
         .extracting(Lease::id, Lease::leftMillis)
         .containsExactly(tuple(-5L, 3_600_000L), tuple(7L, 600_000L), tuple(9L, 900_000L));
-    assertThat(notes)
-        .containsExactly(
-            "warning: dropping etcd's users (2): alice, root",
-            "warning: dropping etcd's roles (2): reader, root");
+    assertThat(notes).isEmpty();
   }
 
   @Test

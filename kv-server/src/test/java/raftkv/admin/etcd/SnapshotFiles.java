@@ -39,7 +39,7 @@ final class SnapshotFiles {
   /** Reads a database, with or without a checksum. */
   static EtcdSnapshot.Contents read(byte[] file, long heapBytes, Consumer<String> notes)
       throws IOException {
-    return open(file).read(new EtcdSnapshot.Options(true, true, heapBytes), (a, b) -> {}, notes);
+    return open(file).read(new EtcdSnapshot.Options(true, false, heapBytes), (a, b) -> {}, notes);
   }
 
   static EtcdSnapshot.Contents read(byte[] file) throws IOException {

@@ -7,6 +7,7 @@ import raftkv.node.RaftRuntime;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
@@ -30,6 +31,7 @@ import raftkv.storage.wal.SegmentedWal;
 final class NodeRun {
   private static final long IDENTITY_INTERVAL_NANOS = 50 * Timeline.MILLI;
   private static final long IDENTITY_RETRY_NANOS = Timeline.SECOND;
+  private static final long TOKEN_KEY_NANOS = 7 * Timeline.SECOND;
 
   private final ProcessLifetime lifetime;
   private final SimEventLoop loop;
@@ -81,7 +83,8 @@ final class NodeRun {
     this.wal = startLog(environment, assembly, fileWorker);
     this.machine = new ObservedStateMachine(storage.machine, storage.newestLevel, environment);
     this.runtime =
-        assembly.assemble(storage.durable, ports(environment, fileWorker), new Xoshiro256(seed));
+        assembly.assemble(
+            storage.durable, ports(environment, fileWorker, seed), new Xoshiro256(seed));
     reportStart(environment, found);
     keepIdentity(fileWorker);
     runtime.start();
@@ -105,7 +108,7 @@ final class NodeRun {
             environment.disk()));
   }
 
-  private NodePorts ports(NodeEnvironment environment, Worker fileWorker) {
+  private NodePorts ports(NodeEnvironment environment, Worker fileWorker, long seed) {
     return new NodePorts(
         new ObservedLogStore(
             wal, environment.id(), environment.observer(), environment.timeline(), lifetime, loop),
@@ -124,6 +127,7 @@ final class NodeRun {
             storage.snapshots),
         values,
         environment.valuePlan().cacheBytes(),
+        new TokenKeySource(new Xoshiro256(~seed), TOKEN_KEY_NANOS),
         failures);
   }
 

@@ -119,7 +119,15 @@ final class ObservedSnapshotStore implements SnapshotStore {
 
   @Override
   public SnapshotSource open(SnapshotFile file) {
-    SnapshotSource source = store.open(file);
+    return observed(store.open(file));
+  }
+
+  @Override
+  public SnapshotSource openBackup(SnapshotFile file) {
+    return observed(store.openBackup(file));
+  }
+
+  private SnapshotSource observed(SnapshotSource source) {
     return new SnapshotSource() {
       @Override
       public void read(long offset, int maxBytes, Consumer<@Nullable Bytes> piece) {

@@ -2,6 +2,7 @@ package raftkv.simulation.node;
 
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.ExitCode;
@@ -104,7 +105,8 @@ final class ObservedStateMachine implements StateMachine {
     observer.flipped(node);
     String value = String.valueOf(put.value().text());
     KvValue other = KvValue.text((char) (value.charAt(0) ^ 1) + value.substring(1));
-    Bytes body = CommandCodec.encode(new Put(null, put.key(), other));
+    Bytes body =
+        CommandCodec.encode(new Put(null, put.key(), other), CommandCodec.callerOf(entry.body()));
     return new EntryCodec().encode(entry.position(), entry.kind(), body);
   }
 
@@ -192,6 +194,21 @@ final class ObservedStateMachine implements StateMachine {
   @Override
   public @Nullable LimitBook limitBook() {
     return machine.limitBook();
+  }
+
+  @Override
+  public boolean isAuthEnabled() {
+    return machine.isAuthEnabled();
+  }
+
+  @Override
+  public long tokenKeyIndex() {
+    return machine.tokenKeyIndex();
+  }
+
+  @Override
+  public Bytes tokenKeyCommand(RandomGenerator secure) {
+    return machine.tokenKeyCommand(secure);
   }
 
   @Override

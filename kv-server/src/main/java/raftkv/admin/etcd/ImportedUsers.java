@@ -1,0 +1,183 @@
+package raftkv.admin.etcd;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import raftkv.ports.ExitCode;
+import raftkv.ports.StorageFailure;
+import raftkv.raft.Bytes;
+import raftkv.state.auth.AuthLimits;
+import raftkv.state.auth.AuthSettings;
+import raftkv.state.auth.AuthState;
+import raftkv.state.auth.Role;
+import raftkv.state.auth.User;
+import raftkv.state.model.Access;
+import raftkv.state.model.Permission;
+import raftkv.state.model.Rejection;
+
+/**
+ * Converts etcd's users, roles and authentication switch, and checks them against the limits.
+ *
+ * <pre>
+ *   user:        1 name   2 bcrypt hash   3 roles   4 options (1 no password)
+ *   role:        1 name   2 permissions
+ *   permission:  1 access   2 key   3 range end
+ * </pre>
+ */
+final class ImportedUsers {
+  /** A higher cost would let one login occupy the hashing thread for seconds. */
+  private static final Pattern BCRYPT =
+      Pattern.compile("\\$2[aby]\\$(0[4-9]|1[0-4])\\$[./A-Za-z0-9]{53}");
+
+  private static final Bytes FIRST_KEY = Bytes.wrap(new byte[1]);
+
+  private final List<User> users = new ArrayList<>();
+  private final List<Role> roles = new ArrayList<>();
+
+  /** The users and roles beyond a limit, by the sentence that names it. */
+  private final Map<String, NameList> excess = new TreeMap<>();
+
+  private long heapBytes;
+  private boolean enabled;
+
+  private ImportedUsers() {}
+
+  /** Reads the three buckets. The result has no token key: the first leader sets one. */
+  static AuthState read(BoltFile database) {
+    ImportedUsers found = new ImportedUsers();
+    database.scan("auth", found::readSwitch);
+    database.scan("authUsers", found::addUser);
+    database.scan("authRoles", found::addRole);
+    return found.finish();
+  }
+
+  private void readSwitch(byte[] name, Extent value) {
+    if (Arrays.equals(name, "authEnabled".getBytes(StandardCharsets.US_ASCII))) {
+      enabled = value.part(0, 1).read().get() != 0;
+    }
+  }
+
+  private void addUser(byte[] name, Extent record) {
+    TreeSet<String> granted = new TreeSet<>();
+    ProtoFields.forEach(
+        record,
+        3,
+        value -> {
+          if (granted.size() <= AuthLimits.MAX_ROLES_PER_USER) {
+            granted.add(text(value.toArray(), value));
+          }
+        });
+    ProtoFields fields = new ProtoFields(record);
+    boolean noPassword = new ProtoFields(fields.bytes(4)).number(1) != 0;
+    byte[] hash = noPassword ? new byte[0] : fields.bytes(2).toArray();
+    // etcd does not record when a user was created; any distinct indexes of the past will do.
+    long id = users.size() + 1L;
+    User user = new User(text(name, record), id, id, Bytes.wrap(hash), List.copyOf(granted));
+    try {
+      AuthLimits.check(user);
+    } catch (Rejection beyond) {
+      exceeds("user " + user.name(), beyond.refusal().sentence());
+      return;
+    }
+    if (hash.length > 0 && !BCRYPT.matcher(new String(hash, StandardCharsets.US_ASCII)).matches()) {
+      exceeds("user " + user.name(), "the password hash is not bcrypt with a cost up to 14");
+    }
+    users.add(user);
+    count(user.heapBytes());
+  }
+
+  private void addRole(byte[] name, Extent record) {
+    TreeSet<Permission> permissions = new TreeSet<>(Permission.BY_RANGE);
+    ProtoFields.forEach(
+        record,
+        2,
+        value -> {
+          if (permissions.size() <= AuthLimits.MAX_PERMISSIONS_PER_ROLE) {
+            addPermission(value, permissions);
+          }
+        });
+    Role role = new Role(text(name, record), List.copyOf(permissions));
+    try {
+      AuthLimits.check(role);
+    } catch (Rejection beyond) {
+      exceeds("role " + role.name(), beyond.refusal().sentence());
+      return;
+    }
+    roles.add(role);
+    count(role.heapBytes());
+  }
+
+  /** etcd may have stored empty keys, ranges that grant nothing, and one range twice. */
+  private static void addPermission(Extent record, TreeSet<Permission> permissions) {
+    ProtoFields fields = new ProtoFields(record);
+    long access = fields.number(1);
+    Damage.unless(
+        access >= 0 && access < Access.values().length, record.offset(), "unknown access");
+    Bytes key = Bytes.wrap(fields.bytes(2).toArray());
+    Bytes rangeEnd = Bytes.wrap(fields.bytes(3).toArray());
+    boolean fromStart = key.length() == 0 && rangeEnd.length() > 0;
+    Permission permission =
+        new Permission(fromStart ? FIRST_KEY : key, rangeEnd, Access.values()[(int) access]);
+    if (permission.isValid() && !permissions.add(permission)) {
+      Permission twin = permissions.tailSet(permission).first();
+      if (twin.access() != permission.access()) {
+        permissions.remove(twin);
+        permissions.add(new Permission(twin.key(), rangeEnd, Access.READ_WRITE));
+      }
+    }
+  }
+
+  private static String text(byte[] name, Extent record) {
+    String text = new String(name, StandardCharsets.UTF_8);
+    boolean exact = Arrays.equals(text.getBytes(StandardCharsets.UTF_8), name);
+    Damage.unless(exact, record.offset(), "the name of a user or role is not UTF-8");
+    return text;
+  }
+
+  private void exceeds(String who, String sentence) {
+    excess.computeIfAbsent(sentence, first -> new NameList()).add(who);
+  }
+
+  private void count(long moreBytes) {
+    heapBytes += moreBytes;
+    try {
+      AuthLimits.checkTotals(users.size(), roles.size(), heapBytes);
+    } catch (Rejection beyond) {
+      throw unfit(beyond.refusal().sentence());
+    }
+  }
+
+  private AuthState finish() {
+    if (!excess.isEmpty()) {
+      StringJoiner all = new StringJoiner("; ");
+      excess.forEach((limit, names) -> all.add(names.describe(limit)));
+      throw unfit(all.toString());
+    }
+    if (!enabled && users.isEmpty() && roles.isEmpty()) {
+      return AuthState.NONE;
+    }
+    AuthState state =
+        AuthState.of(users.size() + 1L, new AuthSettings(enabled, List.of()), users, roles);
+    try {
+      if (enabled) {
+        state.requireRootUser();
+      }
+    } catch (Rejection lockedOut) {
+      throw unfit(lockedOut.refusal().sentence());
+    }
+    return state;
+  }
+
+  private static StorageFailure unfit(String what) {
+    return new StorageFailure(
+        ExitCode.USAGE,
+        ("cannot import etcd's users: " + what + "; change them in etcd and save a new snapshot,")
+            + (" or add " + EtcdSnapshot.WITHOUT_USERS));
+  }
+}

@@ -1,0 +1,58 @@
+package raftkv.state.auth;
+
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import raftkv.raft.Bytes;
+import raftkv.state.model.AuthChange;
+import raftkv.state.model.ByteReader;
+import raftkv.state.model.ByteWriter;
+import raftkv.state.model.MalformedInput;
+
+/**
+ * A key that signs tokens. The state hash covers only its digest, so a backup can omit the secret
+ * (safety rule 14.7). Immutable; for any thread.
+ *
+ * <pre>
+ *   8 index   32 SHA-256 of the secret   32 secret, or zeros if it is omitted
+ * </pre>
+ *
+ * @param index the log index at which it was set
+ */
+public record TokenKey(long index, Bytes digest, Bytes secret) {
+  private static final int DIGEST_BYTES = 32;
+  private static final Bytes OMITTED = Bytes.wrap(new byte[AuthChange.TOKEN_SECRET_BYTES]);
+
+  static TokenKey of(Bytes secret, long index) {
+    byte[] copy = secret.toByteArray();
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(copy);
+      return new TokenKey(index, Bytes.wrap(digest), Bytes.wrap(copy));
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException("every JVM has SHA-256", impossible);
+    }
+  }
+
+  static TokenKey read(ByteReader reader) {
+    long index = reader.eightBytes();
+    Bytes digest = Bytes.wrap(reader.raw(DIGEST_BYTES).toByteArray());
+    Bytes secret = reader.raw(AuthChange.TOKEN_SECRET_BYTES);
+    if (secret.equals(OMITTED)) {
+      return new TokenKey(index, digest, OMITTED);
+    }
+    TokenKey key = of(secret, index);
+    MalformedInput.unless(key.digest.equals(digest), "a token key does not match its digest");
+    return key;
+  }
+
+  void writeTo(ByteWriter writer) {
+    writer.eightBytes(index).raw(digest).raw(secret);
+  }
+
+  boolean hasSecret() {
+    return !secret.equals(OMITTED);
+  }
+
+  TokenKey withoutSecret() {
+    return new TokenKey(index, digest, OMITTED);
+  }
+}

@@ -1,0 +1,100 @@
+package raftkv.admin.etcd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static raftkv.admin.etcd.SnapshotFiles.read;
+import static raftkv.admin.etcd.SnapshotFiles.saved;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
+import raftkv.ports.StorageFailure;
+import raftkv.raft.Bytes;
+import raftkv.state.auth.AuthLimits;
+import raftkv.state.auth.AuthState;
+import raftkv.state.auth.Role;
+import raftkv.state.auth.User;
+import raftkv.state.model.Access;
+import raftkv.state.model.Permission;
+
+/** Users and roles in etcd's snapshots. */
+class ImportedUsersTest {
+  private static final String SALT_AND_DIGEST = "a".repeat(53);
+
+  @Test
+  void aSnapshotOfEtcdGivesUsersHashesAndTheSwitch() throws IOException {
+    AuthState auth = read(saved("auth")).auth();
+
+    assertThat(auth.isEnabled()).isTrue();
+    assertThat(auth.tokenKeys()).isEmpty();
+    assertThat(auth.users()).extracting(User::name).containsExactly("alice", "root");
+    assertThat(auth.users()).extracting(User::id).doesNotHaveDuplicates();
+    assertThat(auth.user("alice").hasPassword()).isFalse();
+    assertThat(auth.user("root").passwordHash())
+        .isEqualTo(bytes("$2a$10$2TL7lcDyE2iVZ9Evp2haDujo6x8cCimzuTDworGFpXn9awDqeCMj6"));
+    assertThat(auth.roles()).extracting(Role::name).containsExactly("reader", "root");
+    assertThat(read(saved("history")).auth().isEnabled()).isFalse();
+    assertThat(read(saved("empty")).auth()).isSameAs(AuthState.NONE);
+  }
+
+  @Test
+  void permissionsKeepTheirMeaning() throws IOException {
+    DatabaseBuilder database =
+        new DatabaseBuilder()
+            .user("app", "", "one", "two")
+            .role(
+                "one",
+                permission("", "b", Access.READ),
+                permission("k", "", Access.READ),
+                permission("k", "", Access.WRITE),
+                permission("p", "\0", Access.WRITE),
+                permission("z", "y", Access.READ_WRITE));
+    AuthState auth = read(database.build()).auth();
+
+    assertThat(auth.user("app").roles()).containsExactly("one", "two");
+    assertThat(auth.role("one").permissions())
+        .containsExactly(
+            permission("\0", "b", Access.READ),
+            permission("k", "", Access.READ_WRITE),
+            permission("p", "\0", Access.WRITE));
+  }
+
+  @Test
+  void whatExceedsALimitIsNamed() throws IOException {
+    DatabaseBuilder database = new DatabaseBuilder().user("fine", "$2b$14$" + SALT_AND_DIGEST);
+    assertThat(read(database.build()).auth().users()).hasSize(1);
+
+    database.user("plain", "password").user("slow", "$2a$15$" + SALT_AND_DIGEST);
+    database.role("r".repeat(256));
+    assertThatThrownBy(() -> read(database.build()))
+        .isInstanceOf(StorageFailure.class)
+        .hasMessageContainingAll(
+            "cost up to 14 (2): user plain, user slow", "255 (1): role rrr", "--without-users");
+  }
+
+  @Test
+  void theNumberOfUsersIsLimited() throws IOException {
+    DatabaseBuilder database = new DatabaseBuilder();
+    for (int i = 0; i < AuthLimits.MAX_USERS; i++) {
+      database.user("u%05d".formatted(i), "");
+    }
+    assertThat(read(database.build()).auth().users()).hasSize(AuthLimits.MAX_USERS);
+
+    assertThatThrownBy(() -> read(database.user("v", "").build()))
+        .hasMessageContaining("too many users");
+  }
+
+  @Test
+  void authenticationWithoutRootIsRefused() {
+    assertThatThrownBy(() -> read(new DatabaseBuilder().enableAuth().user("root", "").build()))
+        .hasMessageContaining("needs the user root to have the role root");
+  }
+
+  private static Permission permission(String key, String end, Access access) {
+    return new Permission(bytes(key), bytes(end), access);
+  }
+
+  private static Bytes bytes(String text) {
+    return Bytes.wrap(text.getBytes(StandardCharsets.UTF_8));
+  }
+}
