@@ -80,7 +80,10 @@ public final class ByteReader {
   /** As {@link #sized}, in UTF-8. */
   public String text() {
     Bytes bytes = sized();
-    return new String(bytes.array(), bytes.offset(), bytes.length(), StandardCharsets.UTF_8);
+    String text = new String(bytes.array(), bytes.offset(), bytes.length(), StandardCharsets.UTF_8);
+    boolean exact = Bytes.wrap(text.getBytes(StandardCharsets.UTF_8)).equals(bytes);
+    MalformedInput.unless(exact, "a name is not UTF-8");
+    return text;
   }
 
   /** Reads a number of items in four bytes. Each of them takes at least one byte. */

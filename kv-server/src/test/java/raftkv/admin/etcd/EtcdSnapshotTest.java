@@ -258,7 +258,11 @@ final class EtcdSnapshotTest {
             .isEqualTo(contents.entries().size());
         assertThat(contents.entries()).allMatch(entry -> entry.modIndex() <= contents.revision());
       } catch (StorageFailure failure) {
-        assertThat(failure.exitCode()).as("seed %d", seed).isEqualTo(ExitCode.DAMAGED);
+        // etcd stores any bytes that a client calls a password hash.
+        boolean badHash = String.valueOf(failure.getMessage()).contains("is not bcrypt");
+        assertThat(failure.exitCode())
+            .as("seed %d", seed)
+            .isEqualTo(badHash ? ExitCode.USAGE : ExitCode.DAMAGED);
         rejected++;
       } catch (RuntimeException crash) {
         throw new AssertionError("seed " + seed, crash);
