@@ -212,11 +212,7 @@ class MemberMistakesIT {
     List<NodeProcess> followers = cluster.without(cluster.awaitLeader());
     NodeProcess down = followers.get(0);
     down.kill();
-    try (KvClient client = cluster.connect()) {
-      // Until an election timeout has passed, the leader still takes the node for responsive.
-      cluster.awaitValue(
-          "the leader to miss " + down,
-          () -> client.cluster().membership().list().join().getSpareVoters() == 0 ? true : null);
+    try {
       assertThat(refusal("remove", "" + followers.get(1).id()))
           .contains("restart, replace or remove " + down);
     } finally {

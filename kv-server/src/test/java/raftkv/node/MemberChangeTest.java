@@ -143,11 +143,12 @@ final class MemberChangeTest extends MemberCluster {
     joinAsVoter(4);
   }
 
-  @Test
-  void aRemovalThatEndangersTheQuorumNamesTheSilentVoter() {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 1_000})
+  void aRemovalThatEndangersTheQuorumNamesTheSilentVoter(int millisSinceCrash) {
     form(3);
     node(3).kill();
-    pass(1_000);
+    pass(millisSinceCrash);
 
     assertThat(refused(new Remove(id(2)), Reason.QUORUM_AT_RISK).sentence())
         .endsWith("restart, replace or remove node 3 first");

@@ -45,7 +45,7 @@ final class ChangeRules {
     return new Roster(0, members, List.of());
   }
 
-  ChangeResult decide(MemberChange change, OptionalLong expectedIndex) {
+  ChangeResult decide(MemberChange change, OptionalLong expectedIndex, long arrivalNanos) {
     if (isSatisfied(change)) {
       return new ChangeResult.AlreadySo();
     }
@@ -62,7 +62,7 @@ final class ChangeRules {
     } else if (change instanceof MemberChange.Update update) {
       return list(id, update.address(), membership.isReplica(id));
     }
-    return change instanceof MemberChange.Remove ? remove(id) : promote(id);
+    return change instanceof MemberChange.Remove ? remove(id, arrivalNanos) : promote(id);
   }
 
   /** Whether the request asks for what is already so. That makes it safe to repeat. */
@@ -109,7 +109,7 @@ final class ChangeRules {
     return followers.responds(progress) && (reached == null || isAt(progress.peer, reached));
   }
 
-  private ChangeResult remove(NodeId id) {
+  private ChangeResult remove(NodeId id, long arrivalNanos) {
     if (membership.isVoter(id)) {
       if (membership.members().size() == 1) {
         return new Refused(Reason.LAST_VOTER);
@@ -117,6 +117,10 @@ final class ChangeRules {
       RollCall remaining = followers.rollCallWithout(id);
       if (!remaining.hasMajority()) {
         return refuseOrWait(Reason.NO_QUORUM, remaining.absent());
+      }
+      if (!followers.rollCallWithout(id, arrivalNanos).hasMajority()) {
+        // A voter that has just crashed still seems to respond, for up to an election timeout.
+        return new ChangeResult.Wait();
       }
     }
     if (id.equals(node.self())) {

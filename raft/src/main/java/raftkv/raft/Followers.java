@@ -116,29 +116,35 @@ final class Followers {
 
   /** Which of the current voters respond. */
   RollCall rollCall() {
-    return rollCall(votingRules().voters());
+    return rollCall(votingRules().voters(), Progress.NEVER);
   }
 
   /** Which of the voters respond that there would be after admitting that member. */
   RollCall rollCallWith(NodeId admitted) {
     SortedSet<NodeId> resulting = new TreeSet<>(votingRules().voters());
     resulting.add(admitted);
-    return rollCall(resulting);
+    return rollCall(resulting, Progress.NEVER);
   }
 
   /** Which of the voters respond that there would be after removing that one. */
   RollCall rollCallWithout(NodeId removed) {
+    return rollCallWithout(removed, Progress.NEVER);
+  }
+
+  /** The same, but only responses to rounds that were sent at that time or later count. */
+  RollCall rollCallWithout(NodeId removed, long sinceNanos) {
     List<NodeId> resulting = new ArrayList<>(votingRules().voters());
     resulting.remove(removed);
-    return rollCall(resulting);
+    return rollCall(resulting, sinceNanos);
   }
 
   /** A promoted learner would count at once, but a wiped voter not (safety rule 13.1). */
-  private RollCall rollCall(Collection<NodeId> resulting) {
+  private RollCall rollCall(Collection<NodeId> resulting, long sinceNanos) {
     List<NodeId> absent = new ArrayList<>();
     for (Progress progress : followers.values()) {
       boolean isWiped = progress.isVoter() && !counts(progress);
-      if (resulting.contains(progress.peer) && (isWiped || !responds(progress))) {
+      boolean isSilent = !responds(progress) || progress.contactNanos() < sinceNanos;
+      if (resulting.contains(progress.peer) && (isWiped || isSilent)) {
         absent.add(progress.peer);
       }
     }

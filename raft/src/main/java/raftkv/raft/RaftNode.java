@@ -139,13 +139,18 @@ public final class RaftNode {
    *     it (safety rule 13.12)
    * @param startupAddresses the addresses of the current members, this node included; only the
    *     first CONFIG entry uses them
+   * @param arrivalNanos when the request arrived; a removal relies only on later responses (safety
+   *     rule 13.7)
    */
   public ChangeResult changeMembers(
-      MemberChange change, OptionalLong expectedIndex, Map<NodeId, String> startupAddresses) {
+      MemberChange change,
+      OptionalLong expectedIndex,
+      Map<NodeId, String> startupAddresses,
+      long arrivalNanos) {
     if (!(role instanceof Leader leader)) {
       return new ChangeResult.NotLeader(leaderHint());
     }
-    ChangeResult result = leader.changeMembers(change, expectedIndex, startupAddresses);
+    ChangeResult result = leader.changeMembers(change, expectedIndex, startupAddresses, arrivalNanos);
     changed |= result instanceof ChangeResult.Proposed;
     return result;
   }

@@ -39,7 +39,7 @@ final class RandomChanges {
         asked,
         core -> {
           ChangeResult result =
-              core.changeMembers(change, OptionalLong.empty(), cluster.startupAddresses());
+              core.changeMembers(change, OptionalLong.empty(), cluster.startupAddresses(), Progress.NEVER);
           if (result instanceof ChangeResult.TransferFirst first) {
             core.transferLeadership(first.successor());
           }

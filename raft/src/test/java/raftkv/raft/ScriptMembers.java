@@ -38,7 +38,7 @@ final class ScriptMembers {
         .cluster()
         .turn(
             node,
-            core -> trace.line(request + text(core.changeMembers(change, expected, addresses))));
+            core -> trace.line(request + text(core.changeMembers(change, expected, addresses, Progress.NEVER))));
   }
 
   private static MemberChange change(ScriptWords words) {

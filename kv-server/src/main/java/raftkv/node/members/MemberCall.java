@@ -27,6 +27,9 @@ final class MemberCall {
   final Operation operation;
   final long deadlineNanos;
 
+  /** When this node began to serve it. */
+  long arrivalNanos;
+
   /** Whether another node has forwarded it, so that it is not forwarded again. */
   final boolean leaderOnly;
 

@@ -60,6 +60,7 @@ final class MemberRouter {
       return;
     }
     calls.add(call);
+    call.arrivalNanos = context.now();
     call.deadline = context.deadlines.at(call.deadlineNanos, () -> onDeadline(call));
     route(call);
   }
