@@ -99,6 +99,31 @@ class LaunchersIT {
         .containsSubsequence("-XX:MaxInlineLevel=6", "-XX:MaxInlineLevel=15");
   }
 
+  /** A copy of the launcher reads the machine's memory and cgroup from this test's directory. */
+  @Test
+  void defaultHeapFollowsTheMachineOrContainer() throws IOException {
+    Path launcher = copied("kv-server", directory.resolve("copy"));
+    Path machine = Files.createDirectories(directory.resolve("machine/group")).getParent();
+    Files.writeString(
+        launcher,
+        Files.readString(launcher)
+            .replace("/proc/meminfo", machine + "/meminfo")
+            .replace("/proc/self/cgroup", machine + "/cgroup")
+            .replace("/sys/fs/cgroup", machine.toString()));
+    Map<Integer, Integer> heapByMemoryMib =
+        Map.of(600, 512, 1_500, 750, 4_096, 1_024, 16_384, 2_048, 131_072, 8_192);
+    for (Map.Entry<Integer, Integer> row : heapByMemoryMib.entrySet()) {
+      Files.writeString(machine.resolve("meminfo"), "MemTotal: " + row.getKey() * 1_024 + " kB\n");
+
+      assertThat(javaArguments(launcher, Map.of())).contains("-Xmx" + row.getValue() + "m");
+    }
+
+    Files.writeString(machine.resolve("meminfo"), "MemTotal: 134217728 kB\n");
+    Files.writeString(machine.resolve("cgroup"), "0::/group/child\n");
+    Files.writeString(machine.resolve("group/memory.max"), (1_500L << 20) + "\n");
+    assertThat(javaArguments(launcher, Map.of())).contains("-Xmx750m");
+  }
+
   @Test
   void archiveIsUsedOnlyWithItsOwnJar() throws IOException {
     for (String program : List.of("kv-cli", "kv-server")) {
