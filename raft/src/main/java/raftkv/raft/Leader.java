@@ -270,7 +270,10 @@ final class Leader extends Role {
 
   /** See {@link RaftNode#changeMembers}. */
   ChangeResult changeMembers(
-      MemberChange change, OptionalLong expectedIndex, Map<NodeId, String> startupAddresses, long arrivalNanos) {
+      MemberChange change,
+      OptionalLong expectedIndex,
+      Map<NodeId, String> startupAddresses,
+      long arrivalNanos) {
     return mayChangeMembers()
         ? new ChangeRules(node, this, startupAddresses).decide(change, expectedIndex, arrivalNanos)
         : new ChangeResult.Wait();

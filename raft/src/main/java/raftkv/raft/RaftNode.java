@@ -150,7 +150,8 @@ public final class RaftNode {
     if (!(role instanceof Leader leader)) {
       return new ChangeResult.NotLeader(leaderHint());
     }
-    ChangeResult result = leader.changeMembers(change, expectedIndex, startupAddresses, arrivalNanos);
+    ChangeResult result =
+        leader.changeMembers(change, expectedIndex, startupAddresses, arrivalNanos);
     changed |= result instanceof ChangeResult.Proposed;
     return result;
   }

@@ -89,7 +89,10 @@ final class ExploreScenes {
     TestNode learner = cluster.join(voters + 1);
     MemberChange add = new MemberChange.Add(learner.id, learner.address, false);
     cluster.turn(
-        leader, core -> core.changeMembers(add, OptionalLong.empty(), cluster.startupAddresses(), Progress.NEVER));
+        leader,
+        core ->
+            core.changeMembers(
+                add, OptionalLong.empty(), cluster.startupAddresses(), Progress.NEVER));
     int sent = 0;
     while (!leader.core().configuration().voters().contains(learner.id)) {
       Envelope next = cluster.network.take(0);

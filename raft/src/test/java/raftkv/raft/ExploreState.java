@@ -230,7 +230,8 @@ final class ExploreState {
 
   private void change(TestNode node, MemberChange change) {
     Map<NodeId, String> addresses = cluster.startupAddresses();
-    cluster.turn(node, core -> core.changeMembers(change, OptionalLong.empty(), addresses, Progress.NEVER));
+    cluster.turn(
+        node, core -> core.changeMembers(change, OptionalLong.empty(), addresses, Progress.NEVER));
   }
 
   private void endRun(TestNode node) {

@@ -39,7 +39,8 @@ final class RandomChanges {
         asked,
         core -> {
           ChangeResult result =
-              core.changeMembers(change, OptionalLong.empty(), cluster.startupAddresses(), Progress.NEVER);
+              core.changeMembers(
+                  change, OptionalLong.empty(), cluster.startupAddresses(), Progress.NEVER);
           if (result instanceof ChangeResult.TransferFirst first) {
             core.transferLeadership(first.successor());
           }

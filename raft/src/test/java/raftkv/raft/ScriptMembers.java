@@ -38,7 +38,10 @@ final class ScriptMembers {
         .cluster()
         .turn(
             node,
-            core -> trace.line(request + text(core.changeMembers(change, expected, addresses, Progress.NEVER))));
+            core ->
+                trace.line(
+                    request
+                        + text(core.changeMembers(change, expected, addresses, Progress.NEVER))));
   }
 
   private static MemberChange change(ScriptWords words) {

@@ -32,6 +32,13 @@ record JoinPhase(Cluster cluster, Figures figures) {
   /** The number of the joiner in a client that knows no other node. */
   private static final int JOINER = 1;
 
+  /**
+   * etcd refuses changes until its members have been connected for five seconds, while its leader
+   * is slow to apply, and a promotion until the learner has caught up.
+   */
+  private static final List<String> PREMATURE =
+      List.of("unhealthy cluster", "waiting for the applied index", "in sync with leader");
+
   void run() throws IOException {
     Joiner joiner = cluster.nodes.prepareJoiner(isEtcd() ? peerUrls() : endpoints());
     try (Client client = new Client(List.of(joiner.endpoint()))) {
@@ -95,17 +102,14 @@ record JoinPhase(Cluster cluster, Figures figures) {
     }
   }
 
-  /**
-   * Returns false if the change is premature: etcd refuses changes until its members have been
-   * connected for five seconds, and a promotion until the learner has caught up.
-   */
+  /** Returns false if the change is premature. */
   private <Q> boolean tryChange(MethodDescriptor<Q, ?> method, Q request) {
     try {
       cluster.client.send(cluster.leader(), method, request).join();
       return true;
     } catch (CompletionException failed) {
       String reason = String.valueOf(Status.fromThrowable(failed).getDescription());
-      if (reason.contains("unhealthy cluster") || reason.contains("in sync with leader")) {
+      if (PREMATURE.stream().anyMatch(reason::contains)) {
         return false;
       }
       throw failed;

@@ -137,7 +137,9 @@ final class ChangePlanner {
     return objection != null
         ? objection
         : stepOf(
-            change, context.raft.changeMembers(change, expected, transport.startupAddresses(), call.arrivalNanos));
+            change,
+            context.raft.changeMembers(
+                change, expected, transport.startupAddresses(), call.arrivalNanos));
   }
 
   /** Checks a change that would list a new machine. The core alone decides all others. */
