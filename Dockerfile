@@ -11,7 +11,7 @@ FROM debian:12-slim
 RUN groupadd --gid 10001 kv \
     && useradd --uid 10001 --gid kv --no-create-home --home-dir /data --shell /usr/sbin/nologin kv \
     # Owned in the image, so that a new named volume is owned too.
-    && install -d -o kv -g kv /data /certs
+    && install -d -o kv -g kv /data /certs /secret
 COPY --from=build /src/dist/target/raftkv-*/raftkv-*/ /opt/raftkv/
 ENV PATH=/opt/raftkv/bin:$PATH
 # Here, since what this prepares holds for one place of the jars.

@@ -71,6 +71,7 @@ services:
 
 volumes:
   certs:
+  secret:
   node1:
   node2:
   node3:

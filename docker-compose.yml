@@ -21,6 +21,21 @@ x-node: &node
   # Back after a failure and after a restart of the machine; `docker stop` and `docker kill` are respected.
   restart: unless-stopped
   stop_grace_period: 10s
+  # The first node to start creates the cluster secret, which users need (docs/tls.md). If that node already has
+  # data, it leaves the file empty, and the cluster keeps running without a secret.
+  command:
+    - sh
+    - -ec
+    - |
+      secret=/secret/cluster.secret
+      if [ ! -e $$secret ]; then
+        new=$$(mktemp -p /secret)
+        [ -e /data/identity ] || head -c 32 /dev/urandom | base64 >$$new
+        ln $$new $$secret 2>/dev/null || [ -e $$secret ]
+        rm $$new
+      fi
+      [ ! -s $$secret ] || export KV_CLUSTER_SECRET_FILE=$$secret
+      exec kv-server
 
 x-environment: &environment
   KV_LISTEN: 0.0.0.0
@@ -44,21 +59,21 @@ services:
     hostname: node1
     environment: {<<: *environment, KV_ID: 1, KV_PORT: 9001}
     ports: ["127.0.0.1:9001:9001"]
-    volumes: ["node1:/data"]
+    volumes: ["node1:/data", "secret:/secret"]
 
   node2:
     <<: *node
     hostname: node2
     environment: {<<: *environment, KV_ID: 2, KV_PORT: 9002}
     ports: ["127.0.0.1:9002:9002"]
-    volumes: ["node2:/data"]
+    volumes: ["node2:/data", "secret:/secret"]
 
   node3:
     <<: *node
     hostname: node3
     environment: {<<: *environment, KV_ID: 3, KV_PORT: 9003}
     ports: ["127.0.0.1:9003:9003"]
-    volumes: ["node3:/data"]
+    volumes: ["node3:/data", "secret:/secret"]
 
   node4:
     <<: *node
@@ -66,7 +81,7 @@ services:
     hostname: node4
     environment: {<<: *environment, KV_ID: 4, KV_PORT: 9004}
     ports: ["127.0.0.1:9004:9004"]
-    volumes: ["node4:/data"]
+    volumes: ["node4:/data", "secret:/secret"]
 
   node5:
     <<: *node
@@ -74,9 +89,10 @@ services:
     hostname: node5
     environment: {<<: *environment, KV_ID: 5, KV_PORT: 9005}
     ports: ["127.0.0.1:9005:9005"]
-    volumes: ["node5:/data"]
+    volumes: ["node5:/data", "secret:/secret"]
 
 volumes:
+  secret:
   node1:
   node2:
   node3:

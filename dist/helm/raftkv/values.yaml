@@ -27,6 +27,10 @@ storage:
 # Further variables of kv-server, such as KV_HEAP or KV_LOG_LEVEL.
 env: {}
 
+# A Secret whose key "secret" is the cluster secret. By default, `helm install` generates NAME-cluster-secret. Set it
+# if you deploy with `helm template`, as Argo CD does, which would generate a different secret each time.
+clusterSecret: ""
+
 tls:
   enabled: false
   # A Secret with ca.crt, and nodeN.crt and nodeN.key for each pod. Defaults to NAME-nodes.

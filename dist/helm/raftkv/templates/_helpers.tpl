@@ -19,6 +19,17 @@
 {{ regexReplaceAll "[0-9]+=" (include "raftkv.peers" .) "" }}
 {{- end }}
 
+{{/* The name of the Secret with the cluster secret. Empty if an upgrade finds none, because a rolling update that
+added one would split the cluster. */}}
+{{- define "raftkv.clusterSecret" -}}
+{{- $generated := print .Release.Name "-cluster-secret" }}
+{{- if .Values.clusterSecret }}
+{{- .Values.clusterSecret }}
+{{- else if or .Release.IsInstall (lookup "v1" "Secret" .Release.Namespace $generated) }}
+{{- $generated }}
+{{- end }}
+{{- end }}
+
 {{- define "raftkv.releaseLabels" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}

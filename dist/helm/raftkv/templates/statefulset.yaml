@@ -1,5 +1,6 @@
 {{- include "raftkv.validate" . -}}
 {{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled -}}
+{{- $clusterSecret := include "raftkv.clusterSecret" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -95,6 +96,9 @@ spec:
             - {name: KV_TLS_CERT, value: "/tls/node$(KV_ID).crt"}
             - {name: KV_TLS_KEY, value: "/tls/node$(KV_ID).key"}
             {{- end }}
+            {{- if $clusterSecret }}
+            - {name: KV_CLUSTER_SECRET_FILE, value: /cluster/secret}
+            {{- end }}
             {{- range $name, $value := .Values.env }}
             - {name: {{ quote $name }}, value: {{ quote $value }}}
             {{- end }}
@@ -102,12 +106,21 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
+            {{- if $clusterSecret }}
+            - {name: cluster-secret, mountPath: /cluster, readOnly: true}
+            {{- end }}
             {{- if .Values.tls.enabled }}
             # The whole Secret: a subPath mount would never see a renewed certificate.
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        {{- with $clusterSecret }}
+        - name: cluster-secret
+          secret:
+            secretName: {{ quote . }}
+            defaultMode: 0440
+        {{- end }}
         {{- if .Values.tls.enabled }}
         - name: tls
           secret:

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -217,8 +218,12 @@ class LaunchersIT {
 
       awaitWords(
           output,
-          "node 2 is gone; start it again with: '%s' --id 2 --port 9002 --peers 9001,9003 --data-dir %s/data/node2\n"
+          "node 2 is gone; start it again with: '%s' --id 2 --port 9002 --peers 9001,9003 --data-dir %s/data/node2 --cluster-secret-file %<s/data/cluster.secret\n"
               .formatted(server, directory));
+      Path secret = directory.resolve("data/cluster.secret");
+      assertThat(Files.readString(secret)).matches("[A-Za-z0-9+/]{43}=\n");
+      assertThat(Files.getPosixFilePermissions(secret))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
       assertThat(Files.readString(output)).doesNotContainPattern("[\\p{Cntrl}&&[^\n]]");
     } finally {
       cluster.destroy();

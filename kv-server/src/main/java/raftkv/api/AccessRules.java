@@ -38,6 +38,7 @@ enum AccessRules {
           RaftPeerGrpc.getFetchLogMethod(),
           RaftPeerGrpc.getProbeMethod(),
           RaftPeerGrpc.getJoinMethod(),
+          RaftPeerGrpc.getProveMethod(),
           RaftPeerGrpc.getForwardMemberMethod())),
 
   /** Only operators: these calls change the cluster, copy all its data, or show logs. */
@@ -138,9 +139,10 @@ enum AccessRules {
       return method.getFullMethodName() + " is open to nobody";
     }
     return switch (rule) {
-      case CLIENT -> null;
-      case MEMBER -> caller.is(Role.NODE) ? null : needs(method, caller, "a node's");
-      case OPERATOR -> caller.is(Role.OPERATOR) ? null : needs(method, caller, "an operator's");
+      case CLIENT -> caller.isAdmitted() ? null : needs(method, caller, "an allowed");
+      case MEMBER -> caller.mayBeMember() ? null : needs(method, caller, "a node's");
+      case OPERATOR ->
+          caller.isOperatorWithoutAuth() ? null : needs(method, caller, "an operator's");
     };
   }
 

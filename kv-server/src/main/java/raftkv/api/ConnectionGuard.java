@@ -41,7 +41,9 @@ final class ConnectionGuard implements ServerInterceptor {
           LockGrpc.getLockMethod().getFullMethodName(), CallKind.LONG_LIVED,
           ElectionGrpc.getCampaignMethod().getFullMethodName(), CallKind.LONG_LIVED,
           LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(), CallKind.SESSION,
-          KvServiceGrpc.getPipelineMethod().getFullMethodName(), CallKind.SESSION);
+          KvServiceGrpc.getPipelineMethod().getFullMethodName(), CallKind.SESSION,
+          // Its caller is not known to be a member yet, so the limits for clients apply.
+          RaftPeerGrpc.getProveMethod().getFullMethodName(), CallKind.SHORT);
 
   private final ConnectionLimit limit;
   private final Errors errors;

@@ -12,11 +12,13 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import raftkv.net.inbound.InboundControl;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.StreamControl;
+import raftkv.raft.NodeId;
 
 /**
  * The incoming connections, and the limit for clients. Members use the same port as clients, so a
@@ -78,12 +80,15 @@ final class Connections extends ChannelInboundHandlerAdapter
     }
 
     /** Called when data has arrived: by then it is known whether the connection uses TLS. */
-    CallerIdentity caller(NodeTls tls) {
+    CallerIdentity caller(@Nullable NodeTls tls) {
       CallerIdentity known = caller;
       if (known == null) {
         SslHandler secured = channel.pipeline().get(SslHandler.class);
-        CallerIdentity plain = tls.isOptional() ? CallerIdentity.PLAIN : CallerIdentity.UNKNOWN;
-        known = secured == null ? plain : NodeTls.caller(secured);
+        if (tls != null && secured != null) {
+          known = tls.caller(secured);
+        } else {
+          known = tls == null || tls.isOptional() ? CallerIdentity.PLAIN : CallerIdentity.GONE;
+        }
         caller = known;
       }
       return known;
@@ -172,23 +177,40 @@ final class Connections extends ChannelInboundHandlerAdapter
    * client's.
    */
   void markAsMember(Attributes transport) {
-    Connection connection =
-        find(
-            transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
-            transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    Connection connection = find(transport);
     if (connection != null) {
       freePlaceOf(connection);
     }
   }
 
-  /** A connection that has just ended has no caller any more, who may do nothing. */
+  void markAsProven(Attributes transport, NodeId id) {
+    Connection connection = find(transport);
+    if (connection != null) {
+      connection.caller = connection.caller(tls).withProvenId(id);
+      freePlaceOf(connection);
+    }
+  }
+
+  @Nullable SSLSession sessionOf(Attributes transport) {
+    Connection connection = find(transport);
+    SslHandler secured =
+        connection == null ? null : connection.channel.pipeline().get(SslHandler.class);
+    return secured == null ? null : secured.engine().getSession();
+  }
+
   @Override
   public CallerIdentity callerOf(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
-    if (tls == null) {
-      return CallerIdentity.PLAIN;
-    }
     Connection connection = find(local, remote);
-    return connection == null ? CallerIdentity.UNKNOWN : connection.caller(tls);
+    if (connection != null) {
+      return connection.caller(tls);
+    }
+    return tls == null ? CallerIdentity.PLAIN : CallerIdentity.GONE;
+  }
+
+  private @Nullable Connection find(Attributes transport) {
+    return find(
+        transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
+        transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
   }
 
   private @Nullable Connection find(@Nullable SocketAddress local, @Nullable SocketAddress remote) {

@@ -1,6 +1,7 @@
 package raftkv.net;
 
 import io.grpc.Attributes;
+import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
@@ -17,6 +18,7 @@ import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
@@ -36,6 +39,7 @@ import raftkv.net.inbound.InboundLimits;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
 import raftkv.raft.NodeId;
+import raftkv.tls.CallerRules;
 import raftkv.tls.NodeCertificate;
 
 /**
@@ -102,16 +106,13 @@ public final class NettyLoop implements AutoCloseable {
    * What connections are secured with.
    *
    * @param own the certificate of this node, and whose it accepts
-   * @param clientsNeedCertificate false if clients may connect without one; members never may
+   * @param callers what their certificates allow
    * @param isOptional whether connections without TLS are accepted too, and made to members that do
    *     not use it yet
    * @param prefersHttp1 what ALPN selects for a client that offers both HTTP/1.1 and HTTP/2
    */
   public record Security(
-      NodeCertificate own,
-      boolean clientsNeedCertificate,
-      boolean isOptional,
-      boolean prefersHttp1) {}
+      NodeCertificate own, CallerRules callers, boolean isOptional, boolean prefersHttp1) {}
 
   /** Starts the thread for connections without TLS. */
   public NettyLoop(String threadName) {
@@ -248,9 +249,38 @@ public final class NettyLoop implements AutoCloseable {
     connections.markAsMember(transport);
   }
 
-  /** A channel to a node's own port; a supplier for the same reason as {@link #server}. */
+  /** Records that the caller of an incoming connection has proven the cluster secret. */
+  public void markAsProven(Attributes transport, NodeId id) {
+    connections.markAsProven(transport, id);
+  }
+
+  /** The TLS session of an incoming connection; null if it has none, or has ended. */
+  public @Nullable SSLSession sessionOf(Attributes transport) {
+    return connections.sessionOf(transport);
+  }
+
+  /** Whether peers that use TLS prove their id by a {@code raftkv://} certificate. */
+  public boolean usesNodeCertificates() {
+    return tls != null && !tls.certificate().isExternal();
+  }
+
+  /** Whether all peers have to. */
+  public boolean requiresNodeCertificates() {
+    return tls != null && !tls.isOptional() && usesNodeCertificates();
+  }
+
+  /** Whether {@code --tls-operators} is set. */
+  public boolean namesOperators() {
+    return tls != null && tls.namesOperators();
+  }
+
+  /**
+   * A channel to a node's own port, whose address need not be in its certificate. A supplier for
+   * the same reason as {@link #server}.
+   */
   public Supplier<ManagedChannel> channelTo(NodeId node, NodeAddress address) {
-    return () -> channel(node, address, ChannelLimits.DEFAULT, tls != null);
+    return () ->
+        dialer(address, ChannelLimits.DEFAULT, tls == null ? null : tls.to(node, null)).build();
   }
 
   /** Whether to dial with TLS, for each attempt in turn: both ways while TLS is optional. */
@@ -260,14 +290,24 @@ public final class NettyLoop implements AutoCloseable {
 
   /**
    * A channel to a node. Connects when it is first used, and never retries by itself. With TLS, the
-   * other side has to prove that it is this node.
+   * other side's certificate has to name this node, or cover its host.
    *
    * @param node null for any node of the cluster
    */
   public ManagedChannel channel(
-      @Nullable NodeId node, NodeAddress address, ChannelLimits limits, boolean secured) {
+      @Nullable NodeId node,
+      NodeAddress address,
+      ChannelLimits limits,
+      boolean secured,
+      ClientInterceptor interceptor) {
+    SslContext context = tls == null || !secured ? null : tls.to(node, address.host());
+    return dialer(address, limits, context).intercept(interceptor).build();
+  }
+
+  private NettyChannelBuilder dialer(
+      NodeAddress address, ChannelLimits limits, @Nullable SslContext context) {
     NettyChannelBuilder builder = NodeResolver.channelTo(address, NettyChannelBuilder::forTarget);
-    return (tls == null || !secured ? builder.usePlaintext() : builder.sslContext(tls.to(node)))
+    return (context == null ? builder.usePlaintext() : builder.sslContext(context))
         .eventLoopGroup(group)
         .channelFactory(this::outgoing, InetSocketAddress.class)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) (limits.connectNanos() / 1_000_000))
@@ -276,8 +316,7 @@ public final class NettyLoop implements AutoCloseable {
         .disableRetry()
         .disableServiceConfigLookUp()
         .maxInboundMessageSize(limits.messageBytes())
-        .maxInboundMetadataSize(METADATA_BYTES)
-        .build();
+        .maxInboundMetadataSize(METADATA_BYTES);
   }
 
   /** Ends the thread, without Netty's quiet period. */

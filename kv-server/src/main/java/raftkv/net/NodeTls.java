@@ -1,6 +1,7 @@
 package raftkv.net;
 
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
@@ -18,15 +19,14 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.CallerIdentity;
-import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
+import raftkv.tls.CallerRules;
 import raftkv.tls.IdentityCheck;
 import raftkv.tls.NodeCertificate;
 
@@ -41,7 +41,13 @@ import raftkv.tls.NodeCertificate;
 final class NodeTls implements AutoCloseable {
   private static final long HANDSHAKE_SECONDS = 10;
 
-  private final ClientAuth clientAuth;
+  /** Probes may go to any number of hosts, so the cache is cleared at this size. */
+  private static final int MAX_OUTGOING_CONTEXTS = 1_024;
+
+  /** A fatal protocol_version alert, from which a plaintext client can tell that this is TLS. */
+  private static final byte[] NOT_TLS_ALERT = {21, 3, 3, 0, 2, 2, 70};
+
+  private final CallerRules callers;
   private final boolean isOptional;
   private final ApplicationProtocolConfig protocols;
 
@@ -55,7 +61,7 @@ final class NodeTls implements AutoCloseable {
 
   /** Creates it with the name of the thread that exchanges keys. */
   NodeTls(NettyLoop.Security security, String threadName, RateLimitedLog warnings) {
-    this.clientAuth = security.clientsNeedCertificate() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL;
+    this.callers = security.callers();
     this.isOptional = security.isOptional();
     this.protocols = protocols(security.prefersHttp1());
     this.handshakeThread = new DefaultEventExecutor(new DefaultThreadFactory(threadName, true));
@@ -70,9 +76,9 @@ final class NodeTls implements AutoCloseable {
    * their settings, so that a link that is made again needs only a short handshake.
    */
   private record Used(
-      NodeCertificate own,
-      SslContext incoming,
-      ConcurrentHashMap<Optional<NodeId>, SslContext> outgoing) {}
+      NodeCertificate own, SslContext incoming, ConcurrentHashMap<Target, SslContext> outgoing) {}
+
+  private record Target(@Nullable NodeId member, @Nullable String host) {}
 
   private Used used(NodeCertificate own) {
     return new Used(
@@ -80,7 +86,7 @@ final class NodeTls implements AutoCloseable {
         context(
             forGrpc(SslContextBuilder.forServer(own.keys()))
                 .applicationProtocolConfig(protocols)
-                .clientAuth(clientAuth),
+                .clientAuth(callers.needsCertificate() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL),
             own.callers()),
         new ConcurrentHashMap<>());
   }
@@ -120,16 +126,23 @@ final class NodeTls implements AutoCloseable {
     }
   }
 
-  /** For a connection to that node, which has to prove its id; null for any node. */
-  SslContext to(@Nullable NodeId member) {
+  /** For a connection to a node, which is checked as in {@link NodeCertificate#node}. */
+  SslContext to(@Nullable NodeId member, @Nullable String host) {
     Used now = used;
+    if (now.outgoing().size() >= MAX_OUTGOING_CONTEXTS) {
+      now.outgoing().clear();
+    }
     return now.outgoing()
         .computeIfAbsent(
-            Optional.ofNullable(member),
-            id ->
+            new Target(member, host),
+            target ->
                 context(
                     forGrpc(SslContextBuilder.forClient()).keyManager(now.own().keys()),
-                    now.own().node(member)));
+                    now.own().node(member, host)));
+  }
+
+  boolean namesOperators() {
+    return !callers.operators().isEmpty();
   }
 
   /** Whether connections without TLS are accepted too. */
@@ -154,14 +167,18 @@ final class NodeTls implements AutoCloseable {
             .addListener(
                 done -> {
                   if (!done.isSuccess()) {
-                    warn(accepted, done.cause());
+                    onFailure(accepted, handler, done.cause());
                   }
                 });
     return handler;
   }
 
-  private void warn(Channel refused, Throwable cause) {
+  private void onFailure(Channel refused, SslHandler handler, Throwable cause) {
     if (cause instanceof NotSslRecordException) {
+      ChannelHandlerContext socket = refused.pipeline().context(handler);
+      if (socket != null) {
+        var unused = socket.writeAndFlush(Unpooled.wrappedBuffer(NOT_TLS_ALERT));
+      }
       warnings.warn(
           "refused plain text",
           refused.remoteAddress() + " does not use TLS, which this port needs");
@@ -173,14 +190,14 @@ final class NodeTls implements AutoCloseable {
   }
 
   /** Who is at the other end. Known as soon as data arrives from there. */
-  static CallerIdentity caller(SslHandler connection) {
-    Identity identity = null;
+  CallerIdentity caller(SslHandler connection) {
+    X509Certificate presented = null;
     try {
-      identity = Identity.of(certificate(connection));
+      presented = certificate(connection);
     } catch (SSLPeerUnverifiedException noCertificate) {
       // Only if clients may connect without one.
     }
-    return new CallerIdentity(true, identity);
+    return callers.callerOf(presented, used.own());
   }
 
   /**

@@ -1,13 +1,16 @@
 package raftkv.net;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +26,12 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
   /** "PRI ", the start of HTTP/2's connection preface. */
   private static final int HTTP2_PREFACE = 0x50524920;
+
+  /** The start of a TLS ClientHello: the record type, and the major version. */
+  private static final short TLS_HANDSHAKE = 0x1603;
+
+  private static final String NOT_TLS =
+      "HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
 
   private final InboundControl inbound;
   private final @Nullable HttpServer http;
@@ -90,6 +99,13 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
       }
       if (!listener.channel().isActive()) {
         Connections.cutOff(connection);
+      } else if (in.getShort(in.readerIndex()) == TLS_HANDSHAKE) {
+        // Otherwise each side would wait for more bytes, and the client could not tell why.
+        in.skipBytes(in.readableBytes());
+        var unused =
+            context
+                .writeAndFlush(Unpooled.copiedBuffer(NOT_TLS, StandardCharsets.US_ASCII))
+                .addListener(ChannelFutureListener.CLOSE);
       } else if (http == null || in.getInt(in.readerIndex()) == HTTP2_PREFACE) {
         handingOver = true;
         // gRPC's acceptor registers the connection itself.

@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Identity;
 import raftkv.tls.IdentityCheck;
+import raftkv.tls.Subjects;
 
 /**
  * Closes incoming and outgoing connections whose certificate would no longer pass a handshake.
@@ -55,7 +55,7 @@ final class TrustMonitor {
           try {
             trust.recheck(peer.chain().toArray(new Certificate[0]), peer.isServer());
           } catch (CertificateException untrusted) {
-            Identity holder = Identity.of((X509Certificate) peer.chain().get(0));
+            String holder = Subjects.holder((X509Certificate) peer.chain().get(0));
             warnings.warn(
                 "closed a connection",
                 "the certificate of "

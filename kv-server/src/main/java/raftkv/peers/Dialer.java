@@ -4,7 +4,6 @@ import io.grpc.ManagedChannel;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
-import raftkv.net.NettyLoop;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
 
@@ -14,27 +13,23 @@ import raftkv.raft.NodeId;
  */
 final class Dialer {
   private final NodeId peer;
-  private final NettyLoop netty;
-  private final AddressBook addresses;
-  private final PeerSettings.Limits limits;
+  private final LinkContext context;
   private int attempts;
   private @Nullable NodeAddress address;
   private boolean secured;
 
-  Dialer(NodeId peer, NettyLoop netty, AddressBook addresses, PeerSettings.Limits limits) {
+  Dialer(NodeId peer, LinkContext context) {
     this.peer = peer;
-    this.netty = netty;
-    this.addresses = addresses;
-    this.limits = limits;
+    this.context = context;
   }
 
   /** Selects the route of the next attempt. Returns false if no address is known. */
   boolean advance() {
-    List<NodeAddress> candidates = addresses.candidates(peer);
+    List<NodeAddress> candidates = context.addresses().candidates(peer);
     if (candidates.isEmpty()) {
       return false;
     }
-    List<Boolean> modes = netty.tlsModes();
+    List<Boolean> modes = context.netty().tlsModes();
     int route = attempts % (candidates.size() * modes.size());
     attempts = route + 1;
     address = candidates.get(route / modes.size());
@@ -54,6 +49,6 @@ final class Dialer {
 
   /** A new channel on the selected route. */
   ManagedChannel channel() {
-    return netty.channel(peer, address(), limits.channel(), secured);
+    return CallGate.open(context, peer, address(), secured);
   }
 }

@@ -1,6 +1,8 @@
 package raftkv.peers;
 
 import io.grpc.ServerServiceDefinition;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -47,12 +49,14 @@ public final class GrpcTransport implements Transport, AutoCloseable {
    */
   public GrpcTransport(
       PeerSettings settings,
+      PeerSecurity security,
       EventLoop loop,
       NettyLoop netty,
       @Nullable ClusterId clusterId,
       Incarnation incarnation) {
     this.members = new KnownMembers(settings.founders());
-    this.handshake = new Handshake(settings, members, clusterId);
+    PeerRules rules = new PeerRules(settings.self(), security, netty, this::isSoleMember);
+    this.handshake = new Handshake(settings, members, clusterId, rules::requiresAuthentication);
     this.handshake.incarnationKnown(incarnation);
     this.context =
         new LinkContext(
@@ -62,6 +66,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
             members,
             new AddressBook(members, settings.addresses()),
             handshake,
+            rules,
             new RateLimitedLog(loop::nowNanos));
     this.inbound =
         new InboundLinks(context, (sender, hello) -> loop.execute(() -> peerHeard(sender, hello)));
@@ -221,6 +226,48 @@ public final class GrpcTransport implements Transport, AutoCloseable {
   public String linkState(NodeId peer) {
     OutboundLinks.Peer known = outbound.find(peer);
     return known == null ? "not dialled" : known.link.state();
+  }
+
+  /**
+   * Why authentication cannot be enabled yet, or null if it can: every member must have reported
+   * that it authenticates its peers. A sole member has none, and refuses new ones afterwards unless
+   * it can authenticate them. Called on the loop.
+   */
+  public @Nullable String authEnableRefusal() {
+    if (members.ids().equals(List.of(context.settings().self()))) {
+      return null;
+    }
+    List<NodeId> open = new ArrayList<>();
+    List<NodeId> unknown = new ArrayList<>();
+    for (NodeId member : members.ids()) {
+      Hello hello = latestHelloOf(member);
+      if (hello == null) {
+        unknown.add(member);
+      } else if (!hello.getRequiresAuthentication()) {
+        open.add(member);
+      }
+    }
+    if (!open.isEmpty()) {
+      return ("members %s accept unauthenticated peers, which could bypass all permissions: restart"
+              + " them with the same --cluster-secret-file, and without --cluster-secret-optional")
+          .formatted(open);
+    }
+    return unknown.isEmpty()
+        ? null
+        : "members %s are unreachable, so they may accept unauthenticated peers: start or remove them"
+            .formatted(unknown);
+  }
+
+  private @Nullable Hello latestHelloOf(NodeId member) {
+    if (member.equals(context.settings().self())) {
+      return handshake.hello(member, 0);
+    }
+    OutboundLinks.Peer known = outbound.find(member);
+    return known == null ? null : known.link.hello();
+  }
+
+  private boolean isSoleMember() {
+    return handshake.isSoleMember();
   }
 
   /** Closes all links in both directions. Called on the loop. */

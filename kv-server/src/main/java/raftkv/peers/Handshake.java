@@ -3,6 +3,7 @@ package raftkv.peers;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateMachine;
 import raftkv.proto.raft.v1.Hello;
@@ -23,6 +24,7 @@ final class Handshake {
 
   private final PeerSettings settings;
   private final KnownMembers members;
+  private final BooleanSupplier requiresAuthentication;
 
   /** Written on the loop, read by gRPC's thread; null until it is known. */
   private volatile @Nullable ClusterId clusterId;
@@ -33,7 +35,12 @@ final class Handshake {
   /** The level of this node's data. Written on the loop, read by gRPC's thread. */
   private volatile int level = 1;
 
-  Handshake(PeerSettings settings, KnownMembers members, @Nullable ClusterId clusterId) {
+  Handshake(
+      PeerSettings settings,
+      KnownMembers members,
+      @Nullable ClusterId clusterId,
+      BooleanSupplier requiresAuthentication) {
+    this.requiresAuthentication = requiresAuthentication;
     this.settings = settings;
     this.members = members;
     this.clusterId = clusterId;
@@ -53,6 +60,12 @@ final class Handshake {
 
   ByteString incarnation() {
     return WireBytes.ofIncarnation(incarnation);
+  }
+
+  /** Whether this node's data is that of the only member, which commits without any peer. */
+  boolean isSoleMember() {
+    NodeId self = settings.self();
+    return members.ids().equals(List.of(self)) && members.isNamed(self, incarnation);
   }
 
   void requireLevel(int required) {
@@ -77,6 +90,7 @@ final class Handshake {
         .setVersion(settings.version())
         .setAddress(String.valueOf(settings.addresses().get(settings.self())))
         .setConfigurationIndex(members.configurationIndex())
+        .setRequiresAuthentication(requiresAuthentication.getAsBoolean())
         .build();
   }
 
@@ -96,8 +110,7 @@ final class Handshake {
           .formatted(self, hello.getReceiver(), hello.getSender());
     }
     if (expected != null && hello.getSender() != expected.value()) {
-      return "node %d answered where node %s was expected: an address is outdated, or mixed up in --peers"
-          .formatted(hello.getSender(), expected);
+      return wrongNode(hello.getSender(), expected);
     }
     if (hello.getSender() == self) {
       return notAPeer(hello);
@@ -107,6 +120,11 @@ final class Handshake {
       refusal = clusterRefusal(hello.getSender(), WireBytes.clusterId(hello.getClusterId()));
     }
     return refusal == null ? levelRefusal(hello) : refusal;
+  }
+
+  static String wrongNode(int answered, NodeId expected) {
+    return "node %d answered where node %s was expected: an address is outdated, or mixed up in --peers"
+        .formatted(answered, expected);
   }
 
   /**

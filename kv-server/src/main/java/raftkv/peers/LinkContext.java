@@ -12,4 +12,5 @@ record LinkContext(
     KnownMembers members,
     AddressBook addresses,
     Handshake handshake,
+    PeerRules rules,
     RateLimitedLog warnings) {}

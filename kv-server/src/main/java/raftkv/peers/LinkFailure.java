@@ -5,13 +5,26 @@ import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import raftkv.net.Causes;
 
 /** Describes in a word or two why a link failed, for the operator. */
 final class LinkFailure {
+  /** How HTTP/2 reports a TLS alert in place of its first frame. */
+  private static final Pattern TLS_ALERT = Pattern.compile("not SETTINGS.*: 1503");
+
   private LinkFailure() {}
+
+  /** The state of a link that one side has refused; null for any other failure. */
+  static @Nullable String refusal(Status status) {
+    return switch (status.getCode()) {
+      case FAILED_PRECONDITION -> "refused: does not fit";
+      case PERMISSION_DENIED -> "refused: not authenticated";
+      default -> null;
+    };
+  }
 
   static String words(Status status) {
     for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
@@ -48,6 +61,9 @@ final class LinkFailure {
       return "TLS: " + Causes.innermost(cause).getMessage();
     }
     String message = cause.getMessage();
+    if (message != null && TLS_ALERT.matcher(message).find()) {
+      return "TLS: the peer requires it";
+    }
     return message != null && message.contains("reset") ? "closed" : null;
   }
 }

@@ -158,10 +158,7 @@ final class MemberClient {
       context.loop().execute(() -> done.accept(new Reply<>(busy, null)));
       return;
     }
-    ManagedChannel channel =
-        context
-            .netty()
-            .channel(null, address, context.settings().limits().channel(), tlsModes.get(0));
+    ManagedChannel channel = CallGate.open(context, null, address, tlsModes.get(0));
     open.add(channel);
     start(
         channel,

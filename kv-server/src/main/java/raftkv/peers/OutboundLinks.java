@@ -29,6 +29,7 @@ final class OutboundLinks {
 
   private EventLoop.@Nullable Timer timer;
   private boolean closed;
+  private boolean requiredAuthentication;
 
   /** The link to a peer, and the clients that use it. */
   static final class Peer {
@@ -63,6 +64,7 @@ final class OutboundLinks {
   void start(Transport.Receiver target) {
     Check.that(receiver == null, "links are started once");
     receiver = target;
+    requiredAuthentication = context.rules().requiresAuthentication();
     followMembers();
     scheduleCheck();
   }
@@ -91,8 +93,7 @@ final class OutboundLinks {
 
   private Peer open(NodeId node) {
     Transport.Receiver target = Check.present(receiver, "the transport is started");
-    Dialer dialer =
-        new Dialer(node, context.netty(), context.addresses(), context.settings().limits());
+    Dialer dialer = new Dialer(node, context);
     PeerLink link = new PeerLink(node, context, dialer, inbound, target);
     Peer peer = new Peer(node, context, dialer, link);
     peers.put(node, peer);
@@ -117,6 +118,7 @@ final class OutboundLinks {
   }
 
   private void check() {
+    redialIfStricter();
     for (NodeId node : List.copyOf(peers.keySet())) {
       Peer peer = Check.present(peers.get(node), "only this loop removes links");
       if (members.isMember(node)) {
@@ -127,6 +129,15 @@ final class OutboundLinks {
       }
     }
     scheduleCheck();
+  }
+
+  /** Links from before authentication was enabled may lead to peers that have proven nothing. */
+  private void redialIfStricter() {
+    boolean requires = context.rules().requiresAuthentication();
+    if (requires && !requiredAuthentication) {
+      forEach(link -> link.fail("authentication was enabled"));
+    }
+    requiredAuthentication = requires;
   }
 
   /**

@@ -100,6 +100,10 @@ final class PeerLink {
     return remote;
   }
 
+  @Nullable Hello hello() {
+    return hello;
+  }
+
   String state() {
     return state;
   }
@@ -187,9 +191,8 @@ final class PeerLink {
 
   /** Sends the cluster id to the peer, since it was not known at the Hello. */
   void announce(ClusterId clusterId) {
-    ClientCall<ExchangeRequest, ExchangeResponse> current = call;
-    if (current != null) {
-      current.sendMessage(
+    if (call != null) {
+      call.sendMessage(
           ExchangeRequest.newBuilder()
               .setClusterIdKnown(
                   ClusterIdKnown.newBuilder().setClusterId(WireBytes.ofClusterId(clusterId)))
@@ -298,12 +301,11 @@ final class PeerLink {
   }
 
   private void onClosed(Status status) {
-    if (status.getCode() == Status.Code.FAILED_PRECONDITION) {
+    String refusal = LinkFailure.refusal(status);
+    if (refusal != null) {
       warnings.warn("refused by node " + peer, String.valueOf(status.getDescription()));
-      fail("refused: does not fit");
-    } else {
-      fail(LinkFailure.words(status));
     }
+    fail(refusal == null ? LinkFailure.words(status) : refusal);
   }
 
   /** Ends the current attempt or link, and dials again later. */

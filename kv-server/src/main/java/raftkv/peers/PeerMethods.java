@@ -59,6 +59,7 @@ final class PeerMethods {
           .addMethod(RaftPeerGrpc.getProbeMethod())
           .addMethod(RaftPeerGrpc.getJoinMethod())
           .addMethod(RaftPeerGrpc.getForwardMemberMethod())
+          .addMethod(RaftPeerGrpc.getProveMethod())
           .build();
 
   private PeerMethods() {}

@@ -10,6 +10,8 @@ import raftkv.proto.raft.v1.FetchLogRequest;
 import raftkv.proto.raft.v1.ForwardMemberRequest;
 import raftkv.proto.raft.v1.ForwardRequest;
 import raftkv.proto.raft.v1.JoinRequest;
+import raftkv.proto.raft.v1.ProveRequest;
+import raftkv.proto.raft.v1.ProveResponse;
 import raftkv.proto.raft.v1.RaftPeerGrpc;
 
 /** Binds each method of {@code raft.v1.RaftPeer} to its server, after the {@link SenderCheck}. */
@@ -23,7 +25,7 @@ final class PeerService {
   }
 
   ServerServiceDefinition definition() {
-    SenderCheck senders = new SenderCheck(context.netty().callers(), context.warnings());
+    SenderCheck senders = new SenderCheck(context);
     ForwardServer forwards = new ForwardServer(context.loop(), inbound);
     SnapshotServer snapshots = new SnapshotServer(context.settings(), inbound);
     FetchLogServer entries = new FetchLogServer(inbound);
@@ -46,7 +48,10 @@ final class PeerService {
         .addMethod(
             PeerMethods.FETCH_LOG,
             senders.before(ServerCalls.asyncUnaryCall(entries::fetch), FetchLogRequest::getSender))
-        .addMethod(RaftPeerGrpc.getProbeMethod(), ServerCalls.asyncUnaryCall(members::probe))
+        .addMethod(
+            RaftPeerGrpc.getProbeMethod(),
+            senders.before(
+                ServerCalls.asyncUnaryCall(members::probe), request -> SenderCheck.UNNAMED))
         .addMethod(
             RaftPeerGrpc.getJoinMethod(),
             senders.before(ServerCalls.asyncUnaryCall(members::join), JoinRequest::getSender))
@@ -54,7 +59,14 @@ final class PeerService {
             RaftPeerGrpc.getForwardMemberMethod(),
             senders.before(
                 ServerCalls.asyncUnaryCall(members::forward), ForwardMemberRequest::getSender))
+        .addMethod(RaftPeerGrpc.getProveMethod(), proofs(senders))
         .build();
+  }
+
+  private ServerCallHandler<ProveRequest, ProveResponse> proofs(SenderCheck senders) {
+    return senders.beforeProof(
+        (call, headers) -> ProofServer.start(context, call),
+        frame -> frame.hasChallenge() ? frame.getChallenge().getSender() : SenderCheck.UNNAMED);
   }
 
   /** A stream whose server gets a task that exempts the connection from the limit for clients. */

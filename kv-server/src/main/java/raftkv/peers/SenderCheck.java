@@ -1,5 +1,6 @@
 package raftkv.peers;
 
+import io.grpc.Attributes;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
@@ -8,45 +9,75 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.util.function.ToIntFunction;
-import raftkv.net.RateLimitedLog;
+import org.jspecify.annotations.Nullable;
 import raftkv.ports.CallerIdentity;
+import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
 /**
- * Refuses messages that a member sends in the name of another one. Every message that names its
- * sender is checked against the certificate of its connection. Without TLS there is none, and every
- * message passes.
+ * Refuses the calls of peers that do not satisfy the {@link PeerRules}, and messages that a peer
+ * sends under another id than its certificate or its proof names. The rules are applied again to
+ * each message, because authentication may be enabled while a stream is open.
  */
 final class SenderCheck {
   /** For messages without a sender. They belong to the one that the first message has named. */
   static final int UNNAMED = 0;
 
-  private final CallerIdentity.Lookup callers;
-  private final RateLimitedLog warnings;
+  private final LinkContext context;
 
-  SenderCheck(CallerIdentity.Lookup callers, RateLimitedLog warnings) {
-    this.callers = callers;
-    this.warnings = warnings;
+  /** Why a caller is refused now, or null. */
+  private interface Rule {
+    @Nullable Status refusal(CallerIdentity caller);
+  }
+
+  SenderCheck(LinkContext context) {
+    this.context = context;
   }
 
   /**
-   * Checks messages before the handler gets them.
+   * Checks a call and its messages before the handler gets them.
    *
    * @param senderOf the sender in a message, or {@link #UNNAMED}
    */
   <Q, A> ServerCallHandler<Q, A> before(
       ServerCallHandler<Q, A> handler, ToIntFunction<Q> senderOf) {
+    return checked(handler, senderOf, context.rules()::refusal);
+  }
+
+  /** Like {@link #before}, for the one call that needs no earlier proof. */
+  <Q, A> ServerCallHandler<Q, A> beforeProof(
+      ServerCallHandler<Q, A> handler, ToIntFunction<Q> senderOf) {
+    return checked(handler, senderOf, context.rules()::certificateRefusal);
+  }
+
+  private <Q, A> ServerCallHandler<Q, A> checked(
+      ServerCallHandler<Q, A> handler, ToIntFunction<Q> senderOf, Rule rule) {
     return (call, headers) -> {
+      Attributes ends = call.getAttributes();
       CallerIdentity caller =
-          callers.callerOf(
-              call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
-              call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-      if (!caller.isSecured()) {
-        return handler.startCall(call, headers);
-      }
+          context
+              .netty()
+              .callers()
+              .callerOf(
+                  ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
+                  ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
       CheckedCall<Q, A> checked = new CheckedCall<>(call);
-      return new CheckedMessages<>(checked, handler.startCall(checked, headers), caller, senderOf);
+      Status refusal = rule.refusal(caller);
+      if (refusal != null) {
+        refuse(checked, refusal);
+        return new ServerCall.Listener<>() {};
+      }
+      return new CheckedMessages<>(
+          checked, handler.startCall(checked, headers), caller, senderOf, rule);
     };
+  }
+
+  private void refuse(CheckedCall<?, ?> call, Status refusal) {
+    if (refusal.getCode() == Status.Code.PERMISSION_DENIED) {
+      Object address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+      context.warnings().warn("refused a peer", address + ": " + refusal.getDescription());
+    }
+    call.refuse(refusal);
   }
 
   /** Drops what the handler still answers after a refusal. */
@@ -54,13 +85,15 @@ final class SenderCheck {
     /** Written by gRPC's thread, read by the loop too. */
     private volatile boolean refused;
 
+    private boolean closed;
+
     CheckedCall(ServerCall<Q, A> call) {
       super(call);
     }
 
-    void refuse(String sentence) {
+    void refuse(Status refusal) {
+      close(refusal, new Metadata());
       refused = true;
-      delegate().close(Status.PERMISSION_DENIED.withDescription(sentence), new Metadata());
     }
 
     @Override
@@ -79,7 +112,8 @@ final class SenderCheck {
 
     @Override
     public void close(Status status, Metadata trailers) {
-      if (!refused) {
+      if (!closed) {
+        closed = true;
         super.close(status, trailers);
       }
     }
@@ -89,13 +123,16 @@ final class SenderCheck {
     private final CheckedCall<Q, ?> call;
     private final CallerIdentity caller;
     private final ToIntFunction<Q> senderOf;
+    private final Rule rule;
 
     CheckedMessages(
         CheckedCall<Q, ?> call,
         ServerCall.Listener<Q> handler,
         CallerIdentity caller,
-        ToIntFunction<Q> senderOf) {
+        ToIntFunction<Q> senderOf,
+        Rule rule) {
       super(handler);
+      this.rule = rule;
       this.call = call;
       this.caller = caller;
       this.senderOf = senderOf;
@@ -107,21 +144,24 @@ final class SenderCheck {
         return;
       }
       int sender = senderOf.applyAsInt(message);
-      if (sender == UNNAMED || isCaller(sender)) {
+      Status refusal =
+          sender == UNNAMED || isCaller(sender)
+              ? rule.refusal(caller)
+              : PeerRules.denied(caller + " sent a message in the name of node " + sender);
+      if (refusal == null) {
         super.onMessage(message);
-        return;
+      } else {
+        refuse(call, refusal);
+        super.onCancel();
       }
-      String sentence = caller + " sent a message in the name of node " + sender;
-      warnings.warn("refused a message", sentence);
-      call.refuse(sentence);
-      super.onCancel();
     }
 
+    /** A caller that has proven no id may use any. */
     private boolean isCaller(int sender) {
-      return sender > 0
-          && sender <= NodeId.MAX
-          && caller.identity() != null
-          && caller.identity().isNode(new NodeId(sender));
+      Identity certified = caller.identity();
+      NodeId proven = caller.provenId();
+      return (certified == null || certified.name().equals(Integer.toString(sender)))
+          && (proven == null || proven.value() == sender);
     }
 
     @Override

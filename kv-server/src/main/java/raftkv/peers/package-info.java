@@ -22,8 +22,9 @@
  * <p>The links follow the membership: {@code KnownMembers} says who is a member, {@code
  * AddressBook} where to find it, and {@code OutboundLinks} opens and closes the links.
  *
- * <p>With TLS ({@code NodeTls}), a peer that is dialled proves its id by its certificate, and
- * {@code SenderCheck} compares the sender in each message with the certificate of its connection.
+ * <p>A peer proves its id by a {@code raftkv://} certificate or by the cluster secret ({@code
+ * ProofClient}, {@code ProofServer}). {@code PeerRules} says when it has to; {@code CallGate}
+ * enforces that for outgoing calls, and {@code SenderCheck} for incoming ones.
  *
  * <p>This package does not know the node, storage, keys or values.
  */

@@ -77,16 +77,21 @@ public record Identity(String cluster, Role role, String name) {
 
   /** The identity in a certificate, or null if it has none, several or a malformed one. */
   public static @Nullable Identity of(X509Certificate certificate) {
-    String found = null;
-    for (List<?> name : alternativeNames(certificate)) {
-      if (name.get(0).equals(URI_NAME) && String.valueOf(name.get(1)).startsWith(SCHEME)) {
-        if (found != null) {
-          return null;
-        }
-        found = String.valueOf(name.get(1));
-      }
-    }
-    return found == null ? null : parse(found);
+    List<String> uris = uris(certificate);
+    return uris.size() == 1 ? parse(uris.get(0)) : null;
+  }
+
+  /** Whether a certificate has any {@code raftkv:} URI, even a malformed one. */
+  public static boolean isClaimedBy(X509Certificate certificate) {
+    return !uris(certificate).isEmpty();
+  }
+
+  private static List<String> uris(X509Certificate certificate) {
+    return alternativeNames(certificate).stream()
+        .filter(name -> name.get(0).equals(URI_NAME))
+        .map(name -> String.valueOf(name.get(1)))
+        .filter(uri -> uri.startsWith(SCHEME))
+        .toList();
   }
 
   private static Collection<List<?>> alternativeNames(X509Certificate certificate) {

@@ -5,10 +5,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
-import raftkv.raft.NodeId;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TlsFault;
-import raftkv.tls.TlsFiles;
 
 /**
  * Reads this node's certificate again, so that a new one is used without a restart. Files that do
@@ -19,8 +17,7 @@ final class CertificateWatch {
   private static final int EARLY_DAYS = 30;
   private static final int LATE_DAYS = 7;
 
-  private final TlsFiles files;
-  private final NodeId self;
+  private final Source files;
   private final Consumer<NodeCertificate> user;
   private final LongSupplier wallMillis;
   private NodeCertificate used;
@@ -33,6 +30,11 @@ final class CertificateWatch {
   /** The threshold whose warning was logged last. */
   private int warnedDays = Integer.MAX_VALUE;
 
+  /** Reads and checks this node's files. */
+  interface Source {
+    NodeCertificate read() throws TlsFault;
+  }
+
   /**
    * Creates the watch.
    *
@@ -40,13 +42,8 @@ final class CertificateWatch {
    * @param user gets each new one
    */
   CertificateWatch(
-      TlsFiles files,
-      NodeId self,
-      NodeCertificate used,
-      Consumer<NodeCertificate> user,
-      LongSupplier wallMillis) {
+      Source files, NodeCertificate used, Consumer<NodeCertificate> user, LongSupplier wallMillis) {
     this.files = files;
-    this.self = self;
     this.used = used;
     this.user = user;
     this.wallMillis = wallMillis;
@@ -55,9 +52,14 @@ final class CertificateWatch {
   /** Reads the files, and passes on what they hold if it is new and fits together. */
   void check() {
     try {
-      NodeCertificate found = files.read(self);
-      fault = "";
-      if (!found.equals(used)) {
+      NodeCertificate found = files.read();
+      if (found.isExternal() != used.isExternal()) {
+        // The mode decides who is a member, an operator or a user.
+        report("a change to or from raftkv:// certificates needs a restart");
+      } else if (found.equals(used)) {
+        fault = "";
+      } else {
+        fault = "";
         user.accept(found);
         used = found;
         warnedDays = Integer.MAX_VALUE;

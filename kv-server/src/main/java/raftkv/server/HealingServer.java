@@ -40,7 +40,7 @@ final class HealingServer {
     LogFragments found = damaged.fragments();
     KvStateMachine machine = NodeSettings.machine(startup.config());
     long run = new Xoshiro256(startup.dependencies().seed() + 1).nextLong();
-    try (NodeHost host = new NodeHost(startup, machine, found.hardState().incarnation(), run)) {
+    try (NodeHost host = new NodeHost(startup, machine, found.hardState().incarnation(), run, 0)) {
       CompletableFuture<Result> outcome = new CompletableFuture<>();
       LogRestoration restoration =
           new LogRestoration(

@@ -52,8 +52,10 @@ final class NodeHost implements AutoCloseable {
    * Starts the threads, but does not open the port.
    *
    * @param run a random number by which peers distinguish this host from earlier ones
+   * @param lastIndex the end of the log that the machine is about to apply
    */
-  NodeHost(Startup startup, KvStateMachine machine, Incarnation incarnation, long run) {
+  NodeHost(
+      Startup startup, KvStateMachine machine, Incarnation incarnation, long run, long lastIndex) {
     Server.Dependencies dependencies = startup.dependencies();
     this.startup = startup;
     this.config = startup.config();
@@ -67,6 +69,7 @@ final class NodeHost implements AutoCloseable {
     this.transport =
         new GrpcTransport(
             NodeSettings.peerSettings(config, dependencies.version(), machine.newestLevel(), run),
+            NodeSettings.peerSecurity(startup, machine, lastIndex),
             loop,
             netty,
             startup.directory().clusterId(),
@@ -80,7 +83,10 @@ final class NodeHost implements AutoCloseable {
     if (tls != null && used != null) {
       CertificateWatch files =
           new CertificateWatch(
-              tls.files(), config.self(), used, this::renew, MachineClock::wallMillis);
+              () -> tls.files().read(config.self(), config.joining().address().host()),
+              used,
+              this::renew,
+              MachineClock::wallMillis);
       loop.execute(() -> checkCertificates(files));
     }
   }

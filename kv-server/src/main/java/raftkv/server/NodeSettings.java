@@ -2,6 +2,7 @@ package raftkv.server;
 
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -12,13 +13,17 @@ import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
+import raftkv.peers.PeerSecurity;
 import raftkv.peers.PeerSettings;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.ExitCode;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
+import raftkv.server.runtime.MachineRandom;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.RaiseLevel;
+import raftkv.tls.ClusterSecret;
+import raftkv.tls.NodeCertificate;
 import raftkv.tls.TlsFault;
 
 /** Derives the settings of a node's parts from its options and the size of its heap. */
@@ -117,15 +122,45 @@ final class NodeSettings {
     if (tls == null) {
       return null;
     }
+    NodeCertificate own;
     try {
-      return new NettyLoop.Security(
-          tls.files().read(config.self()),
-          tls.clientsNeedCertificate(),
-          tls.isOptional(),
-          tls.prefersHttp1());
+      own = tls.files().read(config.self(), config.joining().address().host());
     } catch (TlsFault fault) {
       throw new StartFailure(ExitCode.USAGE, fault.sentence());
     }
+    if (!own.isExternal() && tls.callers().listsNames()) {
+      throw new StartFailure(
+          ExitCode.USAGE,
+          "--tls-operators and --tls-allowed-names do not apply to raftkv:// certificates, whose"
+              + " URI names the role");
+    }
+    boolean prefersHttp1 = Objects.requireNonNullElse(tls.prefersHttp1(), own.isExternal());
+    return new NettyLoop.Security(own, tls.callers(), tls.isOptional(), prefersHttp1);
+  }
+
+  /**
+   * Reads the cluster secret, if there is one.
+   *
+   * @throws StartFailure if the file cannot be used
+   */
+  static @Nullable ClusterSecret secret(ServerConfig config) {
+    ServerConfig.Secret secret = config.secret();
+    try {
+      return secret == null ? null : ClusterSecret.read(secret.file());
+    } catch (TlsFault fault) {
+      throw new StartFailure(ExitCode.USAGE, "--cluster-secret-file " + fault.sentence());
+    }
+  }
+
+  /** What the transport needs; the last index is that of the log at startup. */
+  static PeerSecurity peerSecurity(Startup startup, KvStateMachine machine, long lastIndex) {
+    ServerConfig.Secret options = startup.config().secret();
+    return new PeerSecurity(
+        startup.secret(),
+        options != null && options.isOptional(),
+        MachineRandom.secure(),
+        machine::isAuthEnabled,
+        () -> machine.appliedIndex() < lastIndex);
   }
 
   /** Creates the state machine, whose history takes a sixteenth of the heap at level 2. */

@@ -7,11 +7,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import raftkv.address.NodeAddress;
-import raftkv.tls.TlsFiles;
 
 /** Parses the command line and the environment, which are both parameters. */
 public final class OptionParser {
@@ -115,7 +112,8 @@ public final class OptionParser {
             options.maxSessions, options.sessionWindow, options.maxStoredAnswerBytes),
         http(options),
         List.copyOf(options.httpHosts),
-        tls(options));
+        SecurityOptions.tls(options),
+        SecurityOptions.secret(options));
   }
 
   private static ServerConfig.@Nullable Http http(Options options) {
@@ -124,45 +122,6 @@ public final class OptionParser {
         ? null
         : new ServerConfig.Http(
             options.httpPort, Addresses.parseHost(options.httpListen), isSecured);
-  }
-
-  private static ServerConfig.@Nullable Tls tls(Options options) {
-    Path certificate = options.tlsCert;
-    Path key = options.tlsKey;
-    Path authorities = options.tlsCa;
-    boolean needed = isYes("--tls-client-auth", options.tlsClientAuth);
-    boolean optional = isYes("--tls-optional", options.tlsOptional);
-    boolean prefersHttp1 = prefersHttp1(options.tlsPrefer);
-    if (certificate == null && key == null && authorities == null) {
-      checkPlaintext(options);
-      return null;
-    }
-    if (certificate == null || key == null || authorities == null) {
-      throw new UsageError(
-          "TLS needs all of --tls-cert, --tls-key and --tls-ca, but "
-              + (certificate == null ? "--tls-cert" : key == null ? "--tls-key" : "--tls-ca")
-              + " is missing");
-    }
-    return new ServerConfig.Tls(
-        new TlsFiles(certificate, key, authorities), needed, optional, prefersHttp1);
-  }
-
-  private static boolean prefersHttp1(String word) {
-    return switch (word.toLowerCase(Locale.ROOT)) {
-      case "http1" -> true;
-      case "h2" -> false;
-      default -> throw new UsageError("invalid --tls-prefer '" + word + "': use http1 or h2");
-    };
-  }
-
-  private static void checkPlaintext(Options options) {
-    try {
-      NodeAddress.checkPlaintext(options.peers);
-      NodeAddress.checkPlaintext(options.join);
-      NodeAddress.checkPlaintext(Stream.ofNullable(options.advertise).toList());
-    } catch (IllegalArgumentException needsTls) {
-      throw new UsageError(String.valueOf(needsTls.getMessage()));
-    }
   }
 
   static boolean isYes(String option, String word) {

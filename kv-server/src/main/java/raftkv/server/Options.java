@@ -128,7 +128,8 @@ final class Options {
   @Option(
       names = "--tls-cert",
       paramLabel = "FILE",
-      description = "Certificate of this node (see kv-server cert). Without it: no encryption.")
+      description =
+          "Certificate chain of this node, from kv-server cert or your own CA. Default: no TLS.")
   @Nullable Path tlsCert;
 
   @Option(names = "--tls-key", paramLabel = "FILE", description = "Key of that certificate.")
@@ -159,8 +160,44 @@ final class Options {
       paramLabel = "http1|h2",
       description =
           "Protocol for TLS clients that offer both: http1 for JSON from curl, h2 for gRPC through"
-              + " a proxy. Default: h2.")
-  String tlsPrefer = "h2";
+              + " a proxy. Default: h2 with a raftkv:// certificate, else http1.")
+  @Nullable String tlsPrefer;
+
+  @Option(
+      names = "--tls-operators",
+      paramLabel = "CN,...",
+      split = ",",
+      hideParamSyntax = true,
+      description =
+          "With your own CA: the common names of operators. Default: every client, while"
+              + " authentication is off.")
+  List<String> tlsOperators = new ArrayList<>();
+
+  @Option(
+      names = "--tls-allowed-names",
+      paramLabel = "CN,...",
+      split = ",",
+      hideParamSyntax = true,
+      description = "With your own CA: the common names of the clients to accept. Default: all.")
+  List<String> tlsAllowedNames = new ArrayList<>();
+
+  @Option(
+      names = "--cluster-secret-file",
+      paramLabel = "FILE",
+      description =
+          "Secret by which members authenticate each other. Needed for users and"
+              + " --tls-operators, except with certificates from kv-server cert.")
+  @Nullable Path clusterSecretFile;
+
+  @Option(
+      names = "--cluster-secret-optional",
+      arity = "0..1",
+      fallbackValue = "yes",
+      paramLabel = "yes|no",
+      description =
+          "Also accept members without a secret, while adding it to a running cluster. Default:"
+              + " no.")
+  String clusterSecretOptional = "no";
 
   @Option(
       names = "--log-level",

@@ -26,6 +26,7 @@ import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateImage;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.DurableState;
+import raftkv.raft.Incarnation;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.Xoshiro256;
 import raftkv.server.runtime.FatalListener;
@@ -45,6 +46,7 @@ import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.SegmentedWal;
 import raftkv.storage.wal.WalConfig;
 import raftkv.storage.wal.WalTimer;
+import raftkv.tls.ClusterSecret;
 
 /** A running node: creates all its parts, starts and stops them. */
 public final class Server {
@@ -109,7 +111,15 @@ public final class Server {
       RecoveredLog recovered,
       DurableState durable,
       KvStateMachine machine,
-      List<StoredSnapshot> snapshots) {}
+      List<StoredSnapshot> snapshots) {
+    Incarnation incarnation() {
+      return recovered.hardState().incarnation();
+    }
+
+    long lastIndex() {
+      return durable.base().index() + durable.entries().size();
+    }
+  }
 
   private Server(Startup startup, Storage storage) {
     ServerConfig config = startup.config();
@@ -120,7 +130,7 @@ public final class Server {
     this.monitoring = startup.monitoring();
     this.host =
         new NodeHost(
-            startup, machine, storage.recovered().hardState().incarnation(), random.nextLong());
+            startup, machine, storage.incarnation(), random.nextLong(), storage.lastIndex());
     this.loop = host.loop;
     this.diskWorker = dependencies.startWorker(config, "disk");
     this.logReadWorker = dependencies.startWorker(config, "log-read");
@@ -169,6 +179,7 @@ public final class Server {
   static Server start(ServerConfig config, Dependencies dependencies, Runnable whenLocked) {
     NodeSettings.listenAddress(config);
     NettyLoop.Security security = NodeSettings.security(config);
+    ClusterSecret secret = NodeSettings.secret(config);
     Monitoring monitoring =
         Monitoring.open(
             config,
@@ -176,7 +187,7 @@ public final class Server {
             dependencies.version(),
             FileDisk.open(config.dataDirectory(), config.snapshots().diskQuotaBytes()));
     try {
-      return start(config, dependencies, whenLocked, monitoring);
+      return start(config, dependencies, whenLocked, monitoring, secret);
     } catch (StorageFailure | StartFailure failure) {
       monitoring.close();
       throw failure;
@@ -184,7 +195,11 @@ public final class Server {
   }
 
   private static Server start(
-      ServerConfig config, Dependencies dependencies, Runnable whenLocked, Monitoring monitoring) {
+      ServerConfig config,
+      Dependencies dependencies,
+      Runnable whenLocked,
+      Monitoring monitoring,
+      @Nullable ClusterSecret secret) {
     DataDirectory directory = DataDirectory.open(monitoring.disk, config.self(), LOG::warn);
     whenLocked.run();
     LOG.info(StartupLog.configuration(config, dependencies.version()));
@@ -197,7 +212,7 @@ public final class Server {
     health.notServing("starting");
     Server server;
     try {
-      Startup startup = new Startup(config, dependencies, directory, health, monitoring);
+      Startup startup = new Startup(config, dependencies, directory, health, monitoring, secret);
       server = new Server(startup, recover(startup));
     } catch (StorageFailure | StartFailure failure) {
       health.close();
@@ -277,6 +292,10 @@ public final class Server {
   }
 
   private static void warnIfOpen(ServerConfig config) {
+    ServerConfig.Secret secret = config.secret();
+    if (secret != null && secret.isOptional()) {
+      LOG.warn("--cluster-secret-optional: anyone who can connect can act as a member");
+    }
     ServerConfig.Tls tls = config.tls();
     if (tls != null) {
       if (tls.isOptional()) {
@@ -285,7 +304,10 @@ public final class Server {
       return;
     }
     if (!new NodeAddress(config.listen(), config.port()).isLoopback()) {
-      LOG.warn("no authentication: everybody who can reach {} can read and write", config.listen());
+      LOG.warn(
+          "no TLS: anyone who can reach {} has full access unless authentication is on, and"
+              + " so has anyone who can read the traffic",
+          config.listen());
     }
   }
 

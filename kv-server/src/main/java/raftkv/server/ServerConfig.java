@@ -10,6 +10,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.raft.NodeId;
+import raftkv.tls.CallerRules;
 import raftkv.tls.TlsFiles;
 
 /**
@@ -32,6 +33,7 @@ import raftkv.tls.TlsFiles;
  * @param http the port for monitoring; null if there is none
  * @param httpHosts further host names under which monitoring pages may be requested
  * @param tls null if connections are not encrypted
+ * @param secret null without a cluster secret
  */
 public record ServerConfig(
     NodeId self,
@@ -49,7 +51,8 @@ public record ServerConfig(
     SessionLimits sessions,
     @Nullable Http http,
     List<String> httpHosts,
-    @Nullable Tls tls) {
+    @Nullable Tls tls,
+    @Nullable Secret secret) {
   static final int DEFAULT_UPGRADE_DELAY_SECONDS = 600;
 
   /** Copies the map, and checks the delay. */
@@ -107,12 +110,20 @@ public record ServerConfig(
   /**
    * Encrypted connections.
    *
-   * @param clientsNeedCertificate false if clients may connect without one; members never may
+   * @param callers what callers' certificates allow
    * @param isOptional whether connections without TLS are accepted too
-   * @param prefersHttp1 whether a client that offers both HTTP/1.1 and HTTP/2 gets the former
+   * @param prefersHttp1 whether a client that offers both HTTP/1.1 and HTTP/2 gets the former; null
+   *     for the default, which depends on the certificate
    */
   public record Tls(
-      TlsFiles files, boolean clientsNeedCertificate, boolean isOptional, boolean prefersHttp1) {}
+      TlsFiles files, CallerRules callers, boolean isOptional, @Nullable Boolean prefersHttp1) {}
+
+  /**
+   * The cluster secret.
+   *
+   * @param isOptional whether peers without a secret are accepted too
+   */
+  public record Secret(Path file, boolean isOptional) {}
 
   /**
    * Elections and heartbeats, in milliseconds.

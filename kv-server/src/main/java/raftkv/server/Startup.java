@@ -1,6 +1,8 @@
 package raftkv.server;
 
+import org.jspecify.annotations.Nullable;
 import raftkv.storage.DataDirectory;
+import raftkv.tls.ClusterSecret;
 
 /** What a starting node has once its data directory is locked, before it reads its log. */
 record Startup(
@@ -8,4 +10,5 @@ record Startup(
     Server.Dependencies dependencies,
     DataDirectory directory,
     HealthFile health,
-    Monitoring monitoring) {}
+    Monitoring monitoring,
+    @Nullable ClusterSecret secret) {}

@@ -39,6 +39,7 @@ final class StartupLog {
         + " heartbeat-ms="
         + config.times().heartbeatMs()
         + (config.tls() == null ? "" : " tls=on")
+        + (config.secret() == null ? "" : " cluster-secret=on")
         + " heap-mb="
         + (Runtime.getRuntime().maxMemory() >> 20)
         + " java="

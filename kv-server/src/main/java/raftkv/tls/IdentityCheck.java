@@ -9,30 +9,26 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Identity;
-import raftkv.raft.NodeId;
 
-/**
- * Checks who somebody is, after the authority's signature. Host names are not compared: a member
- * may move to another address, and its identity says more.
- */
+/** Verifies a certificate chain against the CAs, and then checks who holds it. */
 public class IdentityCheck extends X509ExtendedTrustManager {
   private final X509TrustManager authority;
-  private final String cluster;
-  private final boolean onlyNodes;
-  private final @Nullable NodeId expected;
+  private final Holder holder;
 
-  IdentityCheck(
-      X509TrustManager authority, String cluster, boolean onlyNodes, @Nullable NodeId expected) {
+  /** Who may be at the other end. */
+  interface Holder {
+    /** Why a verified certificate is refused, or null. */
+    @Nullable String refusal(X509Certificate presented);
+  }
+
+  IdentityCheck(X509TrustManager authority, Holder holder) {
     this.authority = authority;
-    this.cluster = cluster;
-    this.onlyNodes = onlyNodes;
-    this.expected = expected;
+    this.holder = holder;
   }
 
   /** Copies a check, for subclasses that adapt it to a TLS library. */
   protected IdentityCheck(IdentityCheck original) {
-    this(original.authority, original.cluster, original.onlyNodes, original.expected);
+    this(original.authority, original.holder);
   }
 
   /**
@@ -61,18 +57,9 @@ public class IdentityCheck extends X509ExtendedTrustManager {
   }
 
   private void checkIdentity(X509Certificate shown) throws CertificateException {
-    Identity who = Identity.of(shown);
-    if (who == null) {
-      throw new CertificateException("the certificate has no raftkv:// identity");
-    }
-    if (!who.cluster().equals(cluster)) {
-      throw new CertificateException(who + " is not of cluster " + cluster);
-    }
-    if (expected != null && !who.isNode(expected)) {
-      throw new CertificateException(who + " answered where node " + expected + " was expected");
-    }
-    if (onlyNodes && who.role() != Identity.Role.NODE) {
-      throw new CertificateException(who + " answered where a node was expected");
+    String refusal = holder.refusal(shown);
+    if (refusal != null) {
+      throw new CertificateException(refusal);
     }
   }
 

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
@@ -24,27 +23,72 @@ import raftkv.raft.NodeId;
  * @param key of the certificate
  * @param chain the node's certificate first
  * @param authorities whose certificates it accepts
- * @param identity the node's own, which names the cluster
+ * @param identity the node's own, which names the cluster; null if an external CA has issued the
+ *     certificate
  */
 public record NodeCertificate(
     PrivateKey key,
     List<X509Certificate> chain,
     List<X509Certificate> authorities,
-    Identity identity) {
+    @Nullable Identity identity) {
 
   /** When the certificate ends. */
   public Instant end() {
     return chain.get(0).getNotAfter().toInstant();
   }
 
-  /** Accepts everybody of this cluster who calls this node. */
-  public IdentityCheck callers() {
-    return new IdentityCheck(authority(), identity.cluster(), false, null);
+  /** Whether certificates are identified by host name and CN, instead of by URI (ADR 70). */
+  public boolean isExternal() {
+    return identity == null;
   }
 
-  /** Accepts only that node of this cluster, whatever its address is; null for any node. */
-  public IdentityCheck node(@Nullable NodeId expected) {
-    return new IdentityCheck(authority(), identity.cluster(), true, expected);
+  /** Accepts everybody of this cluster; with an external CA, every certificate that it issued. */
+  public IdentityCheck callers() {
+    return new IdentityCheck(authority(), this::clusterRefusal);
+  }
+
+  /**
+   * Accepts only the node that was dialed: by its URI at any address, or by its host name.
+   *
+   * @param expected null for any node
+   * @param host null to skip the host name check
+   */
+  public IdentityCheck node(@Nullable NodeId expected, @Nullable String host) {
+    return new IdentityCheck(
+        authority(),
+        presented ->
+            isExternal() ? hostRefusal(presented, host) : nodeRefusal(presented, expected));
+  }
+
+  private @Nullable String clusterRefusal(X509Certificate presented) {
+    if (identity == null) {
+      return null;
+    }
+    Identity who = Identity.of(presented);
+    if (who == null) {
+      return "the certificate has no raftkv:// identity";
+    }
+    String cluster = identity.cluster();
+    return who.cluster().equals(cluster) ? null : who + " is not of cluster " + cluster;
+  }
+
+  private @Nullable String nodeRefusal(X509Certificate presented, @Nullable NodeId expected) {
+    Identity who = Identity.of(presented);
+    String refusal = clusterRefusal(presented);
+    if (who == null || refusal != null) {
+      return refusal;
+    }
+    if (expected != null && !who.isNode(expected)) {
+      return who + " answered where node " + expected + " was expected";
+    }
+    return who.role() == Identity.Role.NODE ? null : who + " answered where a node was expected";
+  }
+
+  private static @Nullable String hostRefusal(X509Certificate presented, @Nullable String host) {
+    HostNames hosts = HostNames.of(presented);
+    return host == null || hosts.covers(host)
+        ? null
+        : "the certificate is valid for " + hosts + ", but not for " + host;
   }
 
   /** For Java's own servers: shows this certificate, and accepts those of its cluster. */
@@ -70,15 +114,6 @@ public record NodeCertificate(
       return factory.getKeyManagers()[0];
     } catch (GeneralSecurityException | IOException impossible) {
       throw new IllegalStateException("this Java cannot show certificates", impossible);
-    }
-  }
-
-  boolean isFromItsAuthorities() {
-    try {
-      authority().checkServerTrusted(chain.toArray(new X509Certificate[0]), "UNKNOWN");
-      return true;
-    } catch (CertificateException foreign) {
-      return false;
     }
   }
 

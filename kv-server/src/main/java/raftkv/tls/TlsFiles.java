@@ -2,10 +2,13 @@ package raftkv.tls;
 
 import java.nio.file.Path;
 import java.security.PrivateKey;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import raftkv.pem.Pem;
 import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
@@ -18,13 +21,18 @@ import raftkv.raft.NodeId;
  * @param authorities whose certificates this node accepts. While an authority is replaced, both
  */
 public record TlsFiles(Path certificate, Path key, Path authorities) {
+  private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+  private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+  private static final String ANY_USAGE = "2.5.29.37.0";
+
   /**
    * Reads the files and checks that they fit together.
    *
-   * @param self the node that the certificate has to belong to
+   * @param self the node that a {@code raftkv://} certificate must name
+   * @param host where members dial this node, which any other certificate must cover
    * @throws TlsFault if a file is missing, damaged, or does not fit
    */
-  public NodeCertificate read(NodeId self) throws TlsFault {
+  public NodeCertificate read(NodeId self, String host) throws TlsFault {
     List<X509Certificate> chain = PemFiles.readCertificates(certificate);
     PrivateKey secret = PemFiles.readKey(key);
     List<X509Certificate> trusted = PemFiles.readCertificates(authorities);
@@ -34,6 +42,18 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
     }
     checkTime(own);
     Identity identity = Identity.of(own);
+    if (Identity.isClaimedBy(own)) {
+      checkIdentity(identity, self);
+    } else {
+      checkUsage(own);
+      checkHost(own, host);
+    }
+    NodeCertificate read = new NodeCertificate(secret, chain, trusted, identity);
+    checkChain(read);
+    return read;
+  }
+
+  private void checkIdentity(@Nullable Identity identity, NodeId self) throws TlsFault {
     if (identity == null || identity.role() != Identity.Role.NODE) {
       throw new TlsFault(
           certificate + " is not a node's certificate: it needs raftkv://CLUSTER/node/" + self);
@@ -41,11 +61,42 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
     if (!identity.isNode(self)) {
       throw new TlsFault(certificate + " belongs to node " + identity.name() + ", not to " + self);
     }
-    NodeCertificate read = new NodeCertificate(secret, chain, trusted, identity);
-    if (!read.isFromItsAuthorities()) {
-      throw new TlsFault(certificate + " is not from an authority in " + authorities);
+  }
+
+  private void checkUsage(X509Certificate own) throws TlsFault {
+    List<String> usages;
+    try {
+      usages = own.getExtendedKeyUsage();
+    } catch (CertificateParsingException malformed) {
+      usages = List.of();
     }
-    return read;
+    if (usages != null
+        && !usages.contains(ANY_USAGE)
+        && !usages.containsAll(List.of(SERVER_AUTH, CLIENT_AUTH))) {
+      throw new TlsFault(
+          certificate
+              + " needs the extended key usages serverAuth and clientAuth, because a node also"
+              + " connects to its peers with it");
+    }
+  }
+
+  private void checkHost(X509Certificate own, String host) throws TlsFault {
+    HostNames hosts = HostNames.of(own);
+    if (!hosts.covers(host)) {
+      throw new TlsFault(
+          "%s is valid for %s, but not for this node's host %s: check --advertise and --peers"
+              .formatted(certificate, hosts, host));
+    }
+  }
+
+  private void checkChain(NodeCertificate read) throws TlsFault {
+    try {
+      read.callers().recheck(read.chain().toArray(new X509Certificate[0]), true);
+    } catch (CertificateException untrusted) {
+      throw new TlsFault(
+          "%s is not from an authority in %s, or an intermediate CA is missing or has expired"
+              .formatted(certificate, authorities));
+    }
   }
 
   private void checkTime(X509Certificate own) throws TlsFault {

@@ -26,6 +26,7 @@ final class AccessRulesTest {
           "raft.v1.RaftPeer/InstallSnapshot",
           "raft.v1.RaftPeer/FetchLog",
           "raft.v1.RaftPeer/Probe",
+          "raft.v1.RaftPeer/Prove",
           "raft.v1.RaftPeer/Join",
           "raft.v1.RaftPeer/ForwardMember");
 

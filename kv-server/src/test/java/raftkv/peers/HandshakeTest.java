@@ -144,7 +144,7 @@ class HandshakeTest {
   void helloListsTheFoundersOfTheDataEvenWithoutPeers() {
     KnownMembers members = new KnownMembers(List.of());
     members.changed(Hosts.founded(1, 2, 3));
-    Handshake joined = new Handshake(TestLink.settings(2, 22, Map.of()), members, RED);
+    Handshake joined = new Handshake(TestLink.settings(2, 22, Map.of()), members, RED, () -> false);
 
     assertThat(joined.hello(new NodeId(1), 1).getMembersList()).containsExactly(1, 2, 3);
   }
@@ -172,7 +172,7 @@ class HandshakeTest {
   }
 
   private static Handshake handshake(PeerSettings settings, ClusterId clusterId) {
-    return new Handshake(settings, new KnownMembers(settings.founders()), clusterId);
+    return new Handshake(settings, new KnownMembers(settings.founders()), clusterId, () -> false);
   }
 
   private static Arguments different(String part, Consumer<Hello.Builder> change) {

@@ -40,6 +40,7 @@ final class Hosts {
     private @Nullable ClusterId clusterId;
     private Incarnation incarnation = Incarnation.NONE;
     private NettyLoop.@Nullable Security security;
+    private PeerSecurity peerSecurity = Secrets.NONE;
     private int pingsUnanswered = 1_000;
 
     private Host(int id, int port) {
@@ -75,6 +76,11 @@ final class Hosts {
       return this;
     }
 
+    Host secret(PeerSecurity own) {
+      peerSecurity = own;
+      return this;
+    }
+
     /** By default links outlast any pause of a busy machine. */
     Host impatient() {
       pingsUnanswered = 10;
@@ -82,7 +88,7 @@ final class Hosts {
     }
 
     TestLink start() throws Exception {
-      TestLink link = new TestLink(settings(), port, clusterId, security);
+      TestLink link = new TestLink(settings(), port, clusterId, security, peerSecurity);
       open.add(link);
       link.loop.execute(() -> link.transport.incarnationKnown(incarnation));
       if (membership != null) {

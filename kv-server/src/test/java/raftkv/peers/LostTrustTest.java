@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import raftkv.address.NodeAddress;
 import raftkv.net.NettyLoop;
 import raftkv.raft.NodeId;
+import raftkv.tls.CallerRules;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TestCertificates;
 
@@ -102,7 +103,9 @@ class LostTrustTest {
     Node(int id, NodeCertificate certificate) throws IOException {
       this.id = new NodeId(id);
       netty =
-          new NettyLoop("kv-test-" + id, new NettyLoop.Security(certificate, true, false, false));
+          new NettyLoop(
+              "kv-test-" + id,
+              new NettyLoop.Security(certificate, CallerRules.DEFAULT, false, false));
       server =
           netty
               .server(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))

@@ -29,6 +29,7 @@ import raftkv.raft.Bytes;
 import raftkv.raft.Incarnation;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.tls.CallerRules;
 import raftkv.tls.TestCertificates;
 
 /** Probes, joins and forwarded membership requests. */
@@ -190,7 +191,7 @@ final class MemberCallsTest {
 
   private static NettyLoop.Security tls(int node, boolean isOptional) {
     return new NettyLoop.Security(
-        TestCertificates.ofNode("node" + node, node), true, isOptional, false);
+        TestCertificates.ofNode("node" + node, node), CallerRules.DEFAULT, isOptional, false);
   }
 
   private static Probe probe(TestLink from, String address) throws Exception {

@@ -62,17 +62,18 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
   private final Server server;
 
   TestLink(PeerSettings settings, int port, @Nullable ClusterId clusterId) {
-    this(settings, port, clusterId, null);
+    this(settings, port, clusterId, null, Secrets.NONE);
   }
 
   TestLink(
       PeerSettings settings,
       int port,
       @Nullable ClusterId clusterId,
-      NettyLoop.@Nullable Security security) {
+      NettyLoop.@Nullable Security security,
+      PeerSecurity peers) {
     netty = new NettyLoop("kv-" + settings.self() + "-loop", security);
     loop = new ExecutorEventLoop(netty.executor(), (thread, failure) -> failures.add(failure));
-    transport = new GrpcTransport(settings, loop, netty, clusterId, new Incarnation(7, 7));
+    transport = new GrpcTransport(settings, peers, loop, netty, clusterId, new Incarnation(7, 7));
     ServerBuilder<?> builder =
         netty.server(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)).get();
     try {

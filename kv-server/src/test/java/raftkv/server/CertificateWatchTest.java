@@ -11,6 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.raft.NodeId;
+import raftkv.tls.ExternalCa;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TestCertificates;
 import raftkv.tls.TlsFiles;
@@ -22,6 +23,7 @@ final class CertificateWatchTest {
   @TempDir Path folder;
 
   private final List<NodeCertificate> renewed = new ArrayList<>();
+  private CertificateWatch.Source source;
   private CertificateWatch watch;
 
   @BeforeEach
@@ -34,7 +36,8 @@ final class CertificateWatchTest {
     TlsFiles files =
         new TlsFiles(
             folder.resolve("tls.crt"), folder.resolve("tls.key"), folder.resolve("ca.crt"));
-    watch = new CertificateWatch(files, TWO, files.read(TWO), renewed::add, () -> 0);
+    source = () -> files.read(TWO, "kv2");
+    watch = new CertificateWatch(source, source.read(), renewed::add, () -> 0);
   }
 
   @Test
@@ -56,6 +59,23 @@ final class CertificateWatchTest {
 
     assertThat(renewed).hasSize(1);
     assertThat(renewed.get(0).identity()).hasToString("raftkv://raftkv/node/2");
+  }
+
+  @Test
+  void externalCertificateIsRenewedButNeverChangesTheMode() throws Exception {
+    ExternalCa ca = ExternalCa.root("root");
+    ca.issue("CN=first", ExternalCa.Usage.BOTH, "dns:kv2").write(folder);
+    watch.check();
+    assertThat(renewed).isEmpty();
+
+    watch = new CertificateWatch(source, source.read(), renewed::add, () -> 0);
+    ca.issue("CN=elsewhere", ExternalCa.Usage.BOTH, "dns:kv3").write(folder);
+    watch.check();
+    ExternalCa.Issued next = ca.issue("CN=next", ExternalCa.Usage.BOTH, "dns:kv2");
+    next.write(folder);
+    watch.check();
+
+    assertThat(renewed).singleElement().returns(next.chain(), NodeCertificate::chain);
   }
 
   private void copy(String from, String... names) throws Exception {

@@ -188,7 +188,8 @@ class ServerLifeTest {
         two.sessions(),
         two.http(),
         List.of(),
-        two.tls());
+        two.tls(),
+        null);
   }
 
   private static void put(LocalCluster cluster, int node, String key, String value)

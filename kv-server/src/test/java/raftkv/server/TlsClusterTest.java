@@ -130,7 +130,8 @@ class TlsClusterTest {
         NettyChannelBuilder.forAddress("127.0.0.1", cluster.ports.get(0)).usePlaintext().build();
     CHANNELS.add(plain);
 
-    assertThat(failure(() -> status(plain))).isEqualTo(Status.Code.UNAVAILABLE);
+    // The node sends a TLS alert, record type 0x15, in place of HTTP/2's settings.
+    assertThatThrownBy(() -> status(plain)).rootCause().hasMessageContaining(": 1503");
   }
 
   /** etcdctl --cluster connects to these URLs, and takes the scheme literally. */

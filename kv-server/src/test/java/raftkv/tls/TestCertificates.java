@@ -130,7 +130,7 @@ public final class TestCertificates {
     try {
       return new TlsFiles(
               files.resolve("tls.crt"), files.resolve("tls.key"), files.resolve("ca.crt"))
-          .read(new NodeId(node));
+          .read(new NodeId(node), "localhost");
     } catch (TlsFault fault) {
       throw new AssertionError(fault);
     }

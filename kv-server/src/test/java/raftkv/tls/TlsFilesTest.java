@@ -21,7 +21,8 @@ final class TlsFilesTest {
 
   @Test
   void filesThatFitAreRead() throws TlsFault {
-    NodeCertificate read = files("node1/tls.crt", "node1/tls.key", "node1/ca.crt").read(node(1));
+    NodeCertificate read =
+        files("node1/tls.crt", "node1/tls.key", "node1/ca.crt").read(node(1), "any");
 
     assertThat(read.identity()).hasToString("raftkv://raftkv/node/1");
   }
@@ -84,7 +85,7 @@ final class TlsFilesTest {
       Path own = CERTS.resolve(folder);
       assertThat(
               new TlsFiles(own.resolve("tls.crt"), own.resolve("tls.key"), both)
-                  .read(node(2))
+                  .read(node(2), "any")
                   .authorities())
           .hasSize(2);
     }
@@ -109,7 +110,7 @@ final class TlsFilesTest {
   }
 
   private static String refusal(TlsFiles files) {
-    return catchThrowableOfType(TlsFault.class, () -> files.read(node(1))).sentence();
+    return catchThrowableOfType(TlsFault.class, () -> files.read(node(1), "any")).sentence();
   }
 
   private static NodeId node(int id) {

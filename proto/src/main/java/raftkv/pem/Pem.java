@@ -153,11 +153,14 @@ public final class Pem {
           case "RSA" -> "SHA256withRSA";
           default -> key.getAlgorithm();
         };
+    byte[] message = {1, 2, 3};
     try {
       Signature signature = Signature.getInstance(algorithm);
       signature.initSign(key);
+      signature.update(message);
       byte[] signed = signature.sign();
       signature.initVerify(certificate.getPublicKey());
+      signature.update(message);
       return signature.verify(signed);
     } catch (GeneralSecurityException otherAlgorithm) {
       return false;

@@ -1,0 +1,89 @@
+package raftkv.tls;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.List;
+import java.util.regex.Pattern;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+import raftkv.pem.Pem;
+import raftkv.pem.PemException;
+
+/**
+ * The secret that members share. During a rotation there are two: the first signs, and both verify.
+ * Thread-safe.
+ */
+public final class ClusterSecret {
+  static final int MAX_FILE_BYTES = 4 << 10;
+
+  private static final String ALGORITHM = "HmacSHA256";
+
+  /** Whoever receives a proof can try guesses offline, so a password is not enough. */
+  private static final Pattern SECRET = Pattern.compile("[!-~]{32,}");
+
+  private final List<SecretKeySpec> keys;
+
+  private ClusterSecret(List<SecretKeySpec> keys) {
+    this.keys = keys;
+  }
+
+  /**
+   * Reads a file with one or two lines.
+   *
+   * @throws TlsFault if it cannot be used; the message contains nothing of the file
+   */
+  public static ClusterSecret read(Path file) throws TlsFault {
+    List<String> lines = readLines(file);
+    if (lines.isEmpty()
+        || lines.size() > 2
+        || !lines.stream().allMatch(SECRET.asMatchPredicate())) {
+      throw new TlsFault(
+          file
+              + " must have one or two lines of at least 32 ASCII characters, without spaces:"
+              + " create it with 'openssl rand -base64 32'");
+    }
+    ClusterSecret secret =
+        new ClusterSecret(
+            lines.stream()
+                .map(line -> new SecretKeySpec(line.getBytes(StandardCharsets.US_ASCII), ALGORITHM))
+                .toList());
+    // Loads the cryptography classes now, and not on the loop.
+    var unused = secret.sign(new byte[0]);
+    return secret;
+  }
+
+  private static List<String> readLines(Path file) throws TlsFault {
+    try {
+      String text = Pem.readText(file, MAX_FILE_BYTES);
+      return text.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
+    } catch (PemException unreadable) {
+      throw new TlsFault(unreadable.sentence());
+    }
+  }
+
+  /** The message's HMAC under the first secret. */
+  public byte[] sign(byte[] message) {
+    return hmac(keys.get(0), message);
+  }
+
+  /** Whether the proof is the message's HMAC under either secret. Compares in constant time. */
+  public boolean verifies(byte[] message, byte[] proof) {
+    boolean matches = false;
+    for (SecretKeySpec key : keys) {
+      matches |= MessageDigest.isEqual(hmac(key, message), proof);
+    }
+    return matches;
+  }
+
+  private static byte[] hmac(SecretKeySpec key, byte[] message) {
+    try {
+      Mac mac = Mac.getInstance(ALGORITHM);
+      mac.init(key);
+      return mac.doFinal(message);
+    } catch (GeneralSecurityException impossible) {
+      throw new IllegalStateException("this Java has no " + ALGORITHM, impossible);
+    }
+  }
+}
