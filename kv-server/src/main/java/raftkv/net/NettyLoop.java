@@ -162,7 +162,7 @@ public final class NettyLoop implements AutoCloseable {
 
   /** Serves HTTP/1.1 on the server's port too. Call it before the server starts. */
   public void serveHttp(HttpHandler handler) {
-    http = new HttpServer(HttpLimits.CLIENTS, handler, thread);
+    http = new HttpServer(HttpLimits.CLIENTS, handler, thread, inbound);
   }
 
   /** The limits on incoming calls. */

@@ -2,6 +2,7 @@ package raftkv.api.json;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -88,6 +89,9 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
     deliveryDue = true;
     ServerCallHandler<Q, A> guarded = endpoint.method().getServerCallHandler();
     admission.start(() -> callHandler(() -> handler = guarded.startCall(this, headers.metadata())));
+    if (!admission.isShort()) {
+      body.releaseReservation();
+    }
     if (headers.timeoutNanos() != null) {
       Status late = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
       context.addListener(expired -> fail(late), exchange::execute);
@@ -101,10 +105,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
       byte[] wire = requests.remove();
       demand--;
       tracer.inboundMessageRead(delivered++, wire.length, wire.length);
-      callHandler(
-          () ->
-              handler.onMessage(
-                  getMethodDescriptor().parseRequest(new ByteArrayInputStream(wire))));
+      callHandler(() -> handler.onMessage(getMethodDescriptor().parseRequest(new Wire(wire))));
     }
     deliveryDue = false;
     if (status == null && requests.isEmpty() && !halfClosed) {
@@ -221,6 +222,13 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
   @Override
   public MethodDescriptor<Q, A> getMethodDescriptor() {
     return endpoint.method().getMethodDescriptor();
+  }
+
+  /** For a stream of unknown length, protobuf would allocate 4 KiB per request. */
+  private static final class Wire extends ByteArrayInputStream implements KnownLength {
+    Wire(byte[] bytes) {
+      super(bytes);
+    }
   }
 
   /** The call as the metrics see it. */

@@ -23,6 +23,7 @@ import java.util.Objects;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.inbound.Http1Reservation;
 import raftkv.raft.Check;
 
 /**
@@ -32,6 +33,8 @@ import raftkv.raft.Check;
  * <pre>
  *   idle --first byte--&gt; receiving --last byte--&gt; responding --written--&gt; idle, or closed
  * </pre>
+ *
+ * <p>A large request pauses, with its timer stopped, until it has a reservation.
  *
  * <p>After a rejected or pipelined request, all input is discarded and the connection ends with the
  * current response.
@@ -50,6 +53,10 @@ final class HttpConnection extends ChannelDuplexHandler {
   private boolean receiving;
   private boolean discarding;
   private boolean keepAlive;
+  private boolean paused;
+
+  /** Handles a request whose last bytes had already been read when it paused. */
+  private @Nullable Runnable deferred;
 
   /** The start of the current state, or the last progress of the response. */
   private long sinceNanos;
@@ -122,6 +129,7 @@ final class HttpConnection extends ChannelDuplexHandler {
     } else {
       int maxBytes = length < 0 ? limits.bodyBytes() : (int) length;
       incoming = new Incoming(head, target, new RequestBody(budget, maxBytes));
+      pauseUntilGranted(incoming.body().reserveIfLarge(length));
       keepAlive &=
           head.protocolVersion().equals(HttpVersion.HTTP_1_1) && HttpUtil.isKeepAlive(head);
       if (HttpUtil.is100ContinueExpected(head)) {
@@ -147,9 +155,41 @@ final class HttpConnection extends ChannelDuplexHandler {
     } else if (part instanceof LastHttpContent) {
       HttpRequest head = request.head();
       String query = Objects.requireNonNullElse(request.target().getRawQuery(), "");
-      handler.handle(
+      handle(
           new Request(head.method().name(), request.target().getPath(), query, head.headers()),
           beginResponse(head, request.body()));
+    } else {
+      pauseUntilGranted(request.body().reserveIfLarge(request.body().size()));
+    }
+  }
+
+  private void handle(Request request, Exchange begun) {
+    if (paused) {
+      deferred = () -> handler.handle(request, begun);
+    } else {
+      handler.handle(request, begun);
+    }
+  }
+
+  private void pauseUntilGranted(@Nullable Http1Reservation reservation) {
+    if (reservation != null && !reservation.isGranted()) {
+      paused = true;
+      channel.config().setAutoRead(false);
+      reservation.onGranted(() -> channel.eventLoop().execute(this::resume));
+    }
+  }
+
+  private void resume() {
+    if (!paused || !channel.isActive()) {
+      return;
+    }
+    paused = false;
+    channel.config().setAutoRead(true);
+    restartTimer();
+    Runnable complete = deferred;
+    deferred = null;
+    if (complete != null) {
+      complete.run();
     }
   }
 
@@ -168,6 +208,7 @@ final class HttpConnection extends ChannelDuplexHandler {
 
   private void reject(int status, String reason) {
     discardInput();
+    resume();
     handler.reject(status, reason, beginResponse(null, null));
   }
 
@@ -212,7 +253,7 @@ final class HttpConnection extends ChannelDuplexHandler {
 
   /** Enforces the time limits. A call that has nothing to send may stay open indefinitely. */
   void checkTimeouts() {
-    if (exchange != null && writer().isDrained()) {
+    if (paused || (exchange != null && writer().isDrained())) {
       restartTimer();
       return;
     }

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import raftkv.net.inbound.InboundControl;
 
 /** The HTTP connections of one port. */
 public final class HttpServer {
@@ -19,9 +21,18 @@ public final class HttpServer {
 
   /** Creates the server for connections that run on this thread. */
   public HttpServer(HttpLimits limits, HttpHandler handler, ScheduledExecutorService thread) {
+    this(limits, handler, thread, null);
+  }
+
+  /** Creates a server whose large requests wait for memory from {@code inbound}. */
+  public HttpServer(
+      HttpLimits limits,
+      HttpHandler handler,
+      ScheduledExecutorService thread,
+      @Nullable InboundControl inbound) {
     this.limits = limits;
     this.handler = handler;
-    this.budget = new RequestBody.Budget(limits.bufferedBytes());
+    this.budget = new RequestBody.Budget(limits.bufferedBytes(), inbound);
     var unused =
         thread.scheduleWithFixedDelay(
             this::checkTimeouts, CHECK_SECONDS, CHECK_SECONDS, TimeUnit.SECONDS);

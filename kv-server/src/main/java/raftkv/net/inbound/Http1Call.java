@@ -43,6 +43,11 @@ public final class Http1Call implements StartingCall {
     onProgress = action;
   }
 
+  /** Whether the call was admitted as one that ends soon. */
+  public boolean isShort() {
+    return counted == CallKind.SHORT;
+  }
+
   /** Reports that the client has consumed data. */
   public void progressed() {
     onProgress.run();

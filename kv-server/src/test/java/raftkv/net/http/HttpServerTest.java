@@ -15,6 +15,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.net.inbound.Http1Reservation;
+import raftkv.net.inbound.InboundControl;
+import raftkv.net.inbound.InboundLimits;
 
 /** The framing rules and limits of the client port, on in-memory connections in virtual time. */
 class HttpServerTest {
@@ -23,6 +26,8 @@ class HttpServerTest {
   private static final String GET = "GET / HTTP/1.1\r\n\r\n";
   private static final String CHUNKED = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
   private static final Head OK = new Head(200, "text/plain");
+  private static final int LARGE = Http1Reservation.EXEMPT_BYTES + 1;
+  private static final String LARGE_BODY = "a".repeat(LARGE);
 
   private final List<Exchange> exchanges = new ArrayList<>();
   private final List<Boolean> ends = new ArrayList<>();
@@ -30,6 +35,13 @@ class HttpServerTest {
   private final EmbeddedChannel timer = newChannel();
   private final HttpServer server = new HttpServer(LIMITS, new Recorder(), timer.eventLoop());
   private final EmbeddedChannel client = connect();
+
+  /** Has memory for one large request at a time. */
+  private final InboundControl inbound =
+      new InboundControl(new InboundLimits(4, 16, LARGE, 1 << 20, 4 << 20), reason -> {});
+
+  private final HttpServer reserving =
+      new HttpServer(LIMITS, new Recorder(), timer.eventLoop(), inbound);
 
   @AfterEach
   void close() {
@@ -115,6 +127,50 @@ class HttpServerTest {
     client.unsafe().close(client.voidPromise());
     client.runPendingTasks();
     assertThat(send(connect(), post(size / 2) + "a".repeat(size / 2))).isEmpty();
+  }
+
+  @Test
+  void largeRequestsTakeTurnsAndSmallerOnesPassThem() {
+    EmbeddedChannel first = connect(reserving);
+    EmbeddedChannel complete = connect(reserving);
+    EmbeddedChannel chunked = connect(reserving);
+    send(first, post(LARGE) + LARGE_BODY);
+    send(complete, post(LARGE) + LARGE_BODY);
+    send(chunked, CHUNKED + Integer.toHexString(LARGE) + "\r\n" + LARGE_BODY + "\r\n");
+    send(connect(reserving), post(LARGE - 1) + LARGE_BODY.substring(1));
+
+    pass(60);
+    assertThat(exchanges).hasSize(2);
+    assertThat(read(chunked)).as("no timeout while it waits").isEmpty();
+
+    exchanges.get(0).respond(OK, Content.of("ok"));
+    pass(1);
+    assertThat(exchanges).hasSize(3).last().extracting(Exchange::channel).isSameAs(complete);
+    assertThat(chunked.config().isAutoRead()).isFalse();
+
+    exchanges.get(2).abort();
+    pass(9);
+    assertThat(chunked.config().isAutoRead()).isTrue();
+    send(chunked, "0\r\n\r\n");
+    assertThat(exchanges.get(3).takeBody().size()).isEqualTo(LARGE);
+  }
+
+  @Test
+  void stalledRequestGivesWayAndAnAbandonedOneIsNotExecuted() {
+    EmbeddedChannel abandoned = connect(reserving);
+    EmbeddedChannel next = connect(reserving);
+    send(connect(reserving), post(LARGE));
+    send(abandoned, post(LARGE) + LARGE_BODY);
+    send(next, post(LARGE) + LARGE_BODY);
+    abandoned.unsafe().close(abandoned.voidPromise());
+
+    inbound.check();
+    pass(1);
+    assertThat(exchanges).isEmpty();
+
+    inbound.check();
+    pass(1);
+    assertThat(exchanges).map(Exchange::channel).containsExactly(next);
   }
 
   @ParameterizedTest
@@ -223,8 +279,12 @@ class HttpServerTest {
   }
 
   private EmbeddedChannel connect() {
+    return connect(server);
+  }
+
+  private EmbeddedChannel connect(HttpServer port) {
     EmbeddedChannel channel = newChannel();
-    server.serve(channel);
+    port.serve(channel);
     return channel;
   }
 
