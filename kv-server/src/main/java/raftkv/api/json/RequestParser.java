@@ -79,19 +79,26 @@ final class RequestParser {
     if (text.get() != '{') {
       throw new MalformedRequest("malformed JSON: expected an object");
     }
+    char[] chars = text.array();
+    int end = text.limit();
+    int at = text.position();
     boolean inString = false;
-    for (int depth = 1; depth > 0 && text.hasRemaining(); ) {
-      char next = text.get();
+    for (int depth = 1; depth > 0 && at < end; at++) {
+      char next = chars[at];
       if (next == '"') {
         inString = !inString;
-      } else if (inString && next == '\\' && text.hasRemaining()) {
-        text.get();
+      } else if (inString && next < ' ') {
+        // Gson overlooks it in a value that is skipped.
+        throw new MalformedRequest("malformed JSON: unescaped control character in a string");
+      } else if (inString && next == '\\' && at + 1 < end) {
+        at++;
       } else if (!inString && next == '{') {
         depth++;
       } else if (!inString && next == '}') {
         depth--;
       }
     }
+    text.position(at);
   }
 
   private byte[] request(CharArrayReader text) throws MalformedRequest {
@@ -209,14 +216,17 @@ final class RequestParser {
 
   /** {@link String#getBytes} would replace an unpaired surrogate, and so change a key. */
   private static byte[] utf8(String text) throws CharacterCodingException {
-    ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
+    // The encoder's fast path needs an array.
+    CharBuffer chars = CharBuffer.wrap(text.toCharArray());
+    ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(chars);
     byte[] copy = new byte[bytes.remaining()];
     bytes.get(copy);
     return copy;
   }
 
   private static byte[] base64(String text) {
-    return Base64.getDecoder().decode(text.replace('-', '+').replace('_', '/'));
+    boolean urlSafe = text.indexOf('-') >= 0 || text.indexOf('_') >= 0;
+    return (urlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(text);
   }
 
   private static void writeNumber(ByteArrayOutputStream wire, FieldDescriptor field, long value) {

@@ -17,15 +17,18 @@ import com.google.protobuf.util.JsonFormat;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import java.io.IOException;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Set;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.fuzz.Fuzzer;
 import raftkv.proto.etcd.AuthGrpc;
 import raftkv.proto.etcd.ClusterGrpc;
 import raftkv.proto.etcd.KVGrpc;
@@ -67,10 +70,15 @@ class JsonMappingTest {
   private static final RequestParser TXNS =
       new RequestParser(TxnRequest.getDescriptor(), true, false);
 
+  private static final List<String> JSON_WORDS =
+      List.of(
+          "{", "}", "[", "]", "\"", ",", ":", "\\", "-", "0", "e", ".", " ", "\n", "=", "_", "null",
+          "true", "\\u0041", "\\ud800", "\"x\":[{}],", "18446744073709551616");
+
   private final Random random = new Random(30);
 
   @Test
-  void everyPathButThoseOfUsersLeadsToAMethod() {
+  void everyPathLeadsToAMethod() {
     List<String> known =
         METHODS.stream()
             .map(each -> each.getService().getFullName() + "/" + each.getName())
@@ -78,7 +86,6 @@ class JsonMappingTest {
 
     assertThat(Routes.all().values())
         .map(Routes.Route::method)
-        .filteredOn(method -> !method.startsWith("etcdserverpb.Auth/"))
         .isSubsetOf(known);
     assertThat(Routes.all()).containsKeys("/v1/compare-and-set", "/v1/cluster/state-hash");
   }
@@ -115,25 +122,38 @@ class JsonMappingTest {
     }
   }
 
+  /** Whatever the parser accepts is strict JSON, and means the same to the reference. */
   @Test
-  void damagedBodyIsRejectedOrIsValidJsonAndProtobuf() throws Exception {
-    byte[] alphabet = "{}[]\",:\\-0e.u \n".getBytes(StandardCharsets.US_ASCII);
-    int rejected = 0;
-    for (int i = 0; i < 3_000; i++) {
-      byte[] body = print(message(TxnRequest.getDescriptor(), 1)).getBytes(StandardCharsets.UTF_8);
-      body[random.nextInt(body.length)] =
-          random.nextBoolean()
-              ? alphabet[random.nextInt(alphabet.length)]
-              : (byte) random.nextInt();
-      int length = random.nextInt(8) == 0 ? 1 + random.nextInt(body.length) : body.length;
-      try {
-        var unused = TxnRequest.parseFrom(TXN.parse(ByteBuffer.wrap(body, 0, length)).get(0));
-        strictly(new String(body, 0, length, StandardCharsets.UTF_8));
-      } catch (MalformedRequest expected) {
-        rejected++;
-      }
+  void damagedBodyIsRejectedOrReadAsProtobufReadsIt() throws Exception {
+    Fuzzer fuzzer = new Fuzzer(JSON_WORDS);
+    Set<String> outcomes =
+        fuzzer.run(
+            4_000,
+            () -> {
+              Descriptor type = fuzzer.any(METHODS).getInputType();
+              Descriptor chosen = random.nextBoolean() ? type : TxnRequest.getDescriptor();
+              byte[] body = print(message(chosen, 1)).getBytes(StandardCharsets.UTF_8);
+              return outcomeOf(chosen, fuzzer.mutate(body));
+            });
+
+    assertThat(outcomes).contains("accepted", "rejected");
+  }
+
+  private static String outcomeOf(Descriptor type, byte[] body) throws IOException {
+    byte[] wire;
+    try {
+      wire = new RequestParser(type, false, false).parse(ByteBuffer.wrap(body)).get(0);
+    } catch (MalformedRequest expected) {
+      return "rejected";
     }
-    assertThat(rejected).isBetween(1_000, 2_900);
+    String text = new String(body, StandardCharsets.UTF_8);
+    DynamicMessage.Builder expected = DynamicMessage.newBuilder(type);
+    if (!text.isBlank()) {
+      strictly(text);
+      JsonFormat.parser().ignoringUnknownFields().merge(text, expected);
+    }
+    assertThat(DynamicMessage.parseFrom(type, wire)).isEqualTo(expected.build());
+    return "accepted";
   }
 
   @ParameterizedTest
@@ -149,6 +169,7 @@ class JsonMappingTest {
         "{\"compare\":[],}",
         "{/**/}",
         "{\"unknown\":01}",
+        "{\"unknown\":\"\n\"}",
         "{\"compare\":[],\"compare\":[]}",
         "{\"compare\":{}}",
         "{\"compare\":[null]}",
