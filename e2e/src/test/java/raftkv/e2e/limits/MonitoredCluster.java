@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -23,6 +24,7 @@ import raftkv.bench.pressure.Connection;
 import raftkv.bench.pressure.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Cluster;
+import raftkv.e2e.cluster.HttpSocket;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.proto.kv.v1.AdjustableLimits;
@@ -47,6 +49,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   private final AdjustableLimits limits;
   private final Map<String, String> environment;
   private final List<Connection> connections = new ArrayList<>();
+  private final List<HttpSocket> sockets = new CopyOnWriteArrayList<>();
   private final List<SmallClient> bystanders = new ArrayList<>();
   private @Nullable Cluster cluster;
   private int leaderId;
@@ -91,6 +94,13 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
     Connection connection = api.connect(node.endpoint());
     connections.add(connection);
     return connection;
+  }
+
+  /** Opens an HTTP connection, which is closed after the test. Thread-safe. */
+  HttpSocket connectHttp(NodeProcess node) throws IOException {
+    HttpSocket socket = new HttpSocket(node.endpoint());
+    sockets.add(socket);
+    return socket;
   }
 
   /** Adds a bystander that shares a connection with the test's load. */
@@ -138,6 +148,8 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
       bystanders.clear();
       connections.forEach(Connection::close);
       connections.clear();
+      sockets.forEach(HttpSocket::close);
+      sockets.clear();
       if (!isReusable) {
         stop();
       }
