@@ -61,3 +61,22 @@ count_since() {
   local id
   for ((id = 1; id <= nodes; id++)); do log_since "$id" "$1"; done | grep -c -e "$2" || true
 }
+
+median() { printf '%s\n' "$@" | sort -n | awk '{all[NR] = $1} END {print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2}'; }
+
+# compare_in_pairs WHAT FIRST SECOND OPTION...: FIRST and SECOND are functions that pass the options to a
+# put_load of their own name. They take turns to begin a pair. Expects: pairs and seconds.
+compare_in_pairs() {
+  local pair name order ratios=()
+  local -A rate
+  for ((pair = 1; pair <= pairs; pair++)); do
+    if ((pair % 2)); then order="$2 $3"; else order="$3 $2"; fi
+    for name in $order; do
+      "$name" "${@:4}" --seconds "$seconds"
+      rate[$name]=$(line_of "$name" result | sed 's/,//g; s/ .*//')
+    done
+    ratios+=("$(awk -v a="${rate[$2]}" -v b="${rate[$3]}" 'BEGIN {printf "%.3f", a / b}')")
+    say "$1, pair $pair: ${rate[$2]}/s against ${rate[$3]}/s, ratio ${ratios[-1]}"
+  done
+  say "$1: median ratio $(median "${ratios[@]}")"
+}

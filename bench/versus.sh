@@ -44,7 +44,7 @@ done
 [ -r "$other/kv-server/target/kv-server.jar" ] || die "'$other' is not a built source tree; see --help"
 . "$home/bench/lib.sh"
 begin versus
-declare -A endpoints rate
+declare -A endpoints
 
 # start_version NAME TREE OFFSET: starts a cluster as nodes OFFSET + 1 to OFFSET + 3.
 start_version() {
@@ -60,32 +60,21 @@ start_version() {
   KV_ENDPOINTS=${endpoints[$1]} await_healthy 60s
 }
 
-# load NAME OPERATION OPTION...
-load() {
-  KV_ENDPOINTS=${endpoints[$1]} put_load "$1" "${client[@]}" --operation "${@:2}"
-  rate[$1]=$(line_of "$1" result | sed 's/,//g; s/ .*//')
-}
-
-median() { printf '%s\n' "$@" | sort -n | awk '{all[NR] = $1} END {print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2}'; }
+# Each takes the options of a load.
+this() { KV_ENDPOINTS=${endpoints[this]} put_load this "${client[@]}" "$@"; }
+other() { KV_ENDPOINTS=${endpoints[other]} put_load other "${client[@]}" "$@"; }
 
 nodes=6
 choose_ports
 start_version this "$home" 0
 start_version other "$other" 3
 for name in this other; do
-  load $name put --ops $keys
-  if [ "${operations[-1]}" = get ]; then load $name get --seconds $(((warm_up + 1) / 2)); fi
-  load $name put --seconds "$warm_up"
+  $name --operation put --ops $keys
+  if [ "${operations[-1]}" = get ]; then $name --operation get --seconds $(((warm_up + 1) / 2)); fi
+  $name --operation put --seconds "$warm_up"
 done
 
 for operation in "${operations[@]}"; do
-  ratios=()
-  for ((pair = 1; pair <= pairs; pair++)); do
-    if ((pair % 2)); then order='this other'; else order='other this'; fi
-    for name in $order; do load "$name" $operation --seconds "$seconds"; done
-    ratios+=("$(awk -v a="${rate[this]}" -v b="${rate[other]}" 'BEGIN {printf "%.3f", a / b}')")
-    say "${operation}s, pair $pair: ${rate[this]}/s against ${rate[other]}/s, ratio ${ratios[-1]}"
-  done
-  say "${operation}s: median ratio $(median "${ratios[@]}")"
+  compare_in_pairs "${operation}s" this other --operation $operation
 done
 say "took $((SECONDS - begun)) s"

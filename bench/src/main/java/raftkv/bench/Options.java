@@ -29,8 +29,8 @@ final class Options {
       names = "--target",
       paramLabel = "NAME",
       description = {
-        "raftkv, raftkv-client, raftkv-pipeline, etcd, echo, and with the peers' jars zookeeper,",
-        "rheakv and rheakv-unbatched. Default: raftkv-client."
+        "raftkv, raftkv-client, raftkv-pipeline, etcd, etcd-json, echo, and with the peers' jars",
+        "zookeeper, rheakv and rheakv-unbatched. Default: raftkv-client."
       })
   String target = "raftkv-client";
 

@@ -1,0 +1,131 @@
+package raftkv.bench.http;
+
+import io.grpc.netty.shaded.io.netty.bootstrap.Bootstrap;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.EventLoop;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.SimpleChannelInboundHandler;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.FullHttpResponse;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObjectAggregator;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseDecoder;
+import io.grpc.netty.shaded.io.netty.handler.timeout.ReadTimeoutHandler;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
+import raftkv.bench.target.Failure;
+
+/** Persistent HTTP/1.1 connections to one node, one per request in flight, all on one thread. */
+final class ConnectionPool implements AutoCloseable {
+  private static final int MAX_RESPONSE_BYTES = 8 << 20;
+  private static final int TIMEOUT_SECONDS = 10;
+
+  private final MultiThreadIoEventLoopGroup group =
+      new MultiThreadIoEventLoopGroup(
+          1, new DefaultThreadFactory("bench-loop", true), NioIoHandler.newFactory());
+  private final EventLoop loop = group.next();
+  private final ArrayDeque<Connection> idle = new ArrayDeque<>();
+  private final String endpoint;
+  private final NodeAddress address;
+
+  /** Gets the body of a response with status 200, or the failure. Called on the pool's thread. */
+  interface Receiver {
+    void received(String body, @Nullable Failure failure);
+  }
+
+  ConnectionPool(String endpoint) {
+    this.endpoint = endpoint;
+    this.address = NodeAddress.parse(endpoint);
+  }
+
+  /** Sends a request with an ASCII body. Thread-safe. */
+  void post(String path, String body, Receiver receiver) {
+    if (!loop.inEventLoop()) {
+      loop.execute(() -> post(path, body, receiver));
+      return;
+    }
+    String head = "POST " + path + " HTTP/1.1\r\nHost: " + endpoint + "\r\nContent-Length: ";
+    String request = head + body.length() + "\r\n\r\n" + body;
+    Connection reused = idle.poll();
+    Connection connection = reused == null ? new Connection() : reused;
+    connection.waiting = receiver;
+    if (reused == null) {
+      connection.open(request);
+    } else {
+      connection.send(request);
+    }
+  }
+
+  @Override
+  public void close() {
+    var unused = group.shutdownGracefully(0, 0, TimeUnit.MILLISECONDS);
+  }
+
+  private final class Connection extends SimpleChannelInboundHandler<FullHttpResponse> {
+    private final Channel channel = new NioSocketChannel();
+    private @Nullable Receiver waiting;
+
+    void open(String request) {
+      channel
+          .pipeline()
+          .addLast(
+              new ReadTimeoutHandler(TIMEOUT_SECONDS),
+              new HttpResponseDecoder(),
+              new HttpObjectAggregator(MAX_RESPONSE_BYTES));
+      var unused =
+          new Bootstrap()
+              .group(loop)
+              .channelFactory((ChannelFactory<Channel>) () -> channel)
+              .handler(this)
+              .connect(address.host(), address.port())
+              .addListener(
+                  connected -> {
+                    if (connected.isSuccess()) {
+                      send(request);
+                    } else {
+                      finish("", Failure.notApplied("no connection"));
+                    }
+                  });
+    }
+
+    void send(String request) {
+      byte[] bytes = request.getBytes(StandardCharsets.US_ASCII);
+      var unused = channel.writeAndFlush(Unpooled.wrappedBuffer(bytes), channel.voidPromise());
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, FullHttpResponse response) {
+      int status = response.status().code();
+      idle.add(this);
+      finish(
+          response.content().toString(StandardCharsets.UTF_8),
+          status == 200 ? null : Failure.unknown("HTTP " + status));
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      idle.remove(this);
+      finish("", Failure.unknown("connection closed"));
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      var unused = context.close();
+    }
+
+    private void finish(String body, @Nullable Failure failure) {
+      Receiver receiver = waiting;
+      waiting = null;
+      if (receiver != null) {
+        receiver.received(body, failure);
+      }
+    }
+  }
+}
