@@ -27,7 +27,9 @@ public final class Fuzzer {
     this.words = words;
   }
 
-  /** Repeats a trial and returns its distinct outcomes. A failure names the input that caused it. */
+  /**
+   * Repeats a trial and returns its distinct outcomes. A failure names the input that caused it.
+   */
   public <T> Set<T> run(int defaultRuns, Callable<T> trial) {
     Set<T> outcomes = new HashSet<>();
     for (int run = 0; run < Integer.getInteger("random.runs", defaultRuns); run++) {

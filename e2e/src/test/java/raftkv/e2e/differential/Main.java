@@ -7,15 +7,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
+import raftkv.e2e.differential.Server.Protocol;
 
 /** The command {@code e2e/differential}. Exit codes: 0 no difference, 1 a difference, 2 usage. */
 final class Main {
   private static final String USAGE =
       """
-      usage: e2e/differential [OPTION VALUE]...
+      usage: e2e/differential [OPTION]...
         --left SERVER      what to compare with: etcd (default: starts one), or HOST:PORT
         --right SERVER     what to test: ours (default: starts one), etcd, or HOST:PORT
+        --json             use HTTP/JSON instead of gRPC
+        --users            add random users, roles and permissions; deletes all existing ones
         --programs N       how many programs to run (default: 10000)
         --seed N           seed of the first one (default: 1)
         --jobs N           how many run at a time (default: 16)
@@ -25,6 +29,7 @@ final class Main {
 
   private static final Set<String> OPTIONS =
       Set.of("--left", "--right", "--programs", "--seed", "--jobs", "--without", "--write");
+  private static final Set<String> FLAGS = Set.of("--json", "--users");
 
   private Main() {}
 
@@ -41,11 +46,15 @@ final class Main {
 
   private static @Nullable Map<String, String> parse(String[] words) {
     Map<String, String> options = new TreeMap<>();
-    for (int i = 0; i < words.length; i += 2) {
-      if (!OPTIONS.contains(words[i]) || i + 1 == words.length) {
+    for (int i = 0; i < words.length; i++) {
+      if (FLAGS.contains(words[i])) {
+        options.put(words[i], "");
+      } else if (OPTIONS.contains(words[i]) && i + 1 < words.length) {
+        options.put(words[i], words[i + 1]);
+        i++;
+      } else {
         return null;
       }
-      options.put(words[i], words[i + 1]);
     }
     return options;
   }
@@ -54,6 +63,9 @@ final class Main {
     long programs = Long.parseLong(options.getOrDefault("--programs", "10000"));
     long seed = Long.parseLong(options.getOrDefault("--seed", "1"));
     int jobs = Integer.parseInt(options.getOrDefault("--jobs", "16"));
+    Protocol protocol = options.containsKey("--json") ? Protocol.JSON : Protocol.GRPC;
+    LongFunction<Program> generator =
+        options.containsKey("--users") ? UserGenerator::generate : ProgramGenerator::generate;
     Set<String> refused = new TreeSet<>();
     if (options.containsKey("--without")) {
       Files.readAllLines(Path.of(options.get("--without"))).stream()
@@ -63,7 +75,9 @@ final class Main {
     }
     try (Server left = Server.open(options.getOrDefault("--left", "etcd"));
         Server right = Server.open(options.getOrDefault("--right", "ours"))) {
-      Difference found = new ServerComparison(left, right, refused).search(seed, programs, jobs);
+      Difference found =
+          new ServerComparison(left.over(protocol), right.over(protocol), refused)
+              .search(generator, seed, programs, jobs);
       if (found == null) {
         System.out.println("no difference in " + programs + " programs from seed " + seed);
         return true;

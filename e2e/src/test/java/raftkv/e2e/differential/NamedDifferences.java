@@ -60,9 +60,14 @@ final class NamedDifferences {
     if (!(step.request() instanceof TxnRequest txn)) {
       return false;
     }
-    boolean stopsTwoChanges = actual.contains(DUPLICATE) && !expected.contains(DUPLICATE);
-    boolean stopsReading = actual.contains(TOO_LARGE) && !expected.contains(TOO_LARGE);
+    boolean stopsTwoChanges = failsWith(DUPLICATE, actual) && !failsWith(DUPLICATE, expected);
+    boolean stopsReading = failsWith(TOO_LARGE, actual) && !failsWith(TOO_LARGE, expected);
     return (stopsTwoChanges && changesTwice(txn)) || (stopsReading && readsThePast(txn));
+  }
+
+  /** Over JSON, the HTTP status follows the error. */
+  private static boolean failsWith(String error, List<String> answer) {
+    return answer.size() == 1 && answer.get(0).startsWith(error);
   }
 
   private static boolean readsThePast(TxnRequest txn) {

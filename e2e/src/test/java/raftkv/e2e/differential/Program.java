@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param isAlone no other program may run on the server at the same time
  */
 record Program(List<Step> steps, boolean isAlone) {
+  boolean hasUsers() {
+    return steps.stream().anyMatch(Step::isAuth);
+  }
+
   /**
    * Returns the program without the features that a server does not offer.
    *

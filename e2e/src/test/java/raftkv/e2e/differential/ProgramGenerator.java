@@ -54,10 +54,10 @@ final class ProgramGenerator {
       List.of(Long.MIN_VALUE, -1L, (1L << 31) - 1, 1L << 31, (1L << 32) + 1, Long.MAX_VALUE);
   private static final List<Integer> LARGE_SIZES = List.of(17_000, 70_000, 300_000);
 
-  private static final List<ByteString> KEYS =
+  static final List<ByteString> KEYS =
       bytes("a", "a\0", "aa", "ab", "a\u00ff", "b", "b\0", "\0", "\u00ff");
 
-  private static final List<ByteString> ENDS =
+  static final List<ByteString> ENDS =
       bytes("aa", "ab", "a\u00ff", "b", "b", "c", "c", "\u00ff", "\u00ff\u00ff");
 
   private static final List<ByteString> VALUES = bytes("", "1", "2", "3", "10", "\0\u00ff");
@@ -77,23 +77,31 @@ final class ProgramGenerator {
    */
   private boolean hasCompacted;
 
-  private ProgramGenerator(long seed) {
+  private ProgramGenerator(long seed, boolean mustBeAlone) {
     // Random scrambles its seed too little: neighbours would begin alike.
     random = new Random(seed * 0x9E3779B97F4A7C15L);
-    isAlone = chance(ALONE);
+    isAlone = chance(ALONE) || mustBeAlone;
   }
 
   /** Returns the program of a seed, always the same one. */
   static Program generate(long seed) {
-    ProgramGenerator generator = new ProgramGenerator(seed);
-    if (generator.chance(ELECTIONS)) {
-      return ElectionGenerator.generate(generator.random);
+    ProgramGenerator generator = new ProgramGenerator(seed, false);
+    return generator.chance(ELECTIONS)
+        ? ElectionGenerator.generate(generator.random)
+        : generator.program();
+  }
+
+  /** Returns a program without elections that has the server to itself. */
+  static Program generateAlone(long seed) {
+    return new ProgramGenerator(seed, true).program();
+  }
+
+  private Program program() {
+    int length = 5 + random.nextInt(26);
+    while (steps.size() < length) {
+      addStep();
     }
-    int length = 5 + generator.random.nextInt(26);
-    while (generator.steps.size() < length) {
-      generator.addStep();
-    }
-    return new Program(List.copyOf(generator.steps), generator.isAlone);
+    return new Program(List.copyOf(steps), isAlone);
   }
 
   private static List<ByteString> bytes(String... texts) {

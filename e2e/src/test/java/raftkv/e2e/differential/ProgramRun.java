@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import raftkv.proto.etcd.AuthUserGetRequest;
 import raftkv.proto.etcd.DeleteRangeRequest;
 import raftkv.proto.etcd.DeleteRangeResponse;
 import raftkv.proto.etcd.KVGrpc;
@@ -36,19 +36,21 @@ final class ProgramRun {
   private final Program program;
   private final Dictionary names;
   private final Elections elections;
+  private final Callers callers;
+  private final List<WatchStream> streams = new ArrayList<>();
   private final List<List<String>> answers = new ArrayList<>();
   private final Set<Long> leases = new LinkedHashSet<>();
   private ResponseHeader last = ResponseHeader.getDefaultInstance();
-  private @Nullable WatchStream watches;
 
   private ProgramRun(Server server, Program program) {
     this.server = server;
     this.program = program;
     this.names = new Dictionary(program.isAlone());
     this.elections = new Elections(server, names);
+    this.callers = new Callers(server);
   }
 
-  /** Runs the program. Removes its keys and leases afterwards. */
+  /** Runs the program. Removes its keys, leases and users afterwards. */
   static Transcript of(Server server, Program program) {
     return new ProgramRun(server, program).run();
   }
@@ -61,6 +63,8 @@ final class ProgramRun {
       try {
         if (step.request() instanceof WatchRequest request) {
           watch(step, request, lines);
+        } else if (step.isAuth()) {
+          manage(step, lines);
         } else if (step.isElectionOrLock()) {
           elect(step, lines);
         } else {
@@ -97,7 +101,7 @@ final class ProgramRun {
 
   private void call(Step step, List<String> lines) {
     Message request = names.toServer(step.request());
-    Message answer = server.call(step.descriptor(), request);
+    Message answer = callers.current().call(step.descriptor(), request);
     FieldDescriptor header = answer.getDescriptorForType().findFieldByName("header");
     check((ResponseHeader) answer.getField(header), lines);
     if (hasWritten(answer)) {
@@ -108,6 +112,20 @@ final class ProgramRun {
     noteLease(step, request, answer);
     lines.addAll(
         Messages.toLines(AnswerNormalizer.normalize(step.request(), names.toNames(answer))));
+  }
+
+  /** Headers and the revision of the users are left out: servers count differently. */
+  private void manage(Step step, List<String> lines) {
+    if (step.method().equals(Step.AS)) {
+      callers.become(((AuthUserGetRequest) step.request()).getName());
+      return;
+    }
+    Set<String> counted = Set.of("header", "authRevision");
+    lines.addAll(
+        Messages.toLines(
+            Messages.rewrite(
+                callers.call(step),
+                (field, value) -> counted.contains(field.getName()) ? null : value)));
   }
 
   /** These calls take several steps on the server, so their headers do not identify a write. */
@@ -171,19 +189,25 @@ final class ProgramRun {
   }
 
   private void watch(Step step, WatchRequest request, List<String> lines) {
-    if (watches == null) {
-      watches = new WatchStream(server, names, lines);
+    boolean sharesStream = server.protocol() == Server.Protocol.GRPC && !program.hasUsers();
+    if (!sharesStream && !request.hasCreateRequest()) {
+      lines.add("not sent: each watch has a stream of its own");
+      return;
     }
-    watches.send(step, (WatchRequest) names.toServer(request), lines);
+    if (streams.isEmpty() || !sharesStream) {
+      streams.add(new WatchStream(callers.current(), names, lines));
+    }
+    streams.get(streams.size() - 1).send(step, (WatchRequest) names.toServer(request), lines);
   }
 
   private void end() {
     elections.close();
-    long marker = watches == null ? 0 : watches.writeMarkers();
-    deleteKeys();
-    if (watches != null) {
-      watches.finish(marker);
+    if (program.hasUsers()) {
+      callers.reset();
     }
+    long marker = WatchStream.writeMarkers(server, streams);
+    deleteKeys();
+    streams.forEach(stream -> stream.finish(marker));
     leases.forEach(this::revoke);
   }
 

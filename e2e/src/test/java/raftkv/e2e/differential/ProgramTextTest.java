@@ -12,7 +12,8 @@ class ProgramTextTest {
   @Test
   void everyProgramIsReadAsItWasWritten() {
     for (int seed = 0; seed < PROGRAMS; seed++) {
-      Program program = ProgramGenerator.generate(seed);
+      Program program =
+          seed % 10 == 0 ? UserGenerator.generate(seed) : ProgramGenerator.generate(seed);
 
       Transcript read = Transcript.parse("# seed " + seed + "\n\n" + program);
 

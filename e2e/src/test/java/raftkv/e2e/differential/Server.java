@@ -7,9 +7,11 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,6 +35,9 @@ import raftkv.proto.etcd.election.LeaderResponse;
 
 /** A server that speaks etcd's API. If it was started here, closing it ends it. Thread-safe. */
 final class Server implements AutoCloseable {
+  static final Metadata.Key<String> TOKEN =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+
   private static final int START_SECONDS = 180;
   private static final int PATIENCE_SECONDS = 60;
   private static final int MAX_ANSWER_BYTES = 64 << 20;
@@ -40,25 +45,41 @@ final class Server implements AutoCloseable {
   /** In memory where there is such a directory: what is written here need not survive anything. */
   private static final Path MEMORY = Path.of("/dev/shm");
 
+  /** How requests reach a server. */
+  enum Protocol {
+    GRPC,
+    JSON
+  }
+
   private final ManagedChannel connection;
+  private final JsonChannel gateway;
+  private final Protocol protocol;
+  private final boolean isOurs;
   private final Channel channel;
   private final @Nullable Process process;
   private final @Nullable Path directory;
 
-  private Server(String address, @Nullable Process process, @Nullable Path directory) {
+  private Server(
+      String address, boolean isOurs, @Nullable Process process, @Nullable Path directory) {
     connection =
         ManagedChannelBuilder.forTarget(address)
             .usePlaintext()
             .maxInboundMessageSize(MAX_ANSWER_BYTES)
             .build();
+    this.gateway = new JsonChannel(address);
+    this.protocol = Protocol.GRPC;
+    this.isOurs = isOurs;
     this.channel = connection;
     this.process = process;
     this.directory = directory;
   }
 
-  private Server(Server other, ClientInterceptor change) {
+  private Server(Server other, Protocol protocol, Channel channel) {
     connection = other.connection;
-    channel = ClientInterceptors.intercept(other.channel, change);
+    gateway = other.gateway;
+    isOurs = other.isOurs;
+    this.protocol = protocol;
+    this.channel = channel;
     process = null;
     directory = null;
   }
@@ -73,7 +94,7 @@ final class Server implements AutoCloseable {
         switch (what) {
           case "etcd" -> startEtcd();
           case "ours" -> startOurs();
-          default -> new Server(what, null, null);
+          default -> new Server(what, false, null, null);
         };
     try {
       CallOptions patient =
@@ -110,6 +131,7 @@ final class Server implements AutoCloseable {
     String peers = "http://127.0.0.1:" + ports.get(1);
     return start(
         ports.get(0),
+        false,
         directory ->
             List.of(
                 binary.toString(),
@@ -121,6 +143,7 @@ final class Server implements AutoCloseable {
                 "--initial-advertise-peer-urls=" + peers,
                 "--initial-cluster=one=" + peers,
                 "--log-level=error",
+                "--bcrypt-cost=4",
                 "--unsafe-no-fsync"));
   }
 
@@ -128,6 +151,7 @@ final class Server implements AutoCloseable {
     int port = Installation.freePorts(1).get(0);
     return start(
         port,
+        true,
         directory ->
             List.of(
                 Installation.launcher("kv-server").toString(),
@@ -140,7 +164,7 @@ final class Server implements AutoCloseable {
     List<String> in(Path directory);
   }
 
-  private static Server start(int port, Command command) {
+  private static Server start(int port, boolean isOurs, Command command) {
     try {
       Path directory =
           Files.isWritable(MEMORY)
@@ -152,7 +176,7 @@ final class Server implements AutoCloseable {
               .redirectErrorStream(true)
               .redirectOutput(directory.resolve("console").toFile())
               .start();
-      Server server = new Server("127.0.0.1:" + port, process, directory);
+      Server server = new Server("127.0.0.1:" + port, isOurs, process, directory);
       Runtime.getRuntime().addShutdownHook(new Thread(server::end, "kv-differential-end"));
       return server;
     } catch (IOException e) {
@@ -162,7 +186,28 @@ final class Server implements AutoCloseable {
 
   /** Returns the same server, seen through something that changes its answers. */
   Server seenThrough(ClientInterceptor change) {
-    return new Server(this, change);
+    return new Server(this, protocol, ClientInterceptors.intercept(channel, change));
+  }
+
+  /** Returns the same server, called with a token. */
+  Server withToken(String token) {
+    Metadata headers = new Metadata();
+    headers.put(TOKEN, token);
+    return seenThrough(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  /** Returns the same server, reached by a protocol. */
+  Server over(Protocol chosen) {
+    return new Server(this, chosen, chosen == Protocol.JSON ? gateway : connection);
+  }
+
+  /** Whether it is a node of the product that was started here. */
+  boolean isOurs() {
+    return isOurs;
+  }
+
+  Protocol protocol() {
+    return protocol;
   }
 
   /** Calls a method that has one answer. */
@@ -191,6 +236,7 @@ final class Server implements AutoCloseable {
   @Override
   public void close() {
     connection.shutdownNow();
+    gateway.close();
     end();
   }
 

@@ -3,10 +3,12 @@ package raftkv.e2e.differential;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Runs programs on two servers and compares the answers. Thread-safe. */
@@ -14,6 +16,7 @@ final class ServerComparison {
   private final Server left;
   private final Server right;
   private final Set<String> refused;
+  private final Set<String> outcomes = new ConcurrentSkipListSet<>();
 
   /** Fair, or programs that run alone would never get their turn. */
   private final ReadWriteLock turns = new ReentrantReadWriteLock(true);
@@ -41,10 +44,16 @@ final class ServerComparison {
     try {
       Transcript onLeft = ProgramRun.of(left, offered);
       Transcript onRight = ProgramRun.of(right, offered);
+      outcomes.addAll(onRight.outcomes());
       return NamedDifferences.explain(onLeft, onRight) ? null : new Difference(onLeft, onRight);
     } finally {
       turn.unlock();
     }
+  }
+
+  /** What the programs have exercised on the right server; see {@link Transcript#outcomes}. */
+  Set<String> outcomes() {
+    return outcomes;
   }
 
   /**
@@ -52,11 +61,13 @@ final class ServerComparison {
    *
    * @return the first difference, shrunk; null if there is none
    */
-  @Nullable Difference search(long firstSeed, long programs, int jobs) {
+  @Nullable Difference search(
+      LongFunction<Program> generator, long firstSeed, long programs, int jobs) {
     AtomicLong next = new AtomicLong(firstSeed);
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < jobs; i++) {
-      Thread thread = new Thread(() -> work(next, firstSeed + programs), "programs-" + i);
+      Thread thread =
+          new Thread(() -> work(generator, next, firstSeed + programs), "programs-" + i);
       threads.add(thread);
       thread.start();
     }
@@ -78,12 +89,12 @@ final class ServerComparison {
     return found == null ? null : Shrinker.shrink(found, this::compare);
   }
 
-  private void work(AtomicLong next, long end) {
+  private void work(LongFunction<Program> generator, AtomicLong next, long end) {
     for (long seed = next.getAndIncrement();
         seed < end && !isOver();
         seed = next.getAndIncrement()) {
       try {
-        Difference difference = compare(ProgramGenerator.generate(seed));
+        Difference difference = compare(generator.apply(seed));
         if (difference != null) {
           System.out.println("the answers to the program of seed " + seed + " differ");
         } else if (seed % 1_000 == 0) {

@@ -76,7 +76,9 @@ class ServerComparisonIT {
 
   @Test
   void equalServersGiveEqualAnswers() {
-    Difference found = new ServerComparison(left, right, Set.of()).search(1, PROGRAMS, JOBS);
+    Difference found =
+        new ServerComparison(left, right, Set.of())
+            .search(ProgramGenerator::generate, 1, PROGRAMS, JOBS);
 
     assertThat(found).isNull();
   }
@@ -86,7 +88,9 @@ class ServerComparisonIT {
   void aMistakeIsFoundAndShrunk(Mistake mistake) {
     Server wrong = right.seenThrough(new ChangedAnswers(mistake.change));
 
-    Difference found = new ServerComparison(left, wrong, Set.of()).search(1, PROGRAMS, JOBS);
+    Difference found =
+        new ServerComparison(left, wrong, Set.of())
+            .search(ProgramGenerator::generate, 1, PROGRAMS, JOBS);
 
     assertThat(found).isNotNull();
     assertThat(found.program().steps()).as(found.toString()).hasSizeLessThanOrEqualTo(3);

@@ -7,6 +7,7 @@ import io.grpc.ServiceDescriptor;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import raftkv.proto.etcd.AuthGrpc;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.WatchGrpc;
@@ -24,12 +25,16 @@ record Step(int number, String method, Message request) {
   /** Not a method of the API: the client half-closes its watch stream. */
   static final String HALF_CLOSE = "HalfClose";
 
+  /** Not a method of the API: the named user makes the following calls. */
+  static final String AS = "As";
+
   private static final Map<String, MethodDescriptor<Message, Message>> METHODS = methods();
 
   private static Map<String, MethodDescriptor<Message, Message>> methods() {
     Map<String, MethodDescriptor<Message, Message>> methods = new TreeMap<>();
     Stream.of(
             KVGrpc.getServiceDescriptor(),
+            AuthGrpc.getServiceDescriptor(),
             LeaseGrpc.getServiceDescriptor(),
             ElectionGrpc.getServiceDescriptor(),
             LockGrpc.getServiceDescriptor(),
@@ -37,6 +42,7 @@ record Step(int number, String method, Message request) {
         .map(ServiceDescriptor::getMethods)
         .forEach(all -> all.forEach(one -> methods.put(one.getBareMethodName(), ofMessages(one))));
     methods.put(HALF_CLOSE, ofMessages(WatchGrpc.getWatchMethod()));
+    methods.put(AS, ofMessages(AuthGrpc.getUserGetMethod()));
     return methods;
   }
 
@@ -66,6 +72,11 @@ record Step(int number, String method, Message request) {
   boolean isElectionOrLock() {
     String service = descriptor().getServiceName();
     return ElectionGrpc.SERVICE_NAME.equals(service) || LockGrpc.SERVICE_NAME.equals(service);
+  }
+
+  /** Whether the method belongs to the Auth service. Its program must run alone. */
+  boolean isAuth() {
+    return AuthGrpc.SERVICE_NAME.equals(descriptor().getServiceName());
   }
 
   Step withRequest(Message changed) {

@@ -2,6 +2,8 @@ package raftkv.e2e.differential;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A program with the answers to each of its steps.
@@ -10,6 +12,7 @@ import java.util.List;
  */
 record Transcript(Program program, List<List<String>> answers) {
   private static final String INDENT = "    ";
+  private static final Pattern ERROR = Pattern.compile("([A-Z_]{4,}): .*");
 
   /** Reads what {@link #toString} wrote. Lines that are empty or begin with # are left out. */
   static Transcript parse(String text) {
@@ -24,6 +27,17 @@ record Transcript(Program program, List<List<String>> answers) {
       }
     }
     return new Transcript(new Program(steps, true), answers);
+  }
+
+  /** For each step its method and status, such as {@code Put NOT_FOUND}. */
+  List<String> outcomes() {
+    List<String> outcomes = new ArrayList<>();
+    for (int i = 0; i < answers.size(); i++) {
+      Matcher error = ERROR.matcher(answers.get(i).isEmpty() ? "" : answers.get(i).get(0));
+      outcomes.add(
+          program.steps().get(i).method() + " " + (error.matches() ? error.group(1) : "OK"));
+    }
+    return outcomes;
   }
 
   @Override

@@ -24,7 +24,7 @@ import raftkv.proto.etcd.WatchRequest;
 import raftkv.proto.etcd.WatchResponse;
 
 /**
- * The watches of one program, all on one stream. The stream's events are written down when the
+ * The watches of a program that share one stream. The stream's events are written down when the
  * program has ended. How many events a response carries is left to the server, so the events of a
  * watch are written one by one.
  *
@@ -37,7 +37,6 @@ final class WatchStream implements StreamObserver<WatchResponse> {
   /** No server comes as far as this revision. */
   static final long FAR_REVISION = 1_000_000_000_000L;
 
-  private final Server server;
   private final Dictionary names;
   private final List<String> problems;
   private final StreamObserver<WatchRequest> requests;
@@ -66,7 +65,6 @@ final class WatchStream implements StreamObserver<WatchResponse> {
    * @param problems gets what is wrong with the stream, not with one of its watches
    */
   WatchStream(Server server, Dictionary names, List<String> problems) {
-    this.server = server;
     this.names = names;
     this.problems = problems;
     this.requests = server.watch(this);
@@ -191,10 +189,12 @@ final class WatchStream implements StreamObserver<WatchResponse> {
    *
    * @return the revision of that write; 0 if there was none
    */
-  long writeMarkers() {
+  static long writeMarkers(Server server, List<WatchStream> streams) {
     Set<ByteString> keys = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
-    synchronized (this) {
-      open.values().forEach(watch -> keys.add(watch.firstKey()));
+    for (WatchStream stream : streams) {
+      synchronized (stream) {
+        stream.open.values().forEach(watch -> keys.add(watch.firstKey()));
+      }
     }
     TxnRequest.Builder puts = TxnRequest.newBuilder();
     keys.forEach(key -> puts.addSuccessBuilder().getRequestPutBuilder().setKey(key));

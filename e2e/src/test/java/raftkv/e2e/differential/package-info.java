@@ -14,8 +14,8 @@
  * and equality do.
  *
  * <p>A program has keys with a prefix of its own, so one server runs many programs at a time. A
- * program that compacts, or reads all keys, runs alone, without a prefix. Only then are the
- * revisions in the headers of answers compared, because nobody else moves them.
+ * program that compacts, reads all keys or has users runs alone, without a prefix. Only then are
+ * the revisions in the headers of answers compared, because nobody else moves them.
  *
  * <p>Files in {@code src/test/resources/etcd} are transcripts of a real etcd. They are replayed
  * against the product in ordinary tests.

@@ -22,8 +22,8 @@ import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Set;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,8 +72,28 @@ class JsonMappingTest {
 
   private static final List<String> JSON_WORDS =
       List.of(
-          "{", "}", "[", "]", "\"", ",", ":", "\\", "-", "0", "e", ".", " ", "\n", "=", "_", "null",
-          "true", "\\u0041", "\\ud800", "\"x\":[{}],", "18446744073709551616");
+          "{",
+          "}",
+          "[",
+          "]",
+          "\"",
+          ",",
+          ":",
+          "\\",
+          "-",
+          "0",
+          "e",
+          ".",
+          " ",
+          "\n",
+          "=",
+          "_",
+          "null",
+          "true",
+          "\\u0041",
+          "\\ud800",
+          "\"x\":[{}],",
+          "18446744073709551616");
 
   private final Random random = new Random(30);
 
@@ -84,9 +104,7 @@ class JsonMappingTest {
             .map(each -> each.getService().getFullName() + "/" + each.getName())
             .toList();
 
-    assertThat(Routes.all().values())
-        .map(Routes.Route::method)
-        .isSubsetOf(known);
+    assertThat(Routes.all().values()).map(Routes.Route::method).isSubsetOf(known);
     assertThat(Routes.all()).containsKeys("/v1/compare-and-set", "/v1/cluster/state-hash");
   }
 

@@ -27,9 +27,27 @@ class HttpFuzzTest {
 
   private static final List<String> WORDS =
       List.of(
-          "\r\n", "\n", "\r", " ", "\t", ":", ";", ",", "%", "?", "//", "0", "-1", "+", "\0",
-          "ffffffff", "9999999", "99999999999999999999", "\r\nContent-Length: 2",
-          "\r\nTransfer-Encoding: chunked", "a".repeat(HttpLimits.CLIENTS.headerBytes()));
+          "\r\n",
+          "\n",
+          "\r",
+          " ",
+          "\t",
+          ":",
+          ";",
+          ",",
+          "%",
+          "?",
+          "//",
+          "0",
+          "-1",
+          "+",
+          "\0",
+          "ffffffff",
+          "9999999",
+          "99999999999999999999",
+          "\r\nContent-Length: 2",
+          "\r\nTransfer-Encoding: chunked",
+          "a".repeat(HttpLimits.CLIENTS.headerBytes()));
 
   private final Fuzzer fuzzer = new Fuzzer(WORDS);
 
