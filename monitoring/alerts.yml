@@ -2,19 +2,63 @@
 groups:
   - name: raftkv
     rules:
+      # Every node reports the whole cluster's problems, so these rules drop the instance label.
       - alert: RaftkvMemberDown
-        expr: up{job=~".*raftkv.*"} == 0
+        # To an isolated node, all others seem down.
+        expr: >-
+          max without (instance, problem) (
+            raftkv_cluster_problem{problem="member_down"}
+            unless ignoring (problem, member, state) raftkv_cluster_health{state="unavailable"} == 1
+          )
+          or up{job=~".*raftkv.*"} == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ with $labels.member }}Node {{ . }} is down{{ else }}{{ $labels.instance }} cannot be scraped{{ end }}"
+      - alert: RaftkvNoQuorum
+        expr: >-
+          max without (instance, state) (raftkv_cluster_health{state="unavailable"}) == 1
+          unless max without (instance, state) (raftkv_cluster_health{state=~"healthy|degraded"}) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster has no quorum: writes fail"
+      - alert: RaftkvLoopStalled
+        expr: max without (instance, problem) (raftkv_cluster_problem{problem="loop_stalled"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The event loop of node {{ $labels.member }} is stalled"
+      - alert: RaftkvMemberLags
+        expr: max without (instance, problem) (raftkv_cluster_problem{problem="member_lagging"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.member }} is more than a second behind the leader"
+      - alert: RaftkvDiskFull
+        expr: max without (instance, problem) (raftkv_cluster_problem{problem="disk_full"})
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.member }} is out of disk space"
+      - alert: RaftkvStoreFull
+        expr: max without (instance, problem) (raftkv_cluster_problem{problem="store_full"})
+        labels: {severity: critical}
+        annotations:
+          summary: "The store is full: delete keys, or raise KV_HEAP or the quota"
+      - alert: RaftkvCertificateEnds
+        expr: max without (instance, problem) (raftkv_cluster_problem{problem="certificate_expiring"})
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of node {{ $labels.member }} expires within 30 days"
+
+      # The remaining rules use each node's own metrics.
       - alert: RaftkvNoLeader
         # A node that does not vote can lose the leader while the cluster is fine.
         expr: raftkv_has_leader == 0 unless ignoring (role) raftkv_role{role!~"voter|wiped"}
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader"
+          summary: "{{ $labels.instance }} has no leader"
       - alert: RaftkvNodeUnhealthy
         # RaftkvLearnerStuck and RaftkvNodeNotMember cover these roles.
         expr: >-
@@ -28,13 +72,7 @@ groups:
         expr: increase(raftkv_leader_changes_total[15m]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} saw {{ $value | humanize }} new leaders in 15 minutes"
-      - alert: RaftkvMemberLags
-        expr: raftkv_member_lag_entries > 10000 unless ignoring (role) raftkv_member_role{role="learner"}
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "Node {{ $labels.member }} is {{ $value | humanize }} entries behind"
+          summary: "{{ $labels.instance }} saw {{ $value | humanize }} leader changes in 15 minutes"
       # The next two use the leader's view, without its instance label so that an election does not reset them.
       - alert: RaftkvLearnerStuck
         expr: >-
@@ -63,7 +101,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} to make a write durable"
+          summary: "The fsync p99 of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
       - alert: RaftkvDiskFillsUp
         expr: raftkv_disk_free_bytes < 2 * raftkv_log_bytes + 1e9
         for: 5m
@@ -75,7 +113,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} holds {{ $value | humanize1024 }}B of data, and will only take deletes soon"
+          summary: "{{ $labels.instance }} holds {{ $value | humanize1024 }}B of data, over 80% of its memory limit"
       - alert: RaftkvDataNearQuota
         expr: raftkv_live_bytes > 0.8 * (raftkv_quota_bytes > 0)
         for: 5m
@@ -88,11 +126,6 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has under two minutes of history: see kv-cli limits and the free disk space"
-      - alert: RaftkvStoreFull
-        expr: raftkv_store_full == 1
-        labels: {severity: critical}
-        annotations:
-          summary: "The store of {{ $labels.instance }} is full: delete keys, or raise KV_HEAP or the quota"
       - alert: RaftkvValuesDamaged
         expr: raftkv_values_damaged > 0
         for: 5m
@@ -104,27 +137,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has repaired damaged values: check its disk"
-      - alert: RaftkvCertificateEnds
-        expr: raftkv_certificate_end_seconds - time() < 30 * 86400
-        labels: {severity: warning}
-        annotations:
-          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
       - alert: RaftkvCertificateEndsThisWeek
         expr: raftkv_certificate_end_seconds - time() < 7 * 86400
         labels: {severity: critical}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
       - alert: RaftkvCallsFail
+        # Other gRPC servers export the same metric; raftkv_serving selects raft-kv under any job name.
         expr: >-
-          sum by (instance) (rate(grpc_server_handled_total{grpc_code=~"Unavailable|Internal|Unknown|DataLoss|ResourceExhausted|DeadlineExceeded"}[5m]))
-          > 0.05 * sum by (instance) (rate(grpc_server_handled_total[5m]))
+          sum by (job, instance) (rate(grpc_server_handled_total{grpc_code=~"Unavailable|Internal|Unknown|DataLoss|ResourceExhausted|DeadlineExceeded"}[5m]))
+          > 0.05 * sum by (job, instance) (rate(grpc_server_handled_total[5m]))
+          and on (job, instance) raftkv_serving
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "More than 5 % of the calls to {{ $labels.instance }} fail"
+          summary: "Over 5% of the calls to {{ $labels.instance }} fail"
       - alert: RaftkvConnectionsNearLimit
         expr: raftkv_client_connections > 0.8 * raftkv_max_client_connections
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize }} clients, and will refuse more soon"
+          summary: "{{ $labels.instance }} has {{ $value | humanize }} connections, over 80% of its limit"

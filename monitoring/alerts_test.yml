@@ -11,7 +11,7 @@ tests:
         alertname: RaftkvMemberDown
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
-            exp_annotations: {summary: "kv1:9101 does not answer"}
+            exp_annotations: {summary: "kv1:9101 cannot be scraped"}
   - interval: 1m
     input_series:
       - {series: 'raftkv_has_leader{instance="kv1:9101",job="raftkv"}', values: '1x4 0x10'}
@@ -21,7 +21,7 @@ tests:
         alertname: RaftkvNoLeader
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "critical"}
-            exp_annotations: {summary: "kv1:9101 knows no leader"}
+            exp_annotations: {summary: "kv1:9101 has no leader"}
   - interval: 1m
     input_series:
       - {series: 'raftkv_healthy{condition="disk full",instance="kv1:9101",job="raftkv"}', values: '0x10'}
@@ -41,17 +41,7 @@ tests:
         alertname: RaftkvLeaderChangesOften
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
-            exp_annotations: {summary: "kv1:9101 saw 15 new leaders in 15 minutes"}
-  - interval: 1m
-    input_series:
-      - {series: 'raftkv_member_lag_entries{member="3",instance="kv1:9101",job="raftkv"}', values: '0x4 20000x20'}
-    alert_rule_test:
-      - {eval_time: 1m, alertname: RaftkvMemberLags, exp_alerts: []}
-      - eval_time: 20m
-        alertname: RaftkvMemberLags
-        exp_alerts:
-          - exp_labels: {instance: "kv1:9101", job: "raftkv", member: "3", severity: "warning"}
-            exp_annotations: {summary: "Node 3 is 20k entries behind"}
+            exp_annotations: {summary: "kv1:9101 saw 15 leader changes in 15 minutes"}
   - interval: 1m
     input_series:
       - {series: 'raftkv_disk_force_seconds_bucket{le="0.064",instance="kv1:9101",job="raftkv"}', values: '0x40'}
@@ -63,7 +53,7 @@ tests:
         alertname: RaftkvDiskSlow
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", severity: "warning"}
-            exp_annotations: {summary: "The disk of kv1:9101 takes 254.1ms to make a write durable"}
+            exp_annotations: {summary: "The fsync p99 of kv1:9101 is 254.1ms"}
   - interval: 1m
     input_series:
       - {series: 'raftkv_disk_free_bytes{instance="kv1:9101",job="raftkv"}', values: '5e9x4 1073741824x20'}
@@ -85,17 +75,7 @@ tests:
         alertname: RaftkvDataNearLimit
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
-            exp_annotations: {summary: "kv1:9101 holds 1GiB of data, and will only take deletes soon"}
-  - interval: 1m
-    input_series:
-      - {series: 'raftkv_store_full{instance="kv1:9101",job="raftkv"}', values: '0x4 1x4'}
-    alert_rule_test:
-      - {eval_time: 1m, alertname: RaftkvStoreFull, exp_alerts: []}
-      - eval_time: 6m
-        alertname: RaftkvStoreFull
-        exp_alerts:
-          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "critical"}
-            exp_annotations: {summary: "The store of kv1:9101 is full: delete keys, or raise KV_HEAP or the quota"}
+            exp_annotations: {summary: "kv1:9101 holds 1GiB of data, over 80% of its memory limit"}
   - interval: 1m
     input_series:
       - {series: 'raftkv_live_bytes{instance="kv1:9101",job="raftkv"}', values: '90x20'}
@@ -123,29 +103,25 @@ tests:
     input_series:
       - {series: 'raftkv_certificate_end_seconds{instance="kv1:9101",job="raftkv"}', values: '3456000x1000'}
     alert_rule_test:
-      - {eval_time: 9d, alertname: RaftkvCertificateEnds, exp_alerts: []}
       - {eval_time: 32d, alertname: RaftkvCertificateEndsThisWeek, exp_alerts: []}
-      - eval_time: 11d
-        alertname: RaftkvCertificateEnds
-        exp_alerts:
-          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
-            exp_annotations: {summary: "The certificate of kv1:9101 ends in 29d 0h 0m 0s"}
       - eval_time: 34d
         alertname: RaftkvCertificateEndsThisWeek
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "critical"}
-            exp_annotations: {summary: "The certificate of kv1:9101 ends in 6d 0h 0m 0s"}
+            exp_annotations: {summary: "The certificate of kv1:9101 expires in 6d 0h 0m 0s"}
   - interval: 1m
     input_series:
       - {series: 'grpc_server_handled_total{grpc_code="OK",instance="kv1:9101",job="raftkv"}', values: '0+90x40'}
       - {series: 'grpc_server_handled_total{grpc_code="Unavailable",instance="kv1:9101",job="raftkv"}', values: '0x5 0+10x35'}
+      - {series: 'raftkv_serving{instance="kv1:9101",job="raftkv"}', values: '1x40'}
+      - {series: 'grpc_server_handled_total{grpc_code="Unavailable",instance="shop:80",job="shop"}', values: '0+10x40'}
     alert_rule_test:
       - {eval_time: 1m, alertname: RaftkvCallsFail, exp_alerts: []}
       - eval_time: 30m
         alertname: RaftkvCallsFail
         exp_alerts:
-          - exp_labels: {instance: "kv1:9101", severity: "warning"}
-            exp_annotations: {summary: "More than 5 % of the calls to kv1:9101 fail"}
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "Over 5% of the calls to kv1:9101 fail"}
   - interval: 1m
     input_series:
       - {series: 'raftkv_client_connections{instance="kv1:9101",job="raftkv"}', values: '5x4 900x20'}
@@ -156,7 +132,7 @@ tests:
         alertname: RaftkvConnectionsNearLimit
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
-            exp_annotations: {summary: "kv1:9101 has 900 clients, and will refuse more soon"}
+            exp_annotations: {summary: "kv1:9101 has 900 connections, over 80% of its limit"}
   - interval: 1m
     input_series:
       - {series: 'raftkv_values_damaged{instance="kv1:9101",job="raftkv"}', values: '0x4 3x10 0x10'}
@@ -240,7 +216,7 @@ tests:
         alertname: RaftkvNoLeader
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "critical"}
-            exp_annotations: {summary: "kv1:9101 knows no leader"}
+            exp_annotations: {summary: "kv1:9101 has no leader"}
       - eval_time: 10m
         alertname: RaftkvNodeUnhealthy
         exp_alerts:
@@ -258,16 +234,60 @@ tests:
             exp_annotations: {summary: "kv5:9101 is running but is not a member (removed): see its log"}
           - exp_labels: {instance: "kv6:9101", job: "raftkv", role: "suspended", severity: "warning"}
             exp_annotations: {summary: "kv6:9101 is running but is not a member (suspended): see its log"}
-  # A learner is expected to lag while it catches up; a replica is not.
+  # Node 3 is isolated, and from minute 10 on nodes 1 and 2 lose each other too.
   - interval: 1m
     input_series:
-      - {series: 'raftkv_member_lag_entries{member="4",instance="kv1:9101",job="raftkv"}', values: '20000x10'}
-      - {series: 'raftkv_member_role{member="4",role="learner",instance="kv1:9101",job="raftkv"}', values: '1x10'}
-      - {series: 'raftkv_member_lag_entries{member="5",instance="kv1:9101",job="raftkv"}', values: '20000x10'}
-      - {series: 'raftkv_member_role{member="5",role="replica",instance="kv1:9101",job="raftkv"}', values: '1x10'}
+      - {series: 'raftkv_cluster_health{state="degraded",instance="kv1:9101",job="raftkv"}', values: '1x9 0x10'}
+      - {series: 'raftkv_cluster_health{state="unavailable",instance="kv1:9101",job="raftkv"}', values: '0x9 1x10'}
+      - {series: 'raftkv_cluster_problem{problem="member_down",member="3",instance="kv1:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_cluster_health{state="unavailable",instance="kv3:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_cluster_problem{problem="member_down",member="1",instance="kv3:9101",job="raftkv"}', values: '1x20'}
     alert_rule_test:
-      - eval_time: 10m
+      - eval_time: 8m
+        alertname: RaftkvMemberDown
+        exp_alerts:
+          - exp_labels: {job: "raftkv", member: "3", severity: "warning"}
+            exp_annotations: {summary: "Node 3 is down"}
+      - {eval_time: 8m, alertname: RaftkvNoQuorum, exp_alerts: []}
+      - eval_time: 12m
+        alertname: RaftkvNoQuorum
+        exp_alerts:
+          - exp_labels: {job: "raftkv", severity: "critical"}
+            exp_annotations: {summary: "The cluster has no quorum: writes fail"}
+  # Two nodes report the same problem, and one alert fires.
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_cluster_problem{problem="member_lagging",member="3",instance="kv1:9101",job="raftkv"}', values: '1x10'}
+      - {series: 'raftkv_cluster_problem{problem="member_lagging",member="3",instance="kv2:9101",job="raftkv"}', values: '1x10'}
+      - {series: 'raftkv_cluster_problem{problem="loop_stalled",member="4",instance="kv1:9101",job="raftkv"}', values: '_x4 1x6'}
+      - {series: 'raftkv_cluster_problem{problem="disk_full",member="5",instance="kv1:9101",job="raftkv"}', values: '_x4 1x6'}
+      - {series: 'raftkv_cluster_problem{problem="store_full",instance="kv1:9101",job="raftkv"}', values: '_x4 1x6'}
+      - {series: 'raftkv_cluster_problem{problem="certificate_expiring",member="2",instance="kv1:9101",job="raftkv"}', values: '_x4 1x6'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 3m, exp_samples: []}
+    alert_rule_test:
+      - eval_time: 8m
         alertname: RaftkvMemberLags
         exp_alerts:
-          - exp_labels: {instance: "kv1:9101", job: "raftkv", member: "5", severity: "warning"}
-            exp_annotations: {summary: "Node 5 is 20k entries behind"}
+          - exp_labels: {job: "raftkv", member: "3", severity: "warning"}
+            exp_annotations: {summary: "Node 3 is more than a second behind the leader"}
+      - eval_time: 8m
+        alertname: RaftkvLoopStalled
+        exp_alerts:
+          - exp_labels: {job: "raftkv", member: "4", severity: "critical"}
+            exp_annotations: {summary: "The event loop of node 4 is stalled"}
+      - eval_time: 8m
+        alertname: RaftkvDiskFull
+        exp_alerts:
+          - exp_labels: {job: "raftkv", member: "5", severity: "critical"}
+            exp_annotations: {summary: "Node 5 is out of disk space"}
+      - eval_time: 8m
+        alertname: RaftkvStoreFull
+        exp_alerts:
+          - exp_labels: {job: "raftkv", severity: "critical"}
+            exp_annotations: {summary: "The store is full: delete keys, or raise KV_HEAP or the quota"}
+      - eval_time: 8m
+        alertname: RaftkvCertificateEnds
+        exp_alerts:
+          - exp_labels: {job: "raftkv", member: "2", severity: "warning"}
+            exp_annotations: {summary: "The certificate of node 2 expires within 30 days"}

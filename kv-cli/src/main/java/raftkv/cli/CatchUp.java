@@ -1,10 +1,12 @@
 package raftkv.cli;
 
 import java.time.Duration;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.RemainingTime;
 import raftkv.client.KvClient;
+import raftkv.client.KvException;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
 import raftkv.client.ReadMode;
@@ -15,7 +17,8 @@ import raftkv.proto.kv.v1.StatusResponse;
  * second. Comparing their current indexes would not do, because under load these are never equal.
  *
  * <p>The index comes from a linearizable read. The leader may not be among the endpoints, and a
- * lagging follower's own commit index stops at the end of its log.
+ * lagging follower's own commit index stops at the end of its log. A user who may not read the key
+ * gets the leader's commit index from the health report instead.
  */
 final class CatchUp {
   private static final Duration MAX_LAG = Duration.ofSeconds(1);
@@ -24,18 +27,29 @@ final class CatchUp {
 
   private final KvClient client;
   private RemainingTime allowance = new RemainingTime(Duration.ZERO);
-  private @Nullable ListPage target;
+  private @Nullable Long target;
 
   CatchUp(KvClient client) {
     this.client = client;
   }
 
   /** Chooses a new index once the nodes' time for the previous one is over. */
-  void refresh(RemainingTime time) {
+  void refresh(RemainingTime time, Supplier<@Nullable HealthReport> health) {
     if (target == null || allowance.isOver()) {
       allowance = new RemainingTime(MAX_LAG);
-      target =
-          Futures.orNull(client.async().list(ANY_KEY, ReadMode.LINEARIZABLE, time.atMost(MAX_LAG)));
+      target = committedIndex(time.atMost(MAX_LAG), health);
+    }
+  }
+
+  private @Nullable Long committedIndex(Duration timeout, Supplier<@Nullable HealthReport> health) {
+    try {
+      ListPage page = Futures.on(client.async().list(ANY_KEY, ReadMode.LINEARIZABLE, timeout));
+      return page.by().appliedIndex();
+    } catch (KvException failure) {
+      HealthReport report = failure.reason().equals("PERMISSION_DENIED") ? health.get() : null;
+      return report != null && report.health().hasCommitIndex()
+          ? Long.valueOf(report.health().getCommitIndex())
+          : null;
     }
   }
 
@@ -49,7 +63,7 @@ final class CatchUp {
         continue;
       }
       long reached = Math.min(node.getAppliedIndex(), node.getDurableIndex());
-      long missing = target.by().appliedIndex() - reached;
+      long missing = target - reached;
       if (missing > 0) {
         return "node " + node.getHeader().getNodeId() + " is " + missing + " entries behind";
       }

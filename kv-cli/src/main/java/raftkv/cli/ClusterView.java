@@ -11,6 +11,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Futures;
 import raftkv.client.ClusterCalls;
+import raftkv.client.KvException;
+import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.MemberRole;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.Role;
@@ -21,8 +23,10 @@ import raftkv.proto.kv.v1.StatusResponse;
  *
  * @param endpoints the configured endpoints
  * @param statuses the status of each endpoint; null if it did not answer
+ * @param failures why those endpoints have no status
  */
-record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> statuses) {
+record ClusterView(
+    List<String> endpoints, List<@Nullable StatusResponse> statuses, List<KvException> failures) {
   private static final long FRESH_MILLIS = 1_000;
 
   /** The conditions of a working leader. One that is out of space still serves reads. */
@@ -35,10 +39,16 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
       questions.add(cluster.status(i, timeout));
     }
     List<@Nullable StatusResponse> statuses = new ArrayList<>();
+    List<KvException> failures = new ArrayList<>();
     for (CompletableFuture<StatusResponse> question : questions) {
-      statuses.add(Futures.orNull(question));
+      try {
+        statuses.add(Futures.on(question));
+      } catch (KvException failure) {
+        statuses.add(null);
+        failures.add(failure);
+      }
     }
-    return new ClusterView(cluster.endpoints(), statuses);
+    return new ClusterView(cluster.endpoints(), statuses, failures);
   }
 
   /** The view without the nodes that say they were removed. They no longer follow the cluster. */
@@ -52,7 +62,7 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
         kept.add(status);
       }
     }
-    return new ClusterView(keptEndpoints, kept);
+    return new ClusterView(keptEndpoints, kept, failures);
   }
 
   /** A node that was never a voter cannot know that it was removed, and says "suspended". */
@@ -150,7 +160,7 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
         && members.getMembersList().stream().allMatch(member -> hasStatusOf(member.getNodeId()));
   }
 
-  private boolean hasStatusOf(int nodeId) {
+  boolean hasStatusOf(int nodeId) {
     return statuses.stream()
         .anyMatch(status -> status != null && status.getHeader().getNodeId() == nodeId);
   }
@@ -177,6 +187,36 @@ record ClusterView(List<String> endpoints, List<@Nullable StatusResponse> status
       }
     }
     return false;
+  }
+
+  /**
+   * Asks one node for the cluster's health: the leader, else a follower that knows one, since an
+   * isolated node sees only its own side. Null if no node that responded supports the call.
+   */
+  @Nullable HealthReport health(ClusterCalls cluster, Duration timeout) {
+    int best = -1;
+    for (int i = 0; i < statuses.size(); i++) {
+      if (insight(i) > (best < 0 ? 0 : insight(best))) {
+        best = i;
+      }
+    }
+    HealthResponse health = best < 0 ? null : Futures.orNull(cluster.health(best, timeout));
+    return health == null ? null : new HealthReport(health);
+  }
+
+  /** Ranks how much an endpoint knows. Releases without {@code Health} report no free space. */
+  private int insight(int endpoint) {
+    StatusResponse status = statuses.get(endpoint);
+    if (status == null || !status.hasDiskFreeBytes()) {
+      return 0;
+    }
+    if (isRemoved(status)) {
+      return 1;
+    }
+    if (status.getLeaderId() == 0 || !isFresh(status)) {
+      return 2;
+    }
+    return endpoint == leader() ? 4 : 3;
   }
 
   /**

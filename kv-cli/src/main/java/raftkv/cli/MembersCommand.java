@@ -12,6 +12,7 @@ import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.RemainingTime;
 import raftkv.cli.common.Table;
+import raftkv.cli.member.MemberText;
 import raftkv.client.ClusterCalls;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MembersResponse;
@@ -65,7 +66,7 @@ final class MembersCommand implements Callable<Integer> {
           member.getReachable() ? "up" : "down",
           leads ? (member.getCounts() ? "yes" : "no") : "-",
           leads ? Long.toString(member.getMatchIndex()) : "-",
-          leads ? Long.toString(member.getLag()) : "-");
+          MemberText.lag(member, leads));
     }
     return table;
   }

@@ -1,7 +1,6 @@
 package raftkv.cli;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -17,18 +16,18 @@ import raftkv.cli.common.Table;
 import raftkv.client.ClusterCalls;
 import raftkv.proto.kv.v1.MembersResponse;
 
-/** Prints the status of all nodes. */
+/** Prints the status of all nodes, and the cluster's health. */
 @Command(
     name = "status",
-    description = "Show all nodes: role, term, leader, commit, applied, lag, hash.",
+    description = "Show the cluster's health, and each node's role, term, indexes and lag.",
     footer = {
       "",
-      "A node that does not answer is shown as another node sees it, and marked with *.",
-      "With --wait the exit code is 0 once the cluster is so, 3 if the time is up. All"
-          + " nodes of --endpoints are asked; with --port that one alone, whether it leads or"
-          + " follows.",
-      "Removed nodes are shown, but not waited for.",
-      "Default of --timeout: 2s, of which a silent node costs half; with --wait: 10s.",
+      "Queries all nodes in --endpoints, or only the one at --port. A row marked * is another"
+          + " node's view of a member that did not respond or was not queried.",
+      "The health goes to stderr; with -o json it is the field \"health\".",
+      "With --wait, exits with 0 once the state is reached and with 3 on timeout. Removed nodes"
+          + " and warnings are ignored. Add --discover to wait for all members.",
+      "Default --timeout: 2s, or 10s with --wait.",
     })
 final class StatusCommand implements Callable<Integer> {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(2);
@@ -46,9 +45,8 @@ final class StatusCommand implements Callable<Integer> {
       names = "--wait",
       paramLabel = "STATE",
       description =
-          "Wait for: leader (one serves, and the nodes asked heard from it within a second), or"
-              + " healthy (all nodes asked respond, follow one leader, and lag by at most a"
-              + " second).")
+          "Wait for STATE: leader (the queried nodes heard from a serving leader within a second)"
+              + " or healthy (they also have no problem and lag by at most a second).")
   private @Nullable Awaited awaited;
 
   /** The states that the command can wait for. */
@@ -62,46 +60,64 @@ final class StatusCommand implements Callable<Integer> {
     RootCommand shared = Objects.requireNonNull(root);
     ClusterCalls cluster = shared.cluster();
     Duration whole = shared.timeoutOr(awaited == null ? DEFAULT_TIMEOUT : DEFAULT_WAIT);
-    // Without --wait there are two requests in sequence: to all nodes, and to the leader for the
-    // members.
+    // Without --wait, an unresponsive node may use up half of the time.
     Duration timeout = awaited == null ? whole.dividedBy(2) : ATTEMPT_TIMEOUT;
     RemainingTime time = new RemainingTime(whole);
-    ClusterView view = ClusterView.ask(cluster, time.atMost(timeout));
     CatchUp catchUp = new CatchUp(shared.client());
-    String obstacle = obstacle(cluster, view, catchUp);
+    Attempt attempt = new Attempt(cluster, time, timeout);
+    String obstacle = obstacle(attempt, catchUp);
     while (obstacle != null && !time.isOver()) {
       if (awaited == Awaited.HEALTHY) {
-        catchUp.refresh(time);
+        catchUp.refresh(time, attempt::health);
       }
       LockSupport.parkNanos(PAUSE_NANOS);
-      if (shared.discovers()) {
-        cluster = shared.cluster();
-      }
-      view = ClusterView.ask(cluster, time.atMost(timeout));
-      obstacle = obstacle(cluster, view, catchUp);
+      attempt = new Attempt(shared.discovers() ? shared.cluster() : cluster, time, timeout);
+      obstacle = obstacle(attempt, catchUp);
     }
-    // With --port only that node is shown, not its view of the others.
-    print(shared, view, shared.isPinned() ? null : view.members(cluster, time.atMost(timeout)));
-    if (!view.anyAnswered()) {
-      shared.terminal().err().println("kv-cli: status: no node answers");
-      shared
-          .terminal()
-          .err()
-          .println("  What now: start the nodes, or name others by --endpoints or --port");
+    print(shared, attempt);
+    if (!attempt.view.anyAnswered()) {
+      new FailureReporter(shared).reportOnStderr("status", attempt.view.failures().get(0));
       return ExitCode.UNAVAILABLE;
     }
     if (obstacle != null) {
-      new ResultPrinter(shared).note("status: still not so when the time was up: " + obstacle);
+      new ResultPrinter(shared).note("status: timed out waiting: " + obstacle);
     }
     return obstacle == null ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
 
+  /** One round of requests. The health is fetched once, so that output and exit code agree. */
+  private static final class Attempt {
+    final ClusterView view;
+    private final ClusterCalls cluster;
+    private final RemainingTime time;
+    private final Duration timeout;
+    private @Nullable HealthReport health;
+
+    Attempt(ClusterCalls cluster, RemainingTime time, Duration timeout) {
+      this.cluster = cluster;
+      this.time = time;
+      this.timeout = timeout;
+      this.view = ClusterView.ask(cluster, time.atMost(timeout));
+    }
+
+    @Nullable HealthReport health() {
+      if (health == null) {
+        health = view.health(cluster, time.atMost(timeout));
+      }
+      return health;
+    }
+
+    @Nullable MembersResponse members() {
+      return view.members(cluster, time.atMost(timeout));
+    }
+  }
+
   /** Returns why the cluster is not in the awaited state, or null if it is. */
-  private @Nullable String obstacle(ClusterCalls cluster, ClusterView all, CatchUp catchUp) {
+  private @Nullable String obstacle(Attempt attempt, CatchUp catchUp) {
     if (awaited == null) {
       return null;
     }
-    ClusterView view = all.withoutRemoved();
+    ClusterView view = attempt.view.withoutRemoved();
     if (view.endpoints().isEmpty()) {
       return "no endpoint is a member any more";
     }
@@ -112,23 +128,35 @@ final class StatusCommand implements Callable<Integer> {
       return null;
     }
     // Discovery leaves out the members that it cannot reach.
-    boolean isHealthy =
-        view.isHealthy()
-            && (!Objects.requireNonNull(root).discovers()
-                || view.includesAll(all.members(cluster, ATTEMPT_TIMEOUT)));
-    return isHealthy ? catchUp.lag(view) : "a node is down or not ready";
+    boolean awaitsAll = Objects.requireNonNull(root).discovers();
+    if (!view.isHealthy() || (awaitsAll && !view.includesAll(attempt.members()))) {
+      return "a node is down or not ready";
+    }
+    String lag = catchUp.lag(view);
+    HealthReport health = lag == null ? attempt.health() : null;
+    return health == null ? lag : health.firstProblem(view::hasStatusOf);
   }
 
-  private static void print(
-      RootCommand shared, ClusterView view, @Nullable MembersResponse members) {
-    List<StatusRows.Row> rows = StatusRows.of(view, members);
+  private static void print(RootCommand shared, Attempt attempt) {
+    // With --port only that node is shown, not its view of the others.
+    List<StatusRows.Row> rows =
+        StatusRows.of(attempt.view, shared.isPinned() ? null : attempt.members());
+    HealthReport health = attempt.health();
     ResultPrinter printer = new ResultPrinter(shared);
     if (printer.isJson()) {
-      List<Json> nodes = new ArrayList<>();
-      rows.forEach(row -> nodes.add(json(row)));
-      printer.print("", new Json().with("nodes", nodes));
+      Json json = new Json().with("nodes", rows.stream().map(StatusCommand::json).toList());
+      printer.print("", health == null ? json : json.with("health", health.json()));
       return;
     }
+    printer.print(table(rows).toString(), new Json());
+    if (health != null) {
+      // Scripts parse the table on stdout.
+      shared.terminal().out().flush();
+      health.print(shared.terminal().err());
+    }
+  }
+
+  private static Table table(List<StatusRows.Row> rows) {
     Table table =
         new Table(
             "NODE",
@@ -142,7 +170,7 @@ final class StatusCommand implements Callable<Integer> {
             "HASH",
             "NOTE");
     rows.forEach(row -> add(table, row));
-    printer.print(table.toString(), new Json());
+    return table;
   }
 
   private static void add(Table table, StatusRows.Row row) {

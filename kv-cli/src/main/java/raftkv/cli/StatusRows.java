@@ -208,7 +208,7 @@ final class StatusRows {
         said.getHeader().getLeaderId(),
         0,
         said.getFromLeader() ? member.getMatchIndex() : 0,
-        said.getFromLeader() ? Long.toString(member.getLag()) : "-",
+        MemberText.lag(member, said.getFromLeader()),
         "",
         silence + "; as node " + teller + " sees it: " + link,
         Stored.UNKNOWN,

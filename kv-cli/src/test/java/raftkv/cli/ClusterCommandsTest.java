@@ -147,7 +147,7 @@ class ClusterCommandsTest {
     Call healthy = fixture.call("status", "--wait", "healthy", "--timeout", "200ms");
 
     assertThat(healthy.code()).isEqualTo(3);
-    assertThat(healthy.err()).contains("still not so");
+    assertThat(healthy.err()).contains("timed out waiting");
   }
 
   @Test

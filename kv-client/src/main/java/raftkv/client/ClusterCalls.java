@@ -19,6 +19,8 @@ import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
 import raftkv.proto.kv.v1.GetLimitsRequest;
 import raftkv.proto.kv.v1.GetLimitsResponse;
+import raftkv.proto.kv.v1.HealthRequest;
+import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.SetLimitsRequest;
@@ -77,6 +79,17 @@ public final class ClusterCalls {
         engine.configured().get(endpoint),
         ClusterServiceGrpc.getStatusMethod(),
         StatusRequest.getDefaultInstance(),
+        timeout);
+  }
+
+  /**
+   * The health of the whole cluster, as one node sees it. Earlier releases do not serve this call.
+   */
+  public CompletableFuture<HealthResponse> health(int endpoint, Duration timeout) {
+    return once(
+        engine.configured().get(endpoint),
+        ClusterServiceGrpc.getHealthMethod(),
+        HealthRequest.getDefaultInstance(),
         timeout);
   }
 

@@ -82,6 +82,7 @@ enum AccessRules {
           KvServiceGrpc.getGetRequestOutcomeMethod(),
           KvServiceGrpc.getPipelineMethod(),
           ClusterServiceGrpc.getStatusMethod(),
+          ClusterServiceGrpc.getHealthMethod(),
           ClusterServiceGrpc.getMembersMethod(),
           ClusterServiceGrpc.getGetLimitsMethod(),
           ClusterServiceGrpc.getStateHashMethod(),

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import raftkv.health.HealthMonitor;
 import raftkv.node.contract.Requests;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
@@ -44,6 +45,7 @@ public final class ApiServer {
    * @param version the program's version
    * @param diagnostics for an engineer after an incident
    * @param certificateEndMillis when this node's certificate ends; 0 without TLS
+   * @param health the health of the whole cluster
    */
   public record Node(
       Requests requests,
@@ -55,7 +57,8 @@ public final class ApiServer {
       long electionNanos,
       String version,
       Diagnostics diagnostics,
-      LongSupplier certificateEndMillis) {}
+      LongSupplier certificateEndMillis,
+      HealthMonitor health) {}
 
   /** What all APIs of a node have in common. */
   public record Shared(KvService service, Errors errors, WatchRegistry watches) {}

@@ -51,6 +51,7 @@ public final class BackupStream<T> {
   private final ServerCallStreamObserver<T> client;
   private final Messages<T> messages;
   private final Function<Refusal, StatusRuntimeException> errors;
+  private final Runnable onComplete;
 
   private @Nullable Backup backup;
   private EventLoop.@Nullable Timer silence;
@@ -62,26 +63,30 @@ public final class BackupStream<T> {
       EventLoop loop,
       ServerCallStreamObserver<T> client,
       Messages<T> messages,
-      Function<Refusal, StatusRuntimeException> errors) {
+      Function<Refusal, StatusRuntimeException> errors,
+      Runnable onComplete) {
     this.loop = loop;
     this.client = client;
     this.messages = messages;
     this.errors = errors;
+    this.onComplete = onComplete;
   }
 
   /**
    * Begins a backup. Runs on gRPC's thread, inside the handler.
    *
    * @param errors makes the error of a refused backup
+   * @param onComplete runs once the whole file was sent
    */
   public static <T> void open(
       Requests requests,
       EventLoop loop,
       StreamObserver<T> client,
       Messages<T> messages,
-      Function<Refusal, StatusRuntimeException> errors) {
+      Function<Refusal, StatusRuntimeException> errors,
+      Runnable onComplete) {
     ServerCallStreamObserver<T> paced = (ServerCallStreamObserver<T>) client;
-    BackupStream<T> stream = new BackupStream<>(loop, paced, messages, errors);
+    BackupStream<T> stream = new BackupStream<>(loop, paced, messages, errors, onComplete);
     paced.setOnReadyHandler(() -> loop.execute(stream::next));
     paced.setOnCancelHandler(() -> loop.execute(stream::close));
     Deadline deadline = Context.current().getDeadline();
@@ -172,6 +177,7 @@ public final class BackupStream<T> {
   private void finish(T last) {
     if (!closed) {
       close();
+      onComplete.run();
       client.onNext(last);
       client.onCompleted();
     }

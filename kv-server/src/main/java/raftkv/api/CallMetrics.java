@@ -1,36 +1,56 @@
 package raftkv.api;
 
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerBuilder;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import io.grpc.stub.MetadataUtils;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.Arrays;
 import java.util.Collection;
-import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.DurationHistogram;
+import raftkv.proto.kv.v1.ClusterServiceGrpc;
+import raftkv.proto.raft.v1.RaftPeerGrpc;
 
 /**
- * Counts the gRPC calls of clients, by method and status. Calls of the other members and of unknown
- * methods are left out: their names come from the caller, and would fill the memory.
+ * Counts the calls of clients, by method and status. A pipelined call counts like a unary one. The
+ * nodes' own calls are left out, and so are unknown methods, whose names would fill the memory.
+ * Thread-safe.
  */
 public final class CallMetrics extends ServerStreamTracer.Factory {
-  private static final String PEERS = "raft.v1.RaftPeer";
+  /** Marks the warm-up and the members' polls. It is ignored on other calls, so none can hide. */
+  private static final Metadata.Key<String> INTERNAL =
+      Metadata.Key.of("raftkv-internal", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final String STATUS = ClusterServiceGrpc.getStatusMethod().getFullMethodName();
+  private static final Context.Key<CallMetrics> CURRENT = Context.key("raftkv.metrics");
 
   /** The clients that send these calls. */
   public final CallerCounts callers;
 
+  /** The durations of all calls except streams and lock waits. */
+  public final DurationHistogram latencies = new DurationHistogram();
+
+  /** The messages of these calls. */
+  public final Traffic traffic = new Traffic();
+
+  public final PeerMetrics peers = new PeerMetrics();
+
   private final LongSupplier clock;
-  private final Map<String, MethodCalls> methods = new ConcurrentSkipListMap<>();
+  private final Map<String, MethodCalls> methods = new ConcurrentHashMap<>();
+  private volatile boolean warmingUp;
 
   /**
    * Creates the counters.
@@ -42,59 +62,17 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     this.callers = new CallerCounts(clock);
   }
 
-  /** The calls of one method. */
-  public static final class MethodCalls {
-    private final String[] labels;
+  /** A channel for the warm-up, or for polling a member's status. */
+  public static Channel uncounted(Channel channel) {
+    Metadata headers = new Metadata();
+    headers.put(INTERNAL, "1");
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
 
-    /** The calls that have begun. */
-    public final AtomicLong started = new AtomicLong();
-
-    /** The calls that have ended, by status. */
-    public final Map<String, AtomicLong> ended = new ConcurrentSkipListMap<>();
-
-    /** The time from the start of a call to its end. */
-    public final DurationHistogram durations = new DurationHistogram();
-
-    private MethodCalls(MethodDescriptor<?, ?> method) {
-      this.labels =
-          new String[] {
-            "grpc_service", String.valueOf(method.getServiceName()),
-            "grpc_method", String.valueOf(method.getBareMethodName()),
-            "grpc_type", type(method.getType())
-          };
-    }
-
-    private static String type(MethodDescriptor.MethodType type) {
-      return switch (type) {
-        case UNARY, UNKNOWN -> "unary";
-        case CLIENT_STREAMING -> "client_stream";
-        case SERVER_STREAMING -> "server_stream";
-        case BIDI_STREAMING -> "bidi_stream";
-      };
-    }
-
-    /** The service without its package, and the method: "KvService/Put". */
-    public String name() {
-      return labels[1].substring(labels[1].lastIndexOf('.') + 1) + "/" + labels[3];
-    }
-
-    /** The number of calls that have ended. */
-    public long endedCount() {
-      return ended.values().stream().mapToLong(AtomicLong::get).sum();
-    }
-
-    /** The number of calls that have ended with another status than OK. */
-    public long failedCount() {
-      AtomicLong good = ended.get("OK");
-      return endedCount() - (good == null ? 0 : good.get());
-    }
-
-    /** Service, method and type as pairs of label and text, with more of them behind. */
-    public String[] labels(String... more) {
-      String[] all = Arrays.copyOf(labels, labels.length + more.length);
-      System.arraycopy(more, 0, all, labels.length, more.length);
-      return all;
-    }
+  /** The metrics of the call whose handler is running; null if it is not counted. */
+  public static @Nullable CallMetrics current() {
+    return CURRENT.get();
   }
 
   /** Lets the server of this builder count its calls. */
@@ -102,38 +80,109 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     return () -> builder.get().addStreamTracerFactory(this);
   }
 
+  /** Sets whether the node is calling itself to warm up. */
+  public void setWarmingUp(boolean isWarmingUp) {
+    warmingUp = isWarmingUp;
+  }
+
+  public long nowNanos() {
+    return clock.getAsLong();
+  }
+
+  /** Counts a pipelined call when it is answered. */
+  public void countPipelined(MethodDescriptor<?, ?> method, Status.Code code, long startNanos) {
+    end(start(method), code, startNanos);
+  }
+
   /** All methods that were called, sorted by name. */
   public Collection<MethodCalls> methods() {
-    return methods.values();
+    return new TreeMap<>(methods).values();
+  }
+
+  /** The number of unary and pipelined calls that have ended. */
+  public long requestCount() {
+    return requests().mapToLong(MethodCalls::endedCount).sum();
+  }
+
+  /** How many of them ended with a server error. */
+  public long serverErrorCount() {
+    return requests().mapToLong(MethodCalls::failedCount).sum();
+  }
+
+  private Stream<MethodCalls> requests() {
+    return methods.values().stream().filter(MethodCalls::isRequest);
+  }
+
+  private MethodCalls start(MethodDescriptor<?, ?> method) {
+    MethodCalls calls =
+        methods.computeIfAbsent(method.getFullMethodName(), name -> new MethodCalls(method));
+    calls.start();
+    return calls;
+  }
+
+  private void end(MethodCalls calls, Status.Code code, long startNanos) {
+    long nanos = nowNanos() - startNanos;
+    calls.end(code, nanos);
+    if (calls.hasLatency()) {
+      latencies.record(nanos);
+    }
   }
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    return new Tracer();
+    if (headers.containsKey(INTERNAL) && (warmingUp || method.equals(STATUS))) {
+      return new ServerStreamTracer() {};
+    }
+    return method.startsWith(RaftPeerGrpc.SERVICE_NAME + "/")
+        ? new TrafficTracer(peers.traffic)
+        : new ClientTracer();
   }
 
-  private final class Tracer extends ServerStreamTracer {
-    private final long begunNanos = clock.getAsLong();
+  private static class TrafficTracer extends ServerStreamTracer {
+    private final Traffic traffic;
+
+    TrafficTracer(Traffic traffic) {
+      this.traffic = traffic;
+    }
+
+    @Override
+    public void inboundMessageRead(int number, long wireBytes, long bytes) {
+      traffic.received(wireBytes);
+    }
+
+    @Override
+    public void outboundMessageSent(int number, long wireBytes, long bytes) {
+      traffic.sent(wireBytes);
+    }
+  }
+
+  private final class ClientTracer extends TrafficTracer {
+    private final long startNanos = nowNanos();
     private volatile @Nullable MethodCalls calls;
     private String host = "";
+
+    ClientTracer() {
+      super(CallMetrics.this.traffic);
+    }
+
+    @Override
+    public Context filterContext(Context context) {
+      return context.withValue(CURRENT, CallMetrics.this);
+    }
 
     @Override
     public void serverCallStarted(ServerCallInfo<?, ?> call) {
       MethodDescriptor<?, ?> descriptor = call.getMethodDescriptor();
-      boolean isPublic = descriptor.getSchemaDescriptor() != null;
-      if (isPublic && !PEERS.equals(descriptor.getServiceName())) {
-        MethodCalls own =
-            methods.computeIfAbsent(
-                descriptor.getFullMethodName(), name -> new MethodCalls(descriptor));
-        own.started.incrementAndGet();
+      if (descriptor.getSchemaDescriptor() != null) {
         host = host(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-        calls = own;
+        calls = start(descriptor);
       }
     }
 
     /** A pipeline is one call with many messages. */
     @Override
     public void inboundMessageRead(int number, long wireBytes, long bytes) {
+      super.inboundMessageRead(number, wireBytes, bytes);
       if (calls != null) {
         callers.count(host);
       }
@@ -143,10 +192,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     public void streamClosed(Status status) {
       MethodCalls own = calls;
       if (own != null) {
-        own.ended
-            .computeIfAbsent(name(status.getCode()), code -> new AtomicLong())
-            .incrementAndGet();
-        own.durations.record(clock.getAsLong() - begunNanos);
+        end(own, status.getCode(), startNanos);
       }
     }
   }
@@ -155,17 +201,5 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     return address instanceof InetSocketAddress internet && internet.getAddress() != null
         ? internet.getAddress().getHostAddress()
         : "unknown";
-  }
-
-  /** The name of the status as published dashboards and alerts have it: "DeadlineExceeded". */
-  private static String name(Status.Code code) {
-    if (code == Status.Code.OK) {
-      return "OK";
-    }
-    StringBuilder name = new StringBuilder();
-    for (String word : code.name().split("_", -1)) {
-      name.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
-    }
-    return name.toString();
   }
 }

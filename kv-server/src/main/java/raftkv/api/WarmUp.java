@@ -1,6 +1,7 @@
 package raftkv.api;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -30,11 +31,13 @@ import raftkv.proto.kv.v1.StatusRequest;
 final class WarmUp {
   private static final long TIMEOUT_SECONDS = 5;
 
-  private final ManagedChannel channel;
+  private final ManagedChannel connection;
+  private final Channel channel;
 
   /** Uses a channel to this server and closes it at the end. */
-  WarmUp(ManagedChannel channel) {
-    this.channel = channel;
+  WarmUp(ManagedChannel connection) {
+    this.connection = connection;
+    this.channel = CallMetrics.uncounted(connection);
   }
 
   /** Makes all calls. Failures are ignored. */
@@ -61,7 +64,7 @@ final class WarmUp {
       reflection();
       etcd();
     } finally {
-      channel.shutdownNow();
+      connection.shutdownNow();
     }
   }
 

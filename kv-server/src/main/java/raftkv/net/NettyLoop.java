@@ -24,6 +24,7 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -97,6 +98,7 @@ public final class NettyLoop implements AutoCloseable {
   private final EventExecutor thread;
   private final Connections connections;
   private final InboundControl inbound;
+  private final List<ClientInterceptor> interceptors = new CopyOnWriteArrayList<>();
   private volatile @Nullable HttpServer http;
   private final @Nullable NodeTls tls;
   private final InboundLimits inboundLimits =
@@ -163,6 +165,11 @@ public final class NettyLoop implements AutoCloseable {
   /** Serves HTTP/1.1 on the server's port too. Call it before the server starts. */
   public void serveHttp(HttpHandler handler) {
     http = new HttpServer(HttpLimits.CLIENTS, handler, thread, inbound);
+  }
+
+  /** Passes the calls of all channels that are created from now on through an interceptor. */
+  public void intercept(Supplier<ClientInterceptor> interceptor) {
+    interceptors.add(interceptor.get());
   }
 
   /** The limits on incoming calls. */
@@ -313,6 +320,7 @@ public final class NettyLoop implements AutoCloseable {
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) (limits.connectNanos() / 1_000_000))
         .withOption(ChannelOption.TCP_NODELAY, true)
         .directExecutor()
+        .intercept(interceptors)
         .disableRetry()
         .disableServiceConfigLookUp()
         .maxInboundMessageSize(limits.messageBytes())

@@ -114,11 +114,11 @@ final class StatusReport {
       return "recovering";
     }
     if (view.leader() == null) {
-      return "no leader";
+      return NodeStatus.NO_LEADER;
     }
     boolean inContact = contactAgeNanos >= 0 && contactAgeNanos <= view.longestTimeoutNanos();
     if (!inContact) {
-      return "no contact with the leader";
+      return NodeStatus.NO_CONTACT;
     }
     return storageCondition();
   }

@@ -1,5 +1,6 @@
 package raftkv.peers;
 
+import io.grpc.Channel;
 import io.grpc.ServerServiceDefinition;
 import java.util.ArrayList;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
@@ -268,6 +270,17 @@ public final class GrpcTransport implements Transport, AutoCloseable {
 
   private boolean isSoleMember() {
     return handshake.isSoleMember();
+  }
+
+  /**
+   * Finds the channel of the link to a peer, or null if there is no link. Applied on the loop. It
+   * is a function for the same reason as {@link #service}.
+   */
+  public Function<NodeId, @Nullable Channel> channels() {
+    return peer -> {
+      OutboundLinks.Peer known = outbound.find(peer);
+      return known == null ? null : known.link.channel();
+    };
   }
 
   /** Closes all links in both directions. Called on the loop. */

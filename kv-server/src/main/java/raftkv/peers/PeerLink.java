@@ -159,7 +159,8 @@ final class PeerLink {
     dialled.request(2);
     dialled.sendMessage(
         ExchangeRequest.newBuilder().setHello(handshake.hello(peer, number)).build());
-    setTimer(() -> fail("no answer"), 2 * limits.connectNanos());
+    // A connection that cannot be established fails earlier, by its own timeout.
+    setTimer(() -> fail(Transport.UNRESPONSIVE), 2 * limits.connectNanos());
   }
 
   /**

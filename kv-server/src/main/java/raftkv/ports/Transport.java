@@ -23,6 +23,9 @@ public interface Transport {
   /** The value of {@link #linkState} for a working link. */
   String CONNECTED = "connected";
 
+  /** The value of {@link #linkState} if the peer's kernel accepts connections, but nothing more. */
+  String UNRESPONSIVE = "no answer after connecting";
+
   /** The number of forwarded writes that may be under way from one node to another. */
   int MAX_FORWARDS = 256;
 

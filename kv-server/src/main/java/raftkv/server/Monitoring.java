@@ -8,18 +8,23 @@ import java.util.concurrent.Executor;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.admin.http.HttpPort;
 import raftkv.admin.http.Metrics;
 import raftkv.admin.http.MonitoringPages;
 import raftkv.admin.http.PageHandler;
 import raftkv.api.CallMetrics;
+import raftkv.health.HealthMonitor;
+import raftkv.health.LocalFacts;
 import raftkv.net.http.HttpHandler;
 import raftkv.ports.Disk;
 import raftkv.ports.DurationHistogram;
 import raftkv.ports.ExitCode;
 import raftkv.server.runtime.MachineClock;
 import raftkv.server.runtime.MeasuredDisk;
+import raftkv.server.runtime.PeriodicWorker;
 import raftkv.server.runtime.RequestThreads;
+import raftkv.storage.DataDirectory;
 import raftkv.tls.NodeCertificate;
 
 /**
@@ -32,24 +37,31 @@ final class Monitoring implements AutoCloseable {
   /** Enough for a few monitors while each waits for a stalled loop. */
   private static final int THREADS = 4;
 
-  final CallMetrics calls;
-
+  final CallMetrics calls = new CallMetrics(MachineClock::nanos);
+  final HealthMonitor health;
   final MonitoringPages pages;
   final HttpHandler clientPortPages;
   final Disk disk;
+  private final PeriodicWorker healthWorker = new PeriodicWorker();
   private final @Nullable HttpPort port;
 
   private Monitoring(
-      CallMetrics calls,
-      MonitoringPages pages,
-      HttpHandler clientPortPages,
-      Disk disk,
-      @Nullable HttpPort port) {
-    this.calls = calls;
-    this.pages = pages;
-    this.clientPortPages = clientPortPages;
-    this.disk = disk;
-    this.port = port;
+      ServerConfig config, @Nullable NodeCertificate own, String version, Disk disk) {
+    LocalFacts local =
+        new LocalFacts(
+            url(config), disk::freeSpaceBytes, MachineClock::nanos, MachineClock::wallMillis);
+    this.health = new HealthMonitor(config.self(), local, HealthMonitor.STALL, healthWorker::wake);
+    DurationHistogram forces = new DurationHistogram();
+    DurationHistogram checkpointForces = new DurationHistogram();
+    Metrics metrics = new Metrics(calls, forces, disk::freeSpaceBytes, health, checkpointForces);
+    this.pages = new MonitoringPages(version, metrics);
+    Executor renderers = RequestThreads.of("kv-" + config.self() + "-http", THREADS);
+    this.clientPortPages =
+        PageHandler.forClientPort(pages, names(config, config.listen()), renderers);
+    ServerConfig.Http http = config.http();
+    this.port = http == null ? null : openPort(config, http, own, renderers, pages);
+    this.disk =
+        http == null ? disk : new MeasuredDisk(disk, forces, checkpointForces, Monitoring::isWal);
   }
 
   /**
@@ -61,17 +73,18 @@ final class Monitoring implements AutoCloseable {
    */
   static Monitoring open(
       ServerConfig config, @Nullable NodeCertificate own, String version, Disk disk) {
-    CallMetrics calls = new CallMetrics(MachineClock::nanos);
-    DurationHistogram forces = new DurationHistogram();
-    MonitoringPages pages =
-        new MonitoringPages(version, new Metrics(calls, forces, disk::freeSpaceBytes));
-    Executor renderers = RequestThreads.of("kv-" + config.self() + "-http", THREADS);
-    HttpHandler shared =
-        PageHandler.forClientPort(pages, names(config, config.listen()), renderers);
-    ServerConfig.Http http = config.http();
-    if (http == null) {
-      return new Monitoring(calls, pages, shared, disk, null);
-    }
+    Monitoring monitoring = new Monitoring(config, own, version, disk);
+    monitoring.healthWorker.start(
+        "kv-" + config.self() + "-monitor", HealthMonitor.INTERVAL, monitoring.health::check);
+    return monitoring;
+  }
+
+  private static HttpPort openPort(
+      ServerConfig config,
+      ServerConfig.Http http,
+      @Nullable NodeCertificate own,
+      Executor renderers,
+      MonitoringPages pages) {
     try {
       HttpPort port =
           HttpPort.open(
@@ -80,17 +93,31 @@ final class Monitoring implements AutoCloseable {
               renderers,
               pages,
               http.isSecured() ? own : null);
-      LOG.info(
-          "monitoring on {}://{}:{}/metrics",
-          http.isSecured() ? "https" : "http",
-          http.listen(),
-          port.number());
-      return new Monitoring(calls, pages, shared, new MeasuredDisk(disk, forces), port);
+      LOG.info("monitoring on {}://{}:{}/metrics", scheme(http), http.listen(), port.number());
+      return port;
     } catch (IOException | IllegalArgumentException e) {
       String address = http.port() + " on " + http.listen();
       throw new StartFailure(
           ExitCode.UNAVAILABLE, "--http-port " + address + " cannot be used: " + e.getMessage());
     }
+  }
+
+  /** Where others find the status page; empty without a port. */
+  private static String url(ServerConfig config) {
+    ServerConfig.Http http = config.http();
+    if (http == null) {
+      return "";
+    }
+    String host = NodeAddress.isWildcard(http.listen()) ? config.advertise().host() : http.listen();
+    return scheme(http) + "://" + new NodeAddress(host, http.port());
+  }
+
+  private static String scheme(ServerConfig.Http http) {
+    return http.isSecured() ? "https" : "http";
+  }
+
+  private static boolean isWal(String file) {
+    return file.startsWith(DataDirectory.SEGMENT_PREFIX);
   }
 
   private static Set<String> names(ServerConfig config, String listen) {
@@ -114,6 +141,7 @@ final class Monitoring implements AutoCloseable {
 
   @Override
   public void close() {
+    healthWorker.close();
     if (port != null) {
       port.close();
     }

@@ -7,9 +7,12 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.address.NodeAddress;
 import raftkv.api.ApiServer;
+import raftkv.api.CallMetrics;
 import raftkv.api.etcd.EtcdServices;
 import raftkv.api.json.Gateway;
 import raftkv.api.kv.KvServices;
+import raftkv.api.kv.StatusPoller;
+import raftkv.health.Observation;
 import raftkv.net.NettyLoop;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
@@ -74,6 +77,9 @@ final class NodeHost implements AutoCloseable {
             netty,
             startup.directory().clusterId(),
             incarnation);
+    if (startup.monitoring().isOpen()) {
+      netty.intercept(startup.monitoring().calls.peers.interceptor());
+    }
     monitorCertificates();
   }
 
@@ -114,24 +120,13 @@ final class NodeHost implements AutoCloseable {
 
   /** Creates the server that passes gRPC and JSON calls to these requests. */
   ApiServer api(Requests requests) {
-    String version = startup.dependencies().version();
     Monitoring monitoring = startup.monitoring();
     var builder = netty.server(NodeSettings.listenAddress(config));
     ApiServer api =
         new ApiServer(
             monitoring.isOpen() ? monitoring.calls.counting(builder) : builder,
             transport.service(),
-            new ApiServer.Node(
-                requests,
-                machine,
-                loop,
-                netty.connections(),
-                netty.callers(),
-                NodeSettings.endpoints(config),
-                TimeUnit.MILLISECONDS.toNanos(config.times().electionTimeoutMaxMs()),
-                version,
-                new DiagnosticTexts(config, version, monitoring.pages::metricsText),
-                netty::certificateEndMillis),
+            node(requests),
             service(requests),
             List.of(KvServices::of, EtcdServices::of));
     netty.serveHttp(
@@ -144,6 +139,28 @@ final class NodeHost implements AutoCloseable {
                 monitoring.isOpen() ? monitoring.calls : null,
                 monitoring.clientPortPages)));
     return api;
+  }
+
+  private ApiServer.Node node(Requests requests) {
+    String version = startup.dependencies().version();
+    Monitoring monitoring = startup.monitoring();
+    return new ApiServer.Node(
+        requests,
+        machine,
+        loop,
+        netty.connections(),
+        netty.callers(),
+        NodeSettings.endpoints(config),
+        TimeUnit.MILLISECONDS.toNanos(config.times().electionTimeoutMaxMs()),
+        version,
+        new DiagnosticTexts(config, version, monitoring.pages::metricsText),
+        netty::certificateEndMillis,
+        monitoring.health);
+  }
+
+  /** Polls the members' status over the links to them. */
+  Observation.Source statusPoller(Requests requests) {
+    return new StatusPoller(node(requests), transport.channels(), startup.monitoring().calls.peers);
   }
 
   /** Responses get half of the direct memory. Requests, peers and the log share the rest. */
@@ -165,9 +182,12 @@ final class NodeHost implements AutoCloseable {
    */
   void listen(ApiServer api) {
     ClientLimit.start(this, config.peers().size(), startup.directory().values());
+    CallMetrics calls = startup.monitoring().calls;
+    calls.setWarmingUp(true);
     try {
       String host = NodeAddress.isWildcard(config.listen()) ? Addresses.LOOPBACK : config.listen();
       api.start(netty.channelTo(config.self(), new NodeAddress(host, config.port())));
+      calls.setWarmingUp(false);
     } catch (IOException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new StartFailure(

@@ -330,6 +330,7 @@ public final class Server {
     host.listen(api);
     runtime.start();
     health.follow(loop, runtime.requests());
+    monitoring.health.follow(host.statusPoller(runtime.requests()));
     monitoring.pages.follow(
         new NodeSource(
             runtime.requests(),

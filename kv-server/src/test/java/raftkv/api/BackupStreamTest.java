@@ -97,6 +97,17 @@ class BackupStreamTest {
   }
 
   @Test
+  void onlyACompleteFileCountsAsTheLastBackup() {
+    damaged = true;
+    client.start(100);
+    assertThat(service.local.lastBackupMillis()).isZero();
+
+    damaged = false;
+    new Client().start(100);
+    assertThat(service.local.lastBackupMillis()).isPositive();
+  }
+
+  @Test
   void theFileArrivesWithItsChecksum() throws GeneralSecurityException {
     client.start(100);
 

@@ -21,6 +21,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.etcd.EtcdServices;
 import raftkv.api.kv.KvServices;
+import raftkv.health.HealthMonitor;
+import raftkv.health.LocalFacts;
 import raftkv.node.NoValues;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.Outcome;
@@ -57,6 +59,8 @@ final class ServiceFixture implements AutoCloseable {
   final ManagedChannel channel;
 
   private final Server server;
+
+  final LocalFacts local = new LocalFacts("", () -> 0, () -> 0, () -> 1_000);
 
   /** The number of tasks that the read worker has run. */
   int workerTasks;
@@ -130,7 +134,8 @@ final class ServiceFixture implements AutoCloseable {
         ELECTION_NANOS,
         "test",
         answer -> answer.accept(Map.of()),
-        () -> 0);
+        () -> 0,
+        new HealthMonitor(new NodeId(1), local, HealthMonitor.STALL, () -> {}));
   }
 
   /** Applies every write at the same index with this result. */

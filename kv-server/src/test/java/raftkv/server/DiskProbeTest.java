@@ -17,11 +17,13 @@ class DiskProbeTest {
   @Test
   void forcesAFileAndLeavesNothing() throws IOException {
     DurationHistogram forces = new DurationHistogram();
+    DurationHistogram outsideWal = new DurationHistogram();
     Files.writeString(directory.resolve(DiskProbe.FILE), "left by a crash");
 
-    DiskProbe.run(new MeasuredDisk(FileDisk.open(directory), forces));
+    DiskProbe.run(new MeasuredDisk(FileDisk.open(directory), forces, outsideWal, name -> false));
 
     assertThat(forces.countsUpToBounds()).endsWith(5);
+    assertThat(outsideWal.countsUpToBounds()).endsWith(5);
     assertThat(directory).isEmptyDirectory();
   }
 }

@@ -12,14 +12,19 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.health.Problem;
 import raftkv.tls.TestCertificates;
 
 /** What a running node shows on its port for monitoring. */
@@ -78,15 +83,61 @@ class MonitoringTest {
           "--tls-ca",
           certificate.resolve("ca.crt").toString());
       Awaitility.await().until(() -> get("/readyz").statusCode() == 200);
+      Awaitility.await().until(() -> get("/metrics").body().contains("state=\"healthy\"} 1"));
       String metrics = get("/metrics").body();
 
       assertThat(matches("\\b(raftkv|etcd|grpc_server|process|jvm)_[a-z_]+(?=[\\[{ ,)])", used))
           .hasSizeGreaterThan(15)
-          .allMatch(name -> metrics.contains("\n" + name + " ") || metrics.contains(name + "{"));
+          .allMatch(name -> metrics.contains("# TYPE " + name.replace("_bucket", "") + " "));
       assertThat(matches("(?<=alert: )\\w+", alerts))
-          .hasSize(20)
+          .hasSize(23)
           .allMatch(alert -> manual.contains("| " + alert + " |"));
     }
+  }
+
+  @Test
+  void everyProblemHasARunbookAndAlertsSelectOnlyThose() throws IOException {
+    String manual = Files.readString(Path.of("../docs/troubleshooting.md"));
+    String alerts = Files.readString(Path.of("../monitoring/alerts.yml"));
+    List<String> kinds = Stream.of(Problem.Kind.values()).map(Problem.Kind::word).toList();
+
+    assertThat(matches("(?<=\n### ).+", manual))
+        .map(title -> title.toLowerCase(Locale.ROOT).replace(' ', '_'))
+        .containsAll(kinds);
+    assertThat(matches("(?<=problem=\")\\w+", alerts)).isNotEmpty().isSubsetOf(kinds);
+  }
+
+  @Test
+  void followerSeesTheWholeClusterWithoutCountingThePolls() throws Exception {
+    try (LocalCluster cluster = new LocalCluster(directory, 3)) {
+      cluster.start(2);
+      cluster.start(3);
+      cluster.start(1, "--http-port", "" + port);
+      awaitHealth(cluster, 2, "HEALTH_STATE_HEALTHY");
+      assertThat(awaitHealth(cluster, 3, "HEALTH_STATE_HEALTHY"))
+          .contains("tolerates 1 more failure", "http://127.0.0.1:" + port);
+
+      cluster.stop(3);
+
+      assertThat(awaitHealth(cluster, 2, "node 3 is down")).contains("member_down");
+      awaitHealth(cluster, 1, "2 of 3 voters available, tolerates no further failure");
+      assertThat(get("/metrics").body())
+          .contains(
+              "raftkv_cluster_problem{problem=\"member_down\",member=\"3\"} 1",
+              "etcd_network_peer_round_trip_time_seconds_count{To=\"2\"}")
+          .containsPattern("etcd_network_peer_sent_failures_total.To=\"3\". [1-9]")
+          .containsPattern("etcd_network_peer_sent_bytes_total [1-9]")
+          .containsPattern("etcd_network_peer_received_bytes_total [1-9]")
+          .doesNotContain("grpc_method=\"Status\"");
+    }
+  }
+
+  private static String awaitHealth(LocalCluster cluster, int node, String text) {
+    return Awaitility.await(text)
+        .atMost(Duration.ofSeconds(30))
+        .until(
+            () -> cluster.client(node).call("kv.v1.ClusterService/Health", "{}", 20),
+            health -> health.contains(text));
   }
 
   private static Set<String> matches(String pattern, String text) {

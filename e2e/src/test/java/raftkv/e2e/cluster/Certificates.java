@@ -29,6 +29,11 @@ public final class Certificates {
     run("node", id + "=localhost");
   }
 
+  /** Replaces the certificate of a holder, such as {@code node2}. */
+  public void renew(String holder, int days) {
+    run("renew", holder, "--days", Integer.toString(days));
+  }
+
   private void run(String... words) {
     List<String> command = new ArrayList<>();
     command.add(Installation.launcher("kv-server").toString());

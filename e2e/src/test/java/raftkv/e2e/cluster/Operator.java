@@ -36,6 +36,11 @@ public record Operator(Cluster cluster, @Nullable Path certificate) {
     return attempt(List.of(node.endpoint()), "--timeout=2s", words);
   }
 
+  /** Runs a command that may wait out its timeout for an unresponsive node. */
+  public Program attemptBriefly(String... words) {
+    return attempt(cluster.endpoints(), "--timeout=4s", words);
+  }
+
   /** Starts a command and returns at once. */
   public CompletableFuture<Program> start(String... words) {
     List<String> endpoints = cluster.endpoints();

@@ -107,6 +107,7 @@ final class Layers {
     return knowsOnlyOfOurs(
         "raftkv.api..",
         "raftkv.api..",
+        "raftkv.health..",
         "raftkv.net.http..",
         "raftkv.net.inbound..",
         "raftkv.service..",

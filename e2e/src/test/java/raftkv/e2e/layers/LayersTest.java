@@ -40,6 +40,7 @@ final class LayersTest {
         "raftkv.tls",
         "raftkv.api",
         "raftkv.api.json",
+        "raftkv.health",
         "raftkv.admin",
         "raftkv.server.runtime",
         "raftkv.server",

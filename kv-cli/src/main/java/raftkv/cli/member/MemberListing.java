@@ -68,7 +68,7 @@ final class MemberListing {
           member.getIsLeader() ? "leader" : MemberText.role(member.getRole()),
           member.getReachable() ? "up" : "down",
           list.getFromLeader() ? Long.toString(member.getMatchIndex()) : "-",
-          list.getFromLeader() ? Long.toString(member.getLag()) : "-",
+          MemberText.lag(member, list.getFromLeader()),
           MemberText.progress(member));
     }
     return table;

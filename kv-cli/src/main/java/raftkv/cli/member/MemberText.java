@@ -18,6 +18,12 @@ public final class MemberText {
         : role.name().replace("MEMBER_ROLE_", "").toLowerCase(Locale.ROOT);
   }
 
+  /** A member's lag, or "-" if unknown: a leader knows nothing about one that it never reached. */
+  public static String lag(Member member, boolean fromLeader) {
+    boolean isKnown = fromLeader && (member.getReachable() || member.getMatchIndex() > 0);
+    return isKnown ? Long.toString(member.getLag()) : "-";
+  }
+
   static Optional<Member> find(List<Member> members, int nodeId) {
     return members.stream().filter(member -> member.getNodeId() == nodeId).findAny();
   }

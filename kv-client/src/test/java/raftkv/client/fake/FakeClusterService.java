@@ -16,6 +16,8 @@ import raftkv.proto.kv.v1.DiagnoseRequest;
 import raftkv.proto.kv.v1.DiagnoseResponse;
 import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
+import raftkv.proto.kv.v1.HealthRequest;
+import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MemberRole;
 import raftkv.proto.kv.v1.MembersRequest;
@@ -77,7 +79,15 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
                 leads && node.cluster().level() == 1 ? "level 2 follows in 9.00 s" : "")
             .setContactAgeMs(role == MemberRole.MEMBER_ROLE_REMOVED ? 60_000 : 5)
             .setElectionTimeoutMaxMs(300);
+    if (node.health() != null) {
+      status.setDiskFreeBytes(1L << 30);
+    }
     return leadership.leaderId() == 0 ? status.setCondition("no leader").build() : status.build();
+  }
+
+  @Override
+  public void health(HealthRequest request, StreamObserver<HealthResponse> observer) {
+    node.onStatus(node::health, observer);
   }
 
   @Override

@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.ResponseHeader;
 
 /**
@@ -35,6 +37,7 @@ public final class FakeNode implements AutoCloseable {
   private boolean hung;
   private long lag;
   private String condition = "";
+  private @Nullable HealthResponse health;
   private boolean old;
   private volatile String clusterId = "00112233445566778899aabbccddeeff";
 
@@ -150,6 +153,15 @@ public final class FakeNode implements AutoCloseable {
   /** Makes this node report a condition in its status. */
   public synchronized void report(String reported) {
     condition = reported;
+  }
+
+  /** Makes this node serve {@code Health}, unlike an earlier release. */
+  public synchronized void report(HealthResponse reported) {
+    health = reported;
+  }
+
+  synchronized @Nullable HealthResponse health() {
+    return health;
   }
 
   synchronized String condition() {

@@ -19,9 +19,9 @@ final class MemberMetrics {
   private MemberMetrics() {}
 
   static void addTo(PrometheusText text, NodeStatus status) {
-    text.gauge("raftkv_role", "1; the label is this node's role in the cluster.")
+    text.gauge("raftkv_role", "Always 1; the label is this node's role.")
         .value(1, "role", ownRole(status));
-    text.gauge("raftkv_configuration_index", "The index of the last membership change, or 0.")
+    text.gauge("raftkv_configuration_index", "Log index of the last membership change, or 0.")
         .value(status.configuration().index());
     if (status.raft().standing().isExcluded()) {
       // Its list of members is no longer updated.
@@ -52,7 +52,7 @@ final class MemberMetrics {
     for (MemberStatus member : status.members()) {
       text.value(1, "member", member.node().toString(), "role", member.role().word());
     }
-    text.gauge("raftkv_member_connected", "1 if the link to the member works.");
+    text.gauge("raftkv_member_connected", "1 if the link to the member is up.");
     for (MemberStatus member : status.members()) {
       if (!member.node().equals(status.self())) {
         text.value(
@@ -62,18 +62,22 @@ final class MemberMetrics {
   }
 
   private static void addQuorum(PrometheusText text, ConfigurationStatus configuration) {
-    text.gauge("raftkv_spare_voters", "On the leader: how many more voters may fail.")
+    text.gauge("raftkv_spare_voters", "Leader only: voters that may fail without losing quorum.")
         .value(configuration.spareVoters());
-    text.gauge("raftkv_member_changes_blocked", "On the leader: 1 if members cannot change now.")
+    text.gauge("raftkv_member_changes_blocked", "Leader only: 1 if membership changes are blocked.")
         .value(!configuration.changeBlocker().isEmpty());
   }
 
   private static void addProgress(PrometheusText text, List<MemberStatus> members) {
-    text.gauge("raftkv_member_lag_entries", "On the leader: entries that the member lacks.");
-    addEach(text, members, MemberStatus::lagEntries);
-    text.gauge("raftkv_member_snapshot_bytes", "On the leader: size of the snapshot in flight.");
+    text.gauge("raftkv_member_lag_entries", "Leader only: log entries that the member lacks.");
+    // The leader knows nothing about the log of a member that has never replied to it.
+    addEach(
+        text,
+        members.stream().filter(member -> member.progress().contactAgeNanos() >= 0).toList(),
+        MemberStatus::lagEntries);
+    text.gauge("raftkv_member_snapshot_bytes", "Leader only: size of the snapshot in flight.");
     addEach(text, members, member -> member.progress().snapshotBytes());
-    text.gauge("raftkv_member_snapshot_sent_bytes", "On the leader: how much of it was sent.");
+    text.gauge("raftkv_member_snapshot_sent_bytes", "Leader only: snapshot bytes sent so far.");
     addEach(text, members, member -> member.progress().snapshotSentBytes());
   }
 

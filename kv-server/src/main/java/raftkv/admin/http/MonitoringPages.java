@@ -110,6 +110,10 @@ public final class MonitoringPages {
   /** The metrics. Waits up to two seconds for the node's loop. */
   public String metricsText() {
     NodeSource running = node;
-    return metrics.text(running == null ? null : facts(running));
+    if (running == null) {
+      return metrics.textWithoutLoop("starting");
+    }
+    NodeFacts facts = facts(running);
+    return facts == null ? metrics.textWithoutLoop("loop stalled") : metrics.text(facts);
   }
 }

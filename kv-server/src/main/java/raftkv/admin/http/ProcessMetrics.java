@@ -23,27 +23,27 @@ final class ProcessMetrics {
 
   static void addTo(PrometheusText text) {
     RuntimeMXBean runtime = ManagementFactory.getRuntimeMXBean();
-    text.gauge("process_start_time_seconds", "Start of the process, in Unix time.")
+    text.gauge("process_start_time_seconds", "Start time of the process, in Unix time.")
         .value(runtime.getStartTime() / MILLIS);
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-      text.counter("process_cpu_seconds_total", "Processor time of the process.")
+      text.counter("process_cpu_seconds_total", "CPU time of the process.")
           .value(system.getProcessCpuTime() / NANOS);
       text.gauge("process_open_fds", "Open file descriptors.")
           .value(system.getOpenFileDescriptorCount());
-      text.gauge("process_max_fds", "The limit of file descriptors.")
+      text.gauge("process_max_fds", "Limit on open file descriptors.")
           .value(system.getMaxFileDescriptorCount());
     }
     residentBytes()
         .ifPresent(
             bytes -> text.gauge("process_resident_memory_bytes", "Resident memory.").value(bytes));
     MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
-    text.gauge("jvm_memory_used_bytes", "Used memory.").value(heap.getUsed(), "area", "heap");
-    text.gauge("jvm_memory_max_bytes", "The limit of memory.").value(heap.getMax(), "area", "heap");
+    text.gauge("jvm_memory_used_bytes", "Heap in use.").value(heap.getUsed(), "area", "heap");
+    text.gauge("jvm_memory_max_bytes", "Maximum heap size.").value(heap.getMax(), "area", "heap");
     text.counter("jvm_gc_collection_seconds_total", "Time spent on garbage collection.");
     for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
       text.value(collector.getCollectionTime() / MILLIS, "gc", collector.getName());
     }
-    text.gauge("jvm_threads_current", "Threads.")
+    text.gauge("jvm_threads_current", "Number of live threads.")
         .value(ManagementFactory.getThreadMXBean().getThreadCount());
   }
 

@@ -1,8 +1,8 @@
 package raftkv.admin.http;
 
 import java.util.List;
-import raftkv.api.CallMetrics;
 import raftkv.api.CallerCounts;
+import raftkv.api.MethodCalls;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.DurationHistogram;
@@ -128,7 +128,7 @@ final class StatusPage {
         "without success ",
         "half within ",
         "99 of 100 within ");
-    for (CallMetrics.MethodCalls calls : metrics.calls().methods()) {
+    for (MethodCalls calls : metrics.calls().methods()) {
       page.row(
           calls.name(),
           TextFormat.count(calls.endedCount()),

@@ -31,7 +31,8 @@ public final class EtcdServices {
             new WatchCalls(node, shared).bindService(),
             new LeaseCalls(node).bindService(),
             new ClusterCalls(node, server.endpoints().requireTls()).bindService(),
-            new MaintenanceCalls(node, server.loop()).bindService(),
+            new MaintenanceCalls(node, server.loop(), server.health().local()::backupSent)
+                .bindService(),
             new AuthCalls(node).bindService(),
             new LockCalls(node, locks).bindService(),
             new ElectionCalls(node, locks).bindService());

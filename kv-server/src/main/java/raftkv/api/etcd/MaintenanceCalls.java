@@ -36,17 +36,24 @@ import raftkv.state.store.KvView;
 final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
   private final EtcdNode node;
   private final EventLoop loop;
+  private final Runnable onBackup;
 
-  MaintenanceCalls(EtcdNode node, EventLoop loop) {
+  MaintenanceCalls(EtcdNode node, EventLoop loop, Runnable onBackup) {
     this.node = node;
     this.loop = loop;
+    this.onBackup = onBackup;
   }
 
   /** Sends a backup, from which {@code kv-server restore} makes a new cluster. */
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
     BackupStream.open(
-        node.requests, loop, observer, new SnapshotMessages(node::header), EtcdErrors::of);
+        node.requests,
+        loop,
+        observer,
+        new SnapshotMessages(node::header),
+        EtcdErrors::of,
+        onBackup);
   }
 
   @Override

@@ -3,7 +3,6 @@ package raftkv.api.kv;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
-import java.util.function.LongSupplier;
 import raftkv.api.ApiServer;
 import raftkv.api.BackupStream;
 import raftkv.api.Call;
@@ -12,6 +11,7 @@ import raftkv.api.Endpoints;
 import raftkv.api.Errors;
 import raftkv.api.InvalidRequest;
 import raftkv.api.MemberFields;
+import raftkv.health.HealthMonitor;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.NodeStatus;
@@ -19,7 +19,6 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.TransferRequest;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.ConnectionLimit;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
@@ -35,6 +34,8 @@ import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
 import raftkv.proto.kv.v1.GetLimitsRequest;
 import raftkv.proto.kv.v1.GetLimitsResponse;
+import raftkv.proto.kv.v1.HealthRequest;
+import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.PromoteMemberRequest;
@@ -43,7 +44,6 @@ import raftkv.proto.kv.v1.RemoveMemberRequest;
 import raftkv.proto.kv.v1.RemoveMemberResponse;
 import raftkv.proto.kv.v1.ReplaceMemberRequest;
 import raftkv.proto.kv.v1.ReplaceMemberResponse;
-import raftkv.proto.kv.v1.Role;
 import raftkv.proto.kv.v1.SetLimitsRequest;
 import raftkv.proto.kv.v1.SetLimitsResponse;
 import raftkv.proto.kv.v1.SnapshotRequest;
@@ -63,30 +63,26 @@ import raftkv.state.KvStateMachine;
  * The service for operators. Handlers run on gRPC's thread; responses are made on the node's loop.
  */
 final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
-  private static final long MILLISECOND = 1_000_000;
-
   private final Requests requests;
   private final KvStateMachine machine;
-  private final ConnectionLimit connections;
   private final Endpoints endpoints;
   private final DataRequests data;
   private final MemberCalls members;
   private final Errors errors;
   private final EventLoop loop;
-  private final String version;
   private final Diagnostics diagnostics;
-  private final LongSupplier certificateEndMillis;
+  private final StatusMessages statuses;
+  private final HealthMonitor health;
 
   ClusterCalls(ApiServer.Node node, DataRequests data) {
     this.data = data;
     this.requests = node.requests();
     this.members = new MemberCalls(node.requests(), data);
     this.machine = node.machine();
-    this.connections = node.connections();
     this.endpoints = node.endpoints();
-    this.version = node.version();
     this.diagnostics = node.diagnostics();
-    this.certificateEndMillis = node.certificateEndMillis();
+    this.statuses = new StatusMessages(node);
+    this.health = node.health();
     this.errors = data.errors();
     this.loop = node.loop();
   }
@@ -94,60 +90,20 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
     Call<StatusResponse> call = Call.of(request, observer);
-    requests.status(status -> errors.answer(call::fail, () -> call.succeed(status(status))));
+    requests.status(status -> errors.answer(call::fail, () -> call.succeed(statuses.of(status))));
   }
 
-  private StatusResponse status(NodeStatus status) {
-    NodeView raft = status.raft();
-    StatusResponse.Builder response =
-        StatusResponse.newBuilder()
-            .setHeader(endpoints.header(requests.header()))
-            .setRole(role(raft.role()))
-            .setTerm(raft.term())
-            .setCommitIndex(raft.commitIndex())
-            .setAppliedIndex(raft.appliedIndex())
-            .setLastLogIndex(raft.lastIndex())
-            .setDurableIndex(raft.durableIndex())
-            .setFirstLogIndex(raft.firstIndex())
-            .setStateHash(status.stateHash().toString())
-            .setVersion(version)
-            .setUptimeMs(status.uptimeNanos() / MILLISECOND)
-            .setIncarnation(raft.incarnation().toString())
-            .setCounts(raft.counts())
-            .setCondition(status.condition())
-            .setFenced(status.fence() != null)
-            .setSnapshotIndex(status.snapshots().lastIndex())
-            .setSnapshotBytes(status.snapshots().lastBytes())
-            .setLogBytes(status.snapshots().logBytes())
-            .setStoredLogBytes(status.snapshots().storedLogBytes())
-            .setClientConnections(connections.clients())
-            .setMaxClientConnections(
-                connections.maxClients() == Integer.MAX_VALUE ? 0 : connections.maxClients())
-            .setLoopLatenessMs(raft.latenessNanos() / MILLISECOND)
-            .setElectionTimeoutMaxMs(raft.longestTimeoutNanos() / MILLISECOND);
-    if (raft.leader() != null) {
-      response
-          .setLeaderId(raft.leader().value())
-          .setLeaderEndpoint(response.getHeader().getLeaderEndpoint());
-    }
-    if (status.contactAgeNanos() >= 0) {
-      response.setContactAgeMs(status.contactAgeNanos() / MILLISECOND);
-    }
-    addState(status, response);
-    return response.build();
-  }
-
-  private void addState(NodeStatus status, StatusResponse.Builder response) {
-    response
-        .setStanding(status.standing())
-        .setMemberRole(MemberMessages.roleOf(status))
-        .setKeyCount(machine.keyCount())
-        .setSessionCount(machine.sessionCount())
-        .setLevel(machine.level())
-        .setLevelHeldBack(status.levelHeldBack())
-        .setCertificateEndMs(certificateEndMillis.getAsLong())
-        .setUsage(LimitMessages.usage(machine, status.store()))
-        .setLimits(LimitMessages.limits(machine.limits()));
+  @Override
+  public void health(HealthRequest request, StreamObserver<HealthResponse> observer) {
+    Call<HealthResponse> call = Call.of(request, observer);
+    health.refresh(
+        result -> {
+          HealthResponse.Builder response = HealthMessages.response(result);
+          loop.execute(
+              () ->
+                  errors.answer(
+                      call::fail, () -> call.succeed(response.setHeader(data.header()).build())));
+        });
   }
 
   @Override
@@ -357,7 +313,8 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
         loop,
         observer,
         new BackupMessages(() -> endpoints.header(requests.header()).build()),
-        refusal -> errors.of(refusal, requests::header));
+        refusal -> errors.of(refusal, requests::header),
+        health.local()::backupSent);
   }
 
   /** Answers with the error if the request was refused. */
@@ -367,14 +324,5 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
       call.fail(errors.of(refusal, requests::header));
     }
     return refusal != null;
-  }
-
-  private static Role role(NodeView.RoleName role) {
-    return switch (role) {
-      case FOLLOWER -> Role.ROLE_FOLLOWER;
-      case PRE_CANDIDATE -> Role.ROLE_PRE_CANDIDATE;
-      case CANDIDATE -> Role.ROLE_CANDIDATE;
-      case LEADER -> Role.ROLE_LEADER;
-    };
   }
 }

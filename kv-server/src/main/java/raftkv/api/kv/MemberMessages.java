@@ -88,7 +88,7 @@ final class MemberMessages {
         .build();
   }
 
-  private static MemberRole role(raftkv.node.contract.MemberRole role) {
+  static MemberRole role(raftkv.node.contract.MemberRole role) {
     return switch (role) {
       case VOTER -> MemberRole.MEMBER_ROLE_VOTER;
       case WIPED -> MemberRole.MEMBER_ROLE_WIPED;

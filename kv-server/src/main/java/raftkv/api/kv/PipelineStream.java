@@ -2,6 +2,8 @@ package raftkv.api.kv;
 
 import com.google.protobuf.MessageLite;
 import com.google.rpc.Status;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -16,6 +18,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import raftkv.api.CallMetrics;
 import raftkv.api.Caller;
 import raftkv.api.InvalidRequest;
 import raftkv.api.OutboundCall;
@@ -58,6 +61,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
   private final StreamBudget budget = new StreamBudget();
 
   private final OutboundCall<?, ?> outbound = OutboundCall.current();
+  private final @Nullable CallMetrics metrics = CallMetrics.current();
   private final Allowance streamAllowance = outbound.allowance();
 
   /** The allowances of single calls that are open. */
@@ -168,6 +172,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
       DataMethod<Q, A> method, PipelineCall call, long answerBy) {
     Reply<A> reply =
         new Reply<>(
+            method.descriptor,
             call.getId(),
             call.getSerializedSize(),
             (answer, response) -> method.addTo(response, answer));
@@ -175,7 +180,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
   }
 
   private void refuse(long id, int requestBytes, StatusRuntimeException why) {
-    new Reply<PipelineAnswer>(id, requestBytes, (answer, none) -> {}).fail(why);
+    new Reply<PipelineAnswer>(null, id, requestBytes, (answer, none) -> {}).fail(why);
   }
 
   @Override
@@ -191,12 +196,21 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
 
   /** The caller of one call of this pipeline. */
   private final class Reply<T extends MessageLite> implements Caller<T> {
+    /** Null if the call names no method, or cannot be parsed. */
+    private final @Nullable MethodDescriptor<?, ?> method;
+
+    private final long startNanos = metrics == null ? 0 : metrics.nowNanos();
     private final long id;
     private final int requestBytes;
     private final BiConsumer<PipelineAnswer.Builder, T> setter;
     private @Nullable Allowance allowance;
 
-    Reply(long id, int requestBytes, BiConsumer<PipelineAnswer.Builder, T> setter) {
+    Reply(
+        @Nullable MethodDescriptor<?, ?> method,
+        long id,
+        int requestBytes,
+        BiConsumer<PipelineAnswer.Builder, T> setter) {
+      this.method = method;
       this.id = id;
       this.requestBytes = requestBytes;
       this.setter = setter;
@@ -206,6 +220,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     public void succeed(T response) {
       PipelineAnswer.Builder answer = PipelineAnswer.newBuilder().setId(id);
       setter.accept(answer, response);
+      count(Code.OK);
       answered(requestBytes, new Response(answer.build(), allowance));
     }
 
@@ -213,7 +228,14 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     public void fail(StatusRuntimeException thrown) {
       Status status = Objects.requireNonNull(StatusProto.fromThrowable(thrown), "status");
       PipelineAnswer answer = PipelineAnswer.newBuilder().setId(id).setError(status).build();
+      count(thrown.getStatus().getCode());
       answered(requestBytes, new Response(answer, allowance));
+    }
+
+    private void count(Code code) {
+      if (metrics != null && method != null) {
+        metrics.countPipelined(method, code, startNanos);
+      }
     }
 
     @Override

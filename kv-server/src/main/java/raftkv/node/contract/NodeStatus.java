@@ -64,6 +64,12 @@ public record NodeStatus(
   /** The start of the condition of a new node until it has caught up. */
   public static final String JOINING = "joining";
 
+  /** The condition of a node that knows no leader. */
+  public static final String NO_LEADER = "no leader";
+
+  /** The condition of a follower whose leader is silent, or of a leader whose quorum is. */
+  public static final String NO_CONTACT = "no contact with the leader";
+
   /** The condition of a node that serves everything except some damaged values. */
   public static final String VALUES_DAMAGED = "values are damaged";
 
@@ -93,7 +99,15 @@ public record NodeStatus(
    * still serves everything except new writes.
    */
   public boolean isServing() {
-    return condition.isEmpty() || isShort() || isOutOfSpace() || condition.equals(VALUES_DAMAGED);
+    return isServing(condition);
+  }
+
+  /** Whether a node in this condition serves. */
+  public static boolean isServing(String condition) {
+    return condition.isEmpty()
+        || isShort(condition)
+        || condition.equals(STORE_FULL)
+        || condition.equals(VALUES_DAMAGED);
   }
 
   /** Whether the store or the disk is full, so that only deletes are accepted. */
@@ -101,7 +115,8 @@ public record NodeStatus(
     return condition.equals(STORE_FULL) || condition.equals(Shortage.ROOM.condition());
   }
 
-  private boolean isShort() {
+  /** Whether the condition is a {@link Shortage}. */
+  public static boolean isShort(String condition) {
     for (Shortage shortage : Shortage.values()) {
       if (condition.equals(shortage.condition())) {
         return true;

@@ -3,6 +3,7 @@ package raftkv.server.runtime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.DirectoryNotForced;
 import raftkv.ports.Disk;
@@ -13,21 +14,31 @@ import raftkv.ports.DurationHistogram;
 public final class MeasuredDisk implements Disk {
   private final Disk disk;
   private final DurationHistogram forces;
+  private final DurationHistogram otherForces;
+  private final Predicate<String> isWal;
 
-  /** Passes each call on to the disk, and records the time of each force of a file. */
-  public MeasuredDisk(Disk disk, DurationHistogram forces) {
+  /**
+   * Passes each call on to the disk.
+   *
+   * @param forces gets the duration of every fsync of a file
+   * @param otherForces gets those of the files that {@code isWal} rejects
+   */
+  public MeasuredDisk(
+      Disk disk, DurationHistogram forces, DurationHistogram otherForces, Predicate<String> isWal) {
     this.disk = disk;
     this.forces = forces;
+    this.otherForces = otherForces;
+    this.isWal = isWal;
   }
 
   @Override
   public DiskFile create(String name) throws IOException {
-    return new MeasuredFile(disk.create(name));
+    return new MeasuredFile(disk.create(name), isWal.test(name));
   }
 
   @Override
   public DiskFile open(String name) throws IOException {
-    return new MeasuredFile(disk.open(name));
+    return new MeasuredFile(disk.open(name), isWal.test(name));
   }
 
   @Override
@@ -72,16 +83,22 @@ public final class MeasuredDisk implements Disk {
 
   private final class MeasuredFile implements DiskFile {
     private final DiskFile file;
+    private final boolean inWal;
 
-    MeasuredFile(DiskFile file) {
+    MeasuredFile(DiskFile file, boolean inWal) {
       this.file = file;
+      this.inWal = inWal;
     }
 
     @Override
     public void force() throws IOException {
       long begun = System.nanoTime();
       file.force();
-      forces.record(System.nanoTime() - begun);
+      long nanos = System.nanoTime() - begun;
+      forces.record(nanos);
+      if (!inWal) {
+        otherForces.record(nanos);
+      }
     }
 
     @Override

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import raftkv.api.CallMetrics;
 import raftkv.ports.DurationHistogram;
 import raftkv.server.runtime.RequestThreads;
 
@@ -36,7 +35,7 @@ class HttpPortTest {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             Set.of("kv1.Example"),
             RequestThreads.of("http-test", 4),
-            new MonitoringPages("1.2", new Metrics(new CallMetrics(() -> 0), forces, () -> 9)),
+            new MonitoringPages("1.2", StatusFixture.metrics(forces, 9)),
             null);
   }
 
@@ -89,6 +88,8 @@ class HttpPortTest {
             "raftkv_disk_force_seconds_bucket{le=\"+Inf\"} 3",
             "raftkv_disk_force_seconds_sum 60.000250001",
             "raftkv_disk_force_seconds_count 3",
+            "raftkv_healthy{condition=\"starting\"} 0",
+            "raftkv_cluster_health{state=\"unknown\"} 1",
             "raftkv_disk_free_bytes 9");
   }
 

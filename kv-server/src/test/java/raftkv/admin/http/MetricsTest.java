@@ -45,6 +45,15 @@ class MetricsTest {
   }
 
   @Test
+  void theLeaderReportsNoLagOfAMemberThatNeverReplied() {
+    node.with(VOTER, 1, 2).with(3, VOTER, "refused", 0, MemberProgress.UNKNOWN);
+
+    assertThat(lines())
+        .contains("raftkv_member_lag_entries{member=\"2\"} 0")
+        .noneMatch(line -> line.startsWith("raftkv_member_lag_entries{member=\"3\""));
+  }
+
+  @Test
   void aFollowerDoesNotGuessTheSpareVoters() {
     node.leader = new NodeId(2);
     node.with(REPLICA, 1).with(VOTER, 2);

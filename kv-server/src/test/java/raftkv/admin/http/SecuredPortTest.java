@@ -23,8 +23,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import raftkv.api.CallMetrics;
-import raftkv.ports.DurationHistogram;
 import raftkv.server.runtime.RequestThreads;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TestCertificates;
@@ -41,8 +39,7 @@ class SecuredPortTest {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             Set.of(),
             RequestThreads.of("http-test", 4),
-            new MonitoringPages(
-                "1.2", new Metrics(new CallMetrics(() -> 0), new DurationHistogram(), () -> 9)),
+            new MonitoringPages("1.2", StatusFixture.metrics(9)),
             one);
   }
 

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
+import raftkv.health.ClusterHealth;
 import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.MemberProgress;
 import raftkv.node.contract.MemberRole;
@@ -85,7 +86,16 @@ final class StatusFixture {
   }
 
   static Metrics metrics(long freeDiskBytes) {
-    return new Metrics(new CallMetrics(() -> 0), new DurationHistogram(), () -> freeDiskBytes);
+    return metrics(new DurationHistogram(), freeDiskBytes);
+  }
+
+  static Metrics metrics(DurationHistogram forces, long freeDiskBytes) {
+    return new Metrics(
+        new CallMetrics(() -> 0),
+        forces,
+        () -> freeDiskBytes,
+        () -> ClusterHealth.STARTING,
+        new DurationHistogram());
   }
 
   private NodeView view() {

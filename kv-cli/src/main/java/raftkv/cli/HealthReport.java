@@ -1,0 +1,77 @@
+package raftkv.cli;
+
+import java.io.PrintStream;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Json;
+import raftkv.cli.member.MemberText;
+import raftkv.proto.kv.v1.HealthMember;
+import raftkv.proto.kv.v1.HealthProblem;
+import raftkv.proto.kv.v1.HealthResponse;
+
+/** Presents the cluster's health. The nodes judge it; kv-cli only passes it on (ADR 71). */
+record HealthReport(HealthResponse health) {
+
+  /** Describes the first problem of the cluster, or of a selected member; null if there is none. */
+  @Nullable String firstProblem(IntPredicate isSelected) {
+    return health.getProblemsList().stream()
+        .filter(problem -> !problem.getWarning())
+        .filter(problem -> problem.getNodeId() == 0 || isSelected.test(problem.getNodeId()))
+        .map(HealthProblem::getDescription)
+        .findFirst()
+        .orElse(null);
+  }
+
+  void print(PrintStream out) {
+    out.println("Cluster health: " + state() + " (" + health.getSummary() + ")");
+    for (HealthProblem problem : health.getProblemsList()) {
+      String label = problem.getWarning() ? "  warning: " : "  problem: ";
+      out.println(label + problem.getDescription() + "; see " + problem.getRunbook());
+    }
+  }
+
+  private String state() {
+    return health.getState().name().replace("HEALTH_STATE_", "").toLowerCase(Locale.ROOT);
+  }
+
+  /** Unknown numbers are omitted. */
+  Json json() {
+    Json json =
+        new Json()
+            .with("state", state())
+            .with("summary", health.getSummary())
+            .with("seen_by", health.getHeader().getNodeId());
+    if (health.hasSpareVoters()) {
+      json.with("spare_voters", health.getSpareVoters());
+    }
+    if (health.getLastBackupMs() > 0) {
+      json.with("last_backup_ms", health.getLastBackupMs());
+    }
+    List<Json> problems = health.getProblemsList().stream().map(HealthReport::json).toList();
+    List<Json> members = health.getMembersList().stream().map(HealthReport::json).toList();
+    return json.with("problems", problems).with("members", members);
+  }
+
+  private static Json json(HealthProblem problem) {
+    return new Json()
+        .with("kind", problem.getKind())
+        .with("node_id", problem.getNodeId())
+        .with("warning", problem.getWarning())
+        .with("description", problem.getDescription())
+        .with("runbook", problem.getRunbook());
+  }
+
+  private static Json json(HealthMember member) {
+    Json json =
+        new Json()
+            .with("node_id", member.getNodeId())
+            .with("endpoint", member.getEndpoint())
+            .with("member_role", MemberText.role(member.getRole()))
+            .with("responded", member.getResponded())
+            .with("version", member.getVersion())
+            .with("monitoring_url", member.getMonitoringUrl());
+    return member.hasLag() ? json.with("lag", member.getLag()) : json;
+  }
+}

@@ -1,0 +1,115 @@
+package raftkv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status.Code;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import raftkv.cli.CallFixture.Call;
+import raftkv.cli.member.MemberText;
+import raftkv.client.fake.Refusal;
+import raftkv.client.fake.Treatment;
+import raftkv.proto.kv.v1.HealthProblem;
+import raftkv.proto.kv.v1.HealthResponse;
+import raftkv.proto.kv.v1.HealthState;
+import raftkv.proto.kv.v1.Member;
+
+/** How {@code status} presents the nodes' verdict, and waits for it. */
+@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class HealthReportTest {
+  private static final HealthResponse HEALTHY =
+      HealthResponse.newBuilder()
+          .setState(HealthState.HEALTH_STATE_HEALTHY)
+          .setSummary("all is well")
+          .build();
+
+  private final CallFixture fixture = new CallFixture();
+
+  @AfterEach
+  void stop() {
+    fixture.close();
+  }
+
+  private void report(HealthResponse health) {
+    for (int id = 1; id <= 3; id++) {
+      fixture.cluster().node(id).report(health);
+    }
+  }
+
+  private static HealthResponse problemOfNode3(boolean isWarning) {
+    return HEALTHY.toBuilder()
+        .setState(isWarning ? HealthState.HEALTH_STATE_HEALTHY : HealthState.HEALTH_STATE_DEGRADED)
+        .setSummary("so-so")
+        .addProblems(
+            HealthProblem.newBuilder()
+                .setKind("odd")
+                .setNodeId(3)
+                .setWarning(isWarning)
+                .setDescription("node 3 is odd")
+                .setRunbook("manual.md"))
+        .build();
+  }
+
+  @Test
+  void leadersVerdictFollowsTheTableOnStderr() {
+    report(HEALTHY);
+    fixture.cluster().lead(2, 2);
+    fixture.cluster().node(2).report(problemOfNode3(false));
+
+    Call text = fixture.call("status", "--timeout", "20s");
+
+    assertThat(text.code()).isZero();
+    assertThat(text.out()).hasLineCount(4);
+    assertThat(text.err().lines())
+        .containsExactly(
+            "Cluster health: degraded (so-so)", "  problem: node 3 is odd; see manual.md");
+    assertThat(fixture.call("status", "-o", "json", "--timeout", "20s").out())
+        .contains("\"health\":{\"state\":\"degraded\"", "{\"kind\":\"odd\",\"node_id\":3,");
+  }
+
+  @Test
+  void earlierReleaseLeadsAndAnUpgradedFollowerJudges() {
+    assertThat(fixture.call("status", "--timeout", "20s").err()).isEmpty();
+
+    fixture.cluster().node(3).report(HEALTHY);
+
+    assertThat(fixture.call("status", "--timeout", "20s").err()).contains("healthy (all is well)");
+  }
+
+  @Test
+  void waitIsForTheProblemsOfTheQueriedNodesButNotForWarnings() {
+    report(problemOfNode3(true));
+    assertThat(fixture.call("status", "--wait", "healthy").code()).isZero();
+
+    report(problemOfNode3(false));
+    Call all = fixture.call("status", "--wait", "healthy", "--timeout", "1s");
+    assertThat(all.code()).isEqualTo(3);
+    assertThat(all.err()).contains("timed out waiting: node 3 is odd");
+    assertThat(fixture.callAt(2, "status", "--wait", "healthy").code()).isZero();
+  }
+
+  @Test
+  void lagOfAMemberThatTheLeaderNeverReachedIsUnknown() {
+    Member dead = Member.newBuilder().setLag(3_531).build();
+
+    assertThat(MemberText.lag(dead, true)).isEqualTo("-");
+    assertThat(MemberText.lag(dead.toBuilder().setMatchIndex(1).build(), true)).isEqualTo("3531");
+  }
+
+  @Test
+  void userWhoMayNotReadWaitsForTheLeadersCommitIndex() {
+    report(HEALTHY.toBuilder().setCommitIndex(5_000).build());
+    fixture.cluster().store().skipTo(5_000);
+    fixture.cluster().node(3).lagBy(7);
+    for (int attempt = 0; attempt < 100; attempt++) {
+      fixture
+          .cluster()
+          .node(3)
+          .next(Treatment.refuse(Refusal.of(Code.PERMISSION_DENIED, "PERMISSION_DENIED")));
+    }
+
+    assertThat(fixture.callAt(3, "status", "--wait", "healthy", "--timeout", "1s").err())
+        .contains("node 3 is 7 entries behind");
+  }
+}

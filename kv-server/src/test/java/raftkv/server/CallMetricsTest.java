@@ -1,0 +1,135 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.api.CallMetrics;
+import raftkv.proto.etcd.LeaseGrantRequest;
+import raftkv.proto.etcd.LeaseGrpc;
+import raftkv.proto.etcd.lock.LockGrpc;
+import raftkv.proto.etcd.lock.LockRequest;
+import raftkv.proto.kv.v1.KvServiceGrpc;
+import raftkv.proto.kv.v1.PipelineRequest;
+import raftkv.proto.kv.v1.PutRequest;
+
+/** Which calls a running node counts, and under which labels. */
+class CallMetricsTest {
+  private static final String PUT =
+      "{grpc_service=\"kv.v1.KvService\",grpc_method=\"Put\",grpc_type=\"unary\"";
+  private static final String LOCK = "{grpc_service=\"v3lockpb.Lock\",grpc_method=\"Lock\"";
+
+  private final HttpClient http = HttpClient.newHttpClient();
+  private final int port = LocalCluster.freePorts(1).get(0);
+
+  @TempDir private Path directory;
+  private LocalCluster cluster;
+  private ManagedChannel channel;
+
+  @BeforeEach
+  void start() {
+    cluster = new LocalCluster(directory, 1);
+    cluster.start(1, "--http-port", "" + port);
+    String target = "localhost:" + cluster.ports.get(0);
+    channel = Grpc.newChannelBuilder(target, InsecureChannelCredentials.create()).build();
+    awaitMetric("raftkv_serving 1");
+  }
+
+  @AfterEach
+  void stop() {
+    channel.shutdownNow();
+    cluster.close();
+  }
+
+  private List<String> metrics() throws Exception {
+    URI address = URI.create("http://localhost:" + port + "/metrics");
+    HttpRequest request = HttpRequest.newBuilder(address).build();
+    return http.send(request, HttpResponse.BodyHandlers.ofString()).body().lines().toList();
+  }
+
+  private void awaitMetric(String line) {
+    await()
+        .pollInterval(Duration.ofMillis(20))
+        .atMost(Duration.ofSeconds(30))
+        .untilAsserted(() -> assertThat(metrics()).contains(line));
+  }
+
+  @Test
+  void pipelinedCallsCountOneByOneAndTheWarmUpDoesNot() throws Exception {
+    assertThat(metrics()).noneMatch(line -> line.startsWith("grpc_server_"));
+
+    PipelineRequest.Builder calls = PipelineRequest.newBuilder();
+    calls.addCallsBuilder().setPut(PutRequest.getDefaultInstance());
+    for (int i = 0; i < 2_000; i++) {
+      calls.addCallsBuilder().getPutBuilder().setKey("a");
+    }
+    var pipeline = KvServiceGrpc.newBlockingV2Stub(channel).pipeline();
+    pipeline.write(calls.build());
+    for (int answers = 0; answers < calls.getCallsCount(); ) {
+      answers += pipeline.read().getAnswersCount();
+    }
+
+    assertThat(metrics())
+        .contains(
+            "grpc_server_started_total" + PUT + "} 2001",
+            "grpc_server_handled_total" + PUT + ",grpc_code=\"OK\"} 2000",
+            "grpc_server_handled_total" + PUT + ",grpc_code=\"InvalidArgument\"} 1",
+            "grpc_server_handling_seconds_count" + PUT + "} 2001",
+            "etcd_server_proposals_failed_total 0")
+        .doesNotContain(
+            "etcd_network_client_grpc_received_bytes_total 0",
+            "etcd_network_client_grpc_sent_bytes_total 0");
+  }
+
+  @Test
+  void clientCannotHideAWriteOrItsFailure() throws Exception {
+    var kv = KvServiceGrpc.newBlockingStub(CallMetrics.uncounted(channel));
+    PutRequest put = PutRequest.newBuilder().setKey("a").setValue("v".repeat(2 << 10)).build();
+    kv.put(put);
+    awaitMetric("grpc_server_handled_total" + PUT + ",grpc_code=\"OK\"} 1");
+
+    cluster.raise();
+    String quota = "{\"limits\":{\"data_quota_bytes\":1024}}";
+    cluster.client(1).call("kv.v1.ClusterService/SetLimits", quota, 30);
+    awaitMetric("raftkv_store_full 1");
+    assertThatThrownBy(() -> kv.put(put)).hasMessageContaining("RESOURCE_EXHAUSTED");
+    awaitMetric("etcd_server_proposals_failed_total 1");
+  }
+
+  @Test
+  void lockWaitIsNoSlowRequestAndIsCanceledAsInEtcd() throws Exception {
+    cluster.raise();
+    LockGrpc.newBlockingStub(channel).lock(lock());
+    Future<?> waiting = LockGrpc.newFutureStub(channel).lock(lock());
+    awaitMetric("grpc_server_started_total" + LOCK + ",grpc_type=\"unary\"} 2");
+    waiting.cancel(true);
+
+    awaitMetric(
+        "grpc_server_handled_total" + LOCK + ",grpc_type=\"unary\",grpc_code=\"Canceled\"} 1");
+    awaitMetric("grpc_server_handling_seconds_count" + LOCK + ",grpc_type=\"blocking\"} 2");
+  }
+
+  private LockRequest lock() {
+    LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
+    return LockRequest.newBuilder()
+        .setName(ByteString.copyFromUtf8("job"))
+        .setLease(LeaseGrpc.newBlockingStub(channel).leaseGrant(grant).getID())
+        .build();
+  }
+}
