@@ -5,7 +5,7 @@ WORKDIR /src
 # What Maven fetches stays in a cache of the builder, not in a layer: a changed pom fetches only what is new.
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 \
-    mvn -B -q -Dmaven.test.skip -Pdist -pl dist -am package
+    mvn -B -q -Dmaven.test.skip -Dmanual.skip -Djdeb.skip -Pdist -pl dist -am package
 
 FROM debian:12-slim
 RUN groupadd --gid 10001 kv \

@@ -41,6 +41,12 @@
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
+    <fileSet>
+      <directory>target/doc/manual</directory>
+      <outputDirectory>manual</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
     <!-- Java's own are in runtime/legal. -->
     <fileSet>
       <directory>licences</directory>

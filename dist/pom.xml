@@ -13,6 +13,8 @@
   <description>What is installed: an archive with its own Java runtime, and a Debian package from it</description>
 
   <properties>
+    <!-- The container image has no manual. The Debian package needs one: set jdeb.skip too. -->
+    <manual.skip>false</manual.skip>
     <!-- Java's own tools, too, for somebody who has to look into a running node. -->
     <runtime.modules>java.base,java.desktop,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.jcmd,jdk.jfr,jdk.management,jdk.unsupported</runtime.modules>
   </properties>
@@ -107,6 +109,22 @@
               </arguments>
             </configuration>
           </execution>
+          <execution>
+            <id>manual</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${manual.skip}</skip>
+              <executable>sh</executable>
+              <arguments>
+                <argument>${project.basedir}/make-manual</argument>
+                <argument>${project.version}</argument>
+                <argument>${project.build.directory}/doc</argument>
+              </arguments>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <plugin>
@@ -184,8 +202,29 @@
                   <symlink>true</symlink>
                 </data>
                 <data>
+                  <src>${project.basedir}/copyright</src>
+                  <dst>/usr/share/doc/raftkv/copyright</dst>
+                  <type>file</type>
+                </data>
+                <data>
+                  <src>${project.build.directory}/doc/changelog.gz</src>
+                  <dst>/usr/share/doc/raftkv/changelog.gz</dst>
+                  <type>file</type>
+                </data>
+                <data>
+                  <src>${project.build.directory}/doc/changelog.Debian.gz</src>
+                  <dst>/usr/share/doc/raftkv/changelog.Debian.gz</dst>
+                  <type>file</type>
+                </data>
+                <data>
                   <type>link</type>
-                  <linkName>/usr/share/doc/raftkv</linkName>
+                  <linkName>/usr/share/doc/raftkv/manual</linkName>
+                  <linkTarget>/usr/lib/raftkv/manual</linkTarget>
+                  <symlink>true</symlink>
+                </data>
+                <data>
+                  <type>link</type>
+                  <linkName>/usr/share/doc/raftkv/licences</linkName>
                   <linkTarget>/usr/lib/raftkv/licences</linkTarget>
                   <symlink>true</symlink>
                 </data>
