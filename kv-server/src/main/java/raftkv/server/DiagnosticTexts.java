@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -18,8 +17,6 @@ import raftkv.server.runtime.ThreadStacks;
 
 /** What {@code kv-cli diagnose} gets from a node. No key, value or secret is in it. */
 final class DiagnosticTexts implements Diagnostics {
-  private static final int LOG_BYTES = 1 << 20;
-
   private final ServerConfig config;
   private final String version;
   private final Supplier<String> metrics;
@@ -64,14 +61,14 @@ final class DiagnosticTexts implements Diagnostics {
     return text.toString();
   }
 
-  /** The end of the log file. */
+  /** The end of the log. A node that logs to the console ignores the file of an earlier run. */
   private String log() {
-    Path file = config.dataDirectory().resolve(LogSetup.FILE);
-    if (!Files.exists(file)) {
-      return "this node's log goes to the console (--log-to)\n";
+    if (config.logTarget() == ServerConfig.LogTarget.CONSOLE) {
+      return LogSetup.recent();
     }
+    Path file = config.dataDirectory().resolve(LogSetup.FILE);
     try (RandomAccessFile log = new RandomAccessFile(file.toFile(), "r")) {
-      long begin = Math.max(0, log.length() - LOG_BYTES);
+      long begin = Math.max(0, log.length() - RecentLog.MAX_BYTES);
       byte[] end = new byte[(int) (log.length() - begin)];
       log.seek(begin);
       log.readFully(end);

@@ -1,5 +1,6 @@
 package raftkv.server;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +14,7 @@ import org.apache.logging.log4j.core.config.builder.api.ConfigurationBuilder;
 import org.apache.logging.log4j.core.config.builder.api.ConfigurationBuilderFactory;
 import org.apache.logging.log4j.core.config.builder.api.RootLoggerComponentBuilder;
 import org.apache.logging.log4j.core.config.builder.impl.BuiltConfiguration;
+import org.apache.logging.log4j.core.layout.PatternLayout;
 import org.jspecify.annotations.Nullable;
 import raftkv.server.ServerConfig.LogTarget;
 
@@ -58,6 +60,14 @@ final class LogSetup {
     }
   }
 
+  /** The end of the log of a process that logs only to the console; otherwise empty. */
+  static String recent() {
+    return LogManager.getContext(false) instanceof LoggerContext context
+            && context.getConfiguration().getAppender(RecentLog.NAME) instanceof RecentLog log
+        ? log.text()
+        : "";
+  }
+
   BuiltConfiguration configuration(@Nullable Path file) {
     ConfigurationBuilder<BuiltConfiguration> builder =
         ConfigurationBuilderFactory.newConfigurationBuilder();
@@ -78,12 +88,25 @@ final class LogSetup {
       builder.add(file(builder, file));
       waiting.addComponent(builder.newAppenderRef("file"));
     }
+    if (target == LogTarget.CONSOLE) {
+      waiting.addComponent(builder.newAppenderRef(RecentLog.NAME));
+    }
     builder.add(waiting);
     builder.add(builder.newLogger("io.grpc", Level.ERROR));
     RootLoggerComponentBuilder root =
         builder.newRootLogger(Level.toLevel(level.toUpperCase(Locale.ROOT), Level.INFO));
     builder.add(root.add(builder.newAppenderRef("waiting")));
-    return builder.build(false);
+    // The builder creates only plugins, so this appender is added to the finished configuration.
+    BuiltConfiguration built = builder.build(target == LogTarget.CONSOLE);
+    if (target == LogTarget.CONSOLE) {
+      built.addAppender(recentLog());
+    }
+    return built;
+  }
+
+  private static RecentLog recentLog() {
+    return new RecentLog(
+        PatternLayout.newBuilder().setPattern(PATTERN).setCharset(StandardCharsets.UTF_8).build());
   }
 
   private static AppenderComponentBuilder console(ConfigurationBuilder<?> builder) {

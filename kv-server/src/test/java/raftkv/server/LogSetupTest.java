@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import org.apache.logging.log4j.core.LoggerContext;
 import org.apache.logging.log4j.core.appender.RollingFileAppender;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
+import org.apache.logging.log4j.core.layout.PatternLayout;
 import org.apache.logging.log4j.message.SimpleMessage;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,5 +35,23 @@ class LogSetupTest {
 
     assertThat(directory.toFile().list()).containsExactly(name);
     assertThat(data.toFile().list()).containsOnly("node.log", "node.log.1", "node.log.2");
+  }
+
+  @Test
+  void recentLogKeepsTheNewestWholeMessagesThatFit() {
+    RecentLog log = new RecentLog(PatternLayout.newBuilder().setPattern("%msg").build());
+    String half = "x".repeat(RecentLog.MAX_BYTES / 2 - 1);
+
+    append(log, "1" + half);
+    append(log, "2" + half);
+    assertThat(log.text().replace("x", "")).isEqualTo("12");
+
+    append(log, "3");
+    append(log, "4" + "x".repeat(RecentLog.MAX_BYTES));
+    assertThat(log.text().replace("x", "")).isEqualTo("23");
+  }
+
+  private static void append(RecentLog log, String message) {
+    log.append(Log4jLogEvent.newBuilder().setMessage(new SimpleMessage(message)).build());
   }
 }
