@@ -1,13 +1,20 @@
 package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -24,6 +31,7 @@ import raftkv.e2e.cluster.Program;
 class StatusPageIT {
   private static final String BROWSER = "chromium";
   private static final Duration LIMIT = Duration.ofMinutes(1);
+  private static final Pattern CHART = Pattern.compile("class=\"area\" d=\"M");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -38,14 +46,26 @@ class StatusPageIT {
       cluster.startAll();
       cluster.awaitHealthy();
 
-      Program shown = browse("http://localhost:" + port + "/");
+      String address = "http://localhost:" + port + "/";
+      // The charts are empty until the first sample.
+      await()
+          .atMost(LIMIT)
+          .until(() -> fetch(address), page -> page.contains("\"healthy\"") && CHART.matcher(page).find());
+
+      Program shown = browse(address);
 
       assertThat(shown.out())
-          .contains("<title>node 1: leader</title>")
-          .contains("Yes: the only voter has every acknowledged write on disk.");
+          .contains("<title>Healthy · node 1 · raft-kv</title>", "1 of 1 voter available")
+          .containsPattern(CHART);
       // The browser reports a style that the page's policy does not allow.
       assertThat(shown.err()).doesNotContain("Content Security Policy");
     }
+  }
+
+  private static String fetch(String address) throws IOException, InterruptedException {
+    return HttpClient.newHttpClient()
+        .send(HttpRequest.newBuilder(URI.create(address)).build(), BodyHandlers.ofString())
+        .body();
   }
 
   private static boolean isInstalled() {

@@ -10,6 +10,7 @@ import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.admin.http.HttpPort;
+import raftkv.admin.http.LocalNode;
 import raftkv.admin.http.Metrics;
 import raftkv.admin.http.MonitoringPages;
 import raftkv.admin.http.PageHandler;
@@ -54,7 +55,8 @@ final class Monitoring implements AutoCloseable {
     DurationHistogram forces = new DurationHistogram();
     DurationHistogram checkpointForces = new DurationHistogram();
     Metrics metrics = new Metrics(calls, forces, disk::freeSpaceBytes, health, checkpointForces);
-    this.pages = new MonitoringPages(version, metrics);
+    LocalNode node = new LocalNode(config.self(), version, MachineClock::nanos, MachineClock::wallMillis);
+    this.pages = new MonitoringPages(node, metrics);
     Executor renderers = RequestThreads.of("kv-" + config.self() + "-http", THREADS);
     this.clientPortPages =
         PageHandler.forClientPort(pages, names(config, config.listen()), renderers);

@@ -120,6 +120,10 @@ final class LocalCluster implements AutoCloseable {
     return written.join();
   }
 
+  Requests requests(int id) {
+    return running.get(id).requests();
+  }
+
   /** Stops one node normally. */
   void stop(int id) {
     Server server = running.remove(id);

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -163,16 +164,25 @@ class MonitoringTest {
   }
 
   @Test
-  void statusPageAnswersWhetherDataIsSafe() throws Exception {
+  void statusPageShowsNoDataAndAnswersWhileTheLoopIsStalled() throws Exception {
     try (LocalCluster cluster = new LocalCluster(directory, 1)) {
       cluster.start(1, "--http-port", "" + port);
-      Awaitility.await().until(() -> get("/readyz").statusCode() == 200);
+      Awaitility.await().until(() -> get("/").body().contains("data-state=\"healthy\""));
+      cluster.client(1).call(PUT, "{\"key\":\"a-key\",\"value\":\"a-value\"}", 20);
 
       assertThat(get("/").body())
-          .contains(
-              "Node 1, leader in term",
-              "Yes: the only voter has every acknowledged write on disk. There is no copy.",
-              "<td>data in memory</td>");
+          .contains("Data in memory", "won term", "KvService/Put")
+          .doesNotContain("a-key", "a-value");
+
+      CompletableFuture<Void> resumed = new CompletableFuture<>();
+      cluster.requests(1).status(status -> resumed.join());
+      try {
+        HttpResponse<String> stalled = get("/");
+        assertThat(stalled.statusCode()).isEqualTo(503);
+        assertThat(stalled.body()).contains("until this node&#39;s event loop responds", "fsync");
+      } finally {
+        resumed.complete(null);
+      }
     }
   }
 

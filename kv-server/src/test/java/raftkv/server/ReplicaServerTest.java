@@ -57,7 +57,7 @@ final class ReplicaServerTest {
             "raftkv_voters 1",
             "raftkv_spare_voters 0")
         .doesNotContain("raftkv_configuration_index 0");
-    assertThat(page(1, "/")).contains("<td>replica</td>", "If one more voter fails, writes stop.");
+    Awaitility.await().untilAsserted(() -> assertThat(page(1, "/")).contains(">replica</td>", "<b>0 failures</b>", "quorum is 1 of 1"));
 
     cluster.client(1).call("kv.v1.ClusterService/RemoveMember", "{\"nodeId\":2}");
 

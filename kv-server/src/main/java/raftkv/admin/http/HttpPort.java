@@ -85,7 +85,7 @@ public final class HttpPort implements AutoCloseable {
   }
 
   /**
-   * Opens the port.
+   * Opens the port, whose thread also takes the samples for the charts.
    *
    * @param names host names of this machine, besides its addresses and {@code localhost}
    * @param executor renders the pages, which may wait for the node's loop
@@ -105,6 +105,9 @@ public final class HttpPort implements AutoCloseable {
     HttpPort port =
         new HttpPort(new RequestCheck(names), executor, pages, own == null ? null : new Tls(own));
     port.bind(address);
+    long seconds = TrafficHistory.INTERVAL.toSeconds();
+    var unused =
+        port.thread.scheduleWithFixedDelay(pages::sample, seconds, seconds, TimeUnit.SECONDS);
     return port;
   }
 

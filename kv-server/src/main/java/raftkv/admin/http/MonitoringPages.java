@@ -5,6 +5,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import raftkv.api.CallMetrics;
 import raftkv.node.contract.NodeStatus;
 
 /** The pages of the port for monitoring. The port opens first; the node follows when it runs. */
@@ -13,18 +14,26 @@ public final class MonitoringPages {
 
   private final String version;
   private final Metrics metrics;
+  private final TrafficHistory history;
   private final StatusPage statusPage;
   private volatile @Nullable NodeSource node;
 
-  /**
-   * Creates the pages of a node that is starting.
-   *
-   * @param version the program's version
-   */
-  public MonitoringPages(String version, Metrics metrics) {
-    this.version = version;
+  /** Creates the pages of a node that is starting. */
+  public MonitoringPages(LocalNode local, Metrics metrics) {
+    CallMetrics calls = metrics.calls();
+    this.version = local.version();
     this.metrics = metrics;
-    this.statusPage = new StatusPage(version, metrics);
+    this.history =
+        new TrafficHistory(
+            new TrafficHistory.Counters(
+                calls::requestCount, calls::serverErrorCount, calls.latencies, metrics.forces()),
+            local.nanos());
+    this.statusPage = new StatusPage(local, calls, history);
+  }
+
+  /** Adds a sample to the charts. Never blocks. */
+  void sample() {
+    history.sample();
   }
 
   /** The node runs from now on, and the pages show its state. */
@@ -62,9 +71,9 @@ public final class MonitoringPages {
     return condition.startsWith(NodeStatus.JOINING) ? NodeStatus.JOINING : condition;
   }
 
-  Answer answer(String path) {
+  Answer answer(String path, String query) {
     return switch (path) {
-      case "/" -> status();
+      case "/" -> status(query.equals(StatusPage.PAUSED));
       case "/livez" -> live();
       case "/readyz" -> ready();
       case "/metrics" -> metrics();
@@ -92,15 +101,11 @@ public final class MonitoringPages {
     return Answer.plain(status.isServing() ? 200 : 503, condition);
   }
 
-  private Answer status() {
+  private Answer status(boolean isPaused) {
     NodeSource running = node;
-    if (running == null) {
-      return Answer.plain(503, "the node is starting; its log says what it does");
-    }
-    NodeFacts facts = facts(running);
-    return facts == null
-        ? Answer.plain(503, "the node's loop has not answered for " + LOOP_SECONDS + " s")
-        : statusPage.of(facts);
+    NodeFacts facts = running == null ? null : facts(running);
+    String page = statusPage.render(metrics.health().get(), facts, isPaused);
+    return new Answer(facts == null ? 503 : 200, "text/html", page);
   }
 
   private Answer metrics() {

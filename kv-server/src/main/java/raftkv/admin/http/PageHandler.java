@@ -8,6 +8,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.admin.html.Html;
 import raftkv.net.http.Content;
 import raftkv.net.http.Exchange;
 import raftkv.net.http.Head;
@@ -62,7 +63,7 @@ public final class PageHandler implements HttpHandler {
     try {
       executor.execute(
           () -> {
-            Answer answer = render(request.path());
+            Answer answer = render(request);
             exchange.execute(() -> send(exchange, answer));
           });
     } catch (RejectedExecutionException full) {
@@ -75,11 +76,11 @@ public final class PageHandler implements HttpHandler {
     send(exchange, Answer.plain(status, reason));
   }
 
-  private Answer render(String path) {
+  private Answer render(Request request) {
     try {
-      return pages.answer(path);
+      return pages.answer(request.path(), request.query());
     } catch (RuntimeException failure) {
-      LOG.error("cannot render {}", path, failure);
+      LOG.error("cannot render {}", request.path(), failure);
       return Answer.plain(500, "internal error; see the node's log");
     }
   }

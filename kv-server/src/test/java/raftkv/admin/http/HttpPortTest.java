@@ -35,7 +35,7 @@ class HttpPortTest {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             Set.of("kv1.Example"),
             RequestThreads.of("http-test", 4),
-            new MonitoringPages("1.2", StatusFixture.metrics(forces, 9)),
+            new MonitoringPages(StatusFixture.LOCAL, StatusFixture.metrics(forces, 9)),
             null);
   }
 

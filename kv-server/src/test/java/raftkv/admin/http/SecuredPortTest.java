@@ -39,7 +39,7 @@ class SecuredPortTest {
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             Set.of(),
             RequestThreads.of("http-test", 4),
-            new MonitoringPages("1.2", StatusFixture.metrics(9)),
+            new MonitoringPages(StatusFixture.LOCAL, StatusFixture.metrics(9)),
             one);
   }
 

@@ -27,6 +27,8 @@ final class StatusFixture {
 
   private static final NodeId SELF = new NodeId(1);
 
+  static final LocalNode LOCAL = new LocalNode(SELF, "1.2", () -> 0, () -> 0);
+
   @Nullable NodeId leader = SELF;
   Standing standing = Standing.VOTER;
   String condition = "";
