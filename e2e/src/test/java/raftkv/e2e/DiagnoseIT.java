@@ -38,7 +38,13 @@ class DiagnoseIT {
             .atMost(LIMIT)
             .untilAsserted(
                 () ->
-                    assertThat(client.cluster().diagnose(0, LIMIT).join().getTextsMap().get("node.log"))
+                    assertThat(
+                            client
+                                .cluster()
+                                .diagnose(0, LIMIT)
+                                .join()
+                                .getTextsMap()
+                                .get("node.log"))
                         .contains("starting kv-server", " ready: ")
                         .doesNotContain("from an earlier run"));
       }

@@ -50,7 +50,9 @@ class StatusPageIT {
       // The charts are empty until the first sample.
       await()
           .atMost(LIMIT)
-          .until(() -> fetch(address), page -> page.contains("\"healthy\"") && CHART.matcher(page).find());
+          .until(
+              () -> fetch(address),
+              page -> page.contains("\"healthy\"") && CHART.matcher(page).find());
 
       Program shown = browse(address);
 

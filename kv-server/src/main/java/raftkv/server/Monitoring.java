@@ -55,7 +55,8 @@ final class Monitoring implements AutoCloseable {
     DurationHistogram forces = new DurationHistogram();
     DurationHistogram checkpointForces = new DurationHistogram();
     Metrics metrics = new Metrics(calls, forces, disk::freeSpaceBytes, health, checkpointForces);
-    LocalNode node = new LocalNode(config.self(), version, MachineClock::nanos, MachineClock::wallMillis);
+    LocalNode node =
+        new LocalNode(config.self(), version, MachineClock::nanos, MachineClock::wallMillis);
     this.pages = new MonitoringPages(node, metrics);
     Executor renderers = RequestThreads.of("kv-" + config.self() + "-http", THREADS);
     this.clientPortPages =

@@ -57,11 +57,21 @@ final class ReplicaServerTest {
             "raftkv_voters 1",
             "raftkv_spare_voters 0")
         .doesNotContain("raftkv_configuration_index 0");
-    Awaitility.await().untilAsserted(() -> assertThat(page(1, "/")).contains(">replica</td>", "<b>0 failures</b>", "quorum is 1 of 1"));
+    Awaitility.await()
+        .untilAsserted(
+            () ->
+                assertThat(page(1, "/"))
+                    .contains(">replica</td>", "<b>0 failures</b>", "quorum is 1 of 1"));
 
     cluster.client(1).call("kv.v1.ClusterService/RemoveMember", "{\"nodeId\":2}");
 
-    assertThat(page(1, "/metrics")).contains("member=\"1\"").doesNotContain("member=\"2\"");
+    // The health monitor drops the member at its next poll.
+    Awaitility.await()
+        .untilAsserted(
+            () ->
+                assertThat(page(1, "/metrics"))
+                    .contains("member=\"1\"")
+                    .doesNotContain("member=\"2\""));
     awaitMetric(2, "raftkv_role{role=\"suspended\"} 1");
   }
 

@@ -81,7 +81,11 @@ public final class Html {
 
   /** Starts a section with a heading and a remark next to it. */
   public Html section(String title, String remark) {
-    return open("section", "").open("header", "").add("h2", "", title).add("p", "dim", remark).end();
+    return open("section", "")
+        .open("header", "")
+        .add("h2", "", title)
+        .add("p", "dim", remark)
+        .end();
   }
 
   /** Adds a decorative icon, whose shape and color both depend on the tone. */

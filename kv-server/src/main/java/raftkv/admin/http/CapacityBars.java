@@ -19,7 +19,12 @@ final class CapacityBars {
     NodeStatus status = facts.status();
     long maxClients = facts.maxClients() == Integer.MAX_VALUE ? 0 : facts.maxClients();
     page.section("Capacity", "on this node").open("div", "card").open("ul", "rows");
-    bar(page, "Data in memory", facts.dataBytes(), status.store().maxIndexBytes(), ByteSizes::format);
+    bar(
+        page,
+        "Data in memory",
+        facts.dataBytes(),
+        status.store().maxIndexBytes(),
+        ByteSizes::format);
     bar(page, "Data quota", facts.liveBytes(), facts.limit(Limit.DATA_BYTES), ByteSizes::format);
     bar(page, "Client connections", facts.clients(), maxClients, TextFormat::count);
     page.end().open("dl", "counts");

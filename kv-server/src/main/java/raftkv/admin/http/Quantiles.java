@@ -7,7 +7,8 @@ record Quantiles(double p50Seconds, double p99Seconds) {
   static final Quantiles NONE = new Quantiles(Double.NaN, Double.NaN);
 
   /**
-   * Interpolates within a bucket, as Prometheus does. Both quantiles are NaN if nothing was counted.
+   * Interpolates within a bucket, as Prometheus does. Both quantiles are NaN if nothing was
+   * counted.
    *
    * @param counts as from {@link DurationHistogram#countsUpToBounds}
    */

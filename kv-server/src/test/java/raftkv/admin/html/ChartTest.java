@@ -18,7 +18,8 @@ class ChartTest {
   void aGapInterruptsTheLineAndItsArea() {
     Series series =
         new Series(
-            "", List.of(new Point(900, 0), new Point(600, 5), new Point(300, NaN), new Point(0, 10)));
+            "",
+            List.of(new Point(900, 0), new Point(600, 5), new Point(300, NaN), new Point(0, 10)));
 
     assertThat(chart.path(series, 10, false)).isEqualTo("M0 200L0 200L300 100M900 0L900 0");
     assertThat(chart.path(series, 10, true))

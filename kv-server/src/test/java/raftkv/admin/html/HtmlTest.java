@@ -22,7 +22,11 @@ class HtmlTest {
   @Test
   void onlyWebAddressesBecomeLinks() {
     String page =
-        new Html("", 0).link("https://kv2:9102", "a").link("file:///x", "b").link("", "c").toString();
+        new Html("", 0)
+            .link("https://kv2:9102", "a")
+            .link("file:///x", "b")
+            .link("", "c")
+            .toString();
 
     assertThat(page)
         .contains("<a href=\"https://kv2:9102\"", "<span>b</span>", "<span>c</span>")
