@@ -7,6 +7,7 @@ import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.proto.kv.v1.BackupRequest;
@@ -15,34 +16,39 @@ import raftkv.proto.kv.v1.ClusterServiceGrpc;
 
 /** Receives one backup, a message at a time. Runs on the client's loop. */
 final class BackupCall extends ClientCall.Listener<BackupResponse> {
+  private final NodeChannel node;
+  private final NodeChannel.ConnectionTracer tracer = new NodeChannel.ConnectionTracer();
   private final ClientCall<BackupRequest, BackupResponse> call;
-  private final NodeChannel.ConnectionTracer tracer;
   private final Consumer<BackupResponse> messages;
   private final CompletableFuture<BackupResponse> result = new CompletableFuture<>();
   private @Nullable BackupResponse last;
 
-  private BackupCall(
-      ClientCall<BackupRequest, BackupResponse> call,
-      NodeChannel.ConnectionTracer tracer,
-      Consumer<BackupResponse> messages) {
-    this.call = call;
-    this.tracer = tracer;
+  private BackupCall(NodeChannel node, long timeoutNanos, Consumer<BackupResponse> messages) {
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
+    this.node = node;
+    this.call = node.newCall(ClusterServiceGrpc.getBackupMethod(), options, tracer);
     this.messages = messages;
   }
 
+  /** A backup is requested again after a login only if none of it has been delivered. */
   static CompletableFuture<BackupResponse> start(
-      NodeChannel node, Duration timeout, Consumer<BackupResponse> messages) {
-    NodeChannel.ConnectionTracer tracer = new NodeChannel.ConnectionTracer();
-    CallOptions options =
-        CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    ClientCall<BackupRequest, BackupResponse> call =
-        node.newCall(ClusterServiceGrpc.getBackupMethod(), options, tracer);
-    BackupCall receiving = new BackupCall(call, tracer, messages);
-    call.start(receiving, new Metadata());
+      Engine engine, NodeChannel node, Duration timeout, Consumer<BackupResponse> messages) {
+    AtomicBoolean untouched = new AtomicBoolean(true);
+    Consumer<BackupResponse> noting = messages.andThen(message -> untouched.set(false));
+    return DirectCall.start(
+        engine,
+        node,
+        timeout,
+        (token, timeoutNanos) -> new BackupCall(node, timeoutNanos, noting).send(token),
+        untouched::get);
+  }
+
+  private CompletableFuture<BackupResponse> send(Token token) {
+    call.start(this, token.headers());
     call.request(1);
     call.sendMessage(BackupRequest.getDefaultInstance());
     call.halfClose();
-    return receiving.result;
+    return result;
   }
 
   @Override
@@ -70,7 +76,6 @@ final class BackupCall extends ClientCall.Listener<BackupResponse> {
     }
     Status failure =
         status.isOk() ? Status.UNAVAILABLE.withDescription("the copy has no end") : status;
-    result.completeExceptionally(
-        ClusterCalls.exception(ErrorReader.read(failure, trailers, tracer.reachedConnection())));
+    result.completeExceptionally(node.errorOf(failure, trailers, tracer).asException());
   }
 }

@@ -4,11 +4,8 @@ import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import raftkv.client.session.CopyFailure;
-import raftkv.client.session.Outcome;
 import raftkv.client.session.RequestKind;
 import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.BackupResponse;
@@ -151,7 +148,7 @@ public final class ClusterCalls {
    */
   public CompletableFuture<BackupResponse> backup(
       int endpoint, Duration timeout, Consumer<BackupResponse> messages) {
-    return BackupCall.start(engine.configured().get(endpoint), timeout, messages);
+    return BackupCall.start(engine, engine.configured().get(endpoint), timeout, messages);
   }
 
   /**
@@ -219,8 +216,18 @@ public final class ClusterCalls {
         CallStyle.UNARY);
   }
 
-  static <Q extends MessageLite, A> CompletableFuture<A> once(
+  private <Q extends MessageLite, A> CompletableFuture<A> once(
       NodeChannel node, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
+    return DirectCall.start(
+        engine,
+        node,
+        timeout,
+        (token, timeoutNanos) -> send(node, method, message, token, timeoutNanos),
+        () -> true);
+  }
+
+  static <Q extends MessageLite, A> CompletableFuture<A> send(
+      NodeChannel node, MethodDescriptor<Q, A> method, Q message, Token token, long timeoutNanos) {
     CompletableFuture<A> result = new CompletableFuture<>();
     ResponseCallback<A> callback =
         new ResponseCallback<>() {
@@ -231,17 +238,10 @@ public final class ClusterCalls {
 
           @Override
           public void onFailure(ErrorReader.ParsedError error) {
-            result.completeExceptionally(exception(error));
+            result.completeExceptionally(error.asException());
           }
         };
-    node.call(method, message, timeout.toNanos(), callback);
+    node.call(method, message, token, timeoutNanos, callback);
     return result;
-  }
-
-  static KvException exception(ErrorReader.ParsedError error) {
-    CopyFailure failure = error.failure();
-    Map<String, String> details = error.details();
-    return new KvException(
-        failure.reason(), Outcome.NOT_APPLIED, failure.recovery(), failure.text(), null, details);
   }
 }

@@ -222,9 +222,14 @@ final class Discovery {
     return List.copyOf(all);
   }
 
+  /** The member list is public, so an address that is not verified yet never sees a token. */
   private static CompletableFuture<MembersResponse> requestMembers(NodeChannel node) {
-    return ClusterCalls.once(
-        node, ClusterServiceGrpc.getMembersMethod(), MembersRequest.getDefaultInstance(), TIMEOUT);
+    return ClusterCalls.send(
+        node,
+        ClusterServiceGrpc.getMembersMethod(),
+        MembersRequest.getDefaultInstance(),
+        Token.NONE,
+        TIMEOUT.toNanos());
   }
 
   private void whenAllEnd(List<? extends CompletableFuture<?>> futures, Runnable then) {

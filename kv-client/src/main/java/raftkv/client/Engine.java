@@ -1,7 +1,6 @@
 package raftkv.client;
 
 import com.google.protobuf.MessageLite;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -14,16 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.client.session.LeaderMap;
 import raftkv.client.session.Outcome;
-import raftkv.client.session.Questions;
 import raftkv.client.session.Recovery;
 import raftkv.client.session.RequestId;
 import raftkv.client.session.Sighting;
-import raftkv.proto.kv.v1.GetRequest;
-import raftkv.proto.kv.v1.GetResponse;
 import raftkv.proto.kv.v1.ResponseHeader;
 
 /**
@@ -31,18 +28,12 @@ import raftkv.proto.kv.v1.ResponseHeader;
  * happens on the loop's thread, which owns the state here and in the pending requests.
  */
 final class Engine implements AutoCloseable {
-  /** For the question who leads; if nobody knows by then, another node is asked. */
-  private static final long QUESTION_TIMEOUT_NANOS = 1_000_000_000L;
-
   /** Later than a command line call ends, and early in the life of a service. */
   private static final long WARM_UP_DELAY_NANOS = 500_000_000L;
 
-  /** The key that is read to learn who leads; it need not exist. */
-  private static final String QUESTION_KEY = "who-leads";
-
   private final ClientConfig config;
   private final ClientLoop loop = new ClientLoop();
-  private final @Nullable SslContext tls;
+  private final @Nullable ClientTls tls;
   private final List<NodeChannel> configured;
 
   /** The discovered endpoints, by their number in the leader map. Removed ones stay, closed. */
@@ -50,7 +41,8 @@ final class Engine implements AutoCloseable {
 
   private final @Nullable Discovery discovery;
   private final LeaderMap leaders;
-  private final Questions questions;
+  private final LeaderQuestions questions;
+  private final Login login;
   private final RandomGenerator random = new SplittableRandom();
   private final SessionPool sessions;
   private final SharedTimer timer;
@@ -61,15 +53,16 @@ final class Engine implements AutoCloseable {
 
   final KeepAlives keepAlives = new KeepAlives();
 
-  Engine(ClientConfig config, boolean discovers) {
+  Engine(ClientConfig config, boolean discovers, @Nullable Credentials credentials) {
     this.config = config;
     if (config.tls() == null) {
       NodeAddress.checkPlaintext(config.endpoints());
     }
-    this.tls = config.tls() == null ? null : config.tls().context();
+    this.tls = config.tls() == null ? null : ClientTls.read(config.tls());
     this.configured = config.endpoints().stream().map(this::channelTo).toList();
     this.leaders = new LeaderMap(configured.stream().map(NodeChannel::toString).toList());
-    this.questions = new Questions(config.policy());
+    this.questions = new LeaderQuestions(this);
+    this.login = new Login(this, credentials);
     this.sessions = new SessionPool(this);
     this.timer = new SharedTimer(loop, this::wakePending);
     loop.schedule(Engine::warmUp, WARM_UP_DELAY_NANOS);
@@ -102,6 +95,10 @@ final class Engine implements AutoCloseable {
     return random;
   }
 
+  Login login() {
+    return login;
+  }
+
   SessionPool sessions() {
     return sessions;
   }
@@ -111,6 +108,14 @@ final class Engine implements AutoCloseable {
     return endpoint < configured.size()
         ? configured.get(endpoint)
         : Objects.requireNonNull(discovered.get(endpoint));
+  }
+
+  /** The configured endpoints and the discovered ones that are in use. */
+  List<NodeChannel> nodesInUse() {
+    return IntStream.iterate(0, leaders::following)
+        .limit(leaders.size())
+        .mapToObj(this::node)
+        .toList();
   }
 
   List<NodeChannel> configured() {
@@ -269,45 +274,8 @@ final class Engine implements AutoCloseable {
     }
   }
 
-  /**
-   * Asks an endpoint who leads, unless a question was sent a moment ago.
-   *
-   * <p>The question is a linearizable read, which a node holds until a leader confirms it. So the
-   * answer arrives as soon as there is a new leader. A status request would be answered at once,
-   * with the old leader.
-   */
   void ask(int endpoint) {
-    if (!questions.mayAsk(loop.nowNanos())) {
-      return;
-    }
-    trace("no answer so far; asking " + node(endpoint) + " who leads");
-    Operation<GetRequest, GetResponse, GetResult> question =
-        Reads.get(QUESTION_KEY, ReadMode.LINEARIZABLE);
-    node(endpoint)
-        .call(
-            question.method(),
-            question.encode().apply(SessionFields.NONE),
-            QUESTION_TIMEOUT_NANOS,
-            new QuestionCallback(endpoint));
-  }
-
-  private final class QuestionCallback implements ResponseCallback<GetResponse> {
-    private final int endpoint;
-
-    QuestionCallback(int endpoint) {
-      this.endpoint = endpoint;
-    }
-
-    @Override
-    public void onAnswer(GetResponse answer) {
-      loop.executeIfOpen(() -> learn(endpoint, answer.getHeader()));
-    }
-
-    @Override
-    public void onFailure(ErrorReader.ParsedError error) {
-      trace(node(endpoint) + " does not know who leads: " + error.failure().text());
-      loop.executeIfOpen(() -> learn(endpoint, error));
-    }
+    questions.ask(endpoint);
   }
 
   /** The exception of a request that ends because the client is closed. */
@@ -324,6 +292,7 @@ final class Engine implements AutoCloseable {
         () -> {
           sessions.close();
           List.copyOf(background).forEach(Runnable::run);
+          login.close();
           List.copyOf(pending).forEach(PendingRequest::onClosed);
           if (discovery != null) {
             discovery.close();

@@ -58,6 +58,44 @@ final class ErrorReader {
     long number(String name) {
       return ErrorReader.number(details, name);
     }
+
+    /** An error that the client itself found. */
+    static ParsedError of(CopyFailure failure) {
+      return new ParsedError(failure, null, Map.of());
+    }
+
+    /** Whether the connection failed, so that no node explained the error. */
+    boolean isTransportError() {
+      return ErrorReader.isTransportError(failure);
+    }
+
+    boolean hasTlsProblem() {
+      return details.containsKey(KvException.TLS_PROBLEM);
+    }
+
+    /** The same error with another outcome and recovery. */
+    ParsedError with(Outcome outcome, Recovery recovery) {
+      CopyFailure other =
+          new CopyFailure(
+              failure.reason(),
+              outcome,
+              recovery,
+              failure.retryAfterNanos(),
+              failure.index(),
+              failure.text());
+      return new ParsedError(other, sighting, details);
+    }
+
+    /** The exception of a call that is not a write. */
+    KvException asException() {
+      return new KvException(
+          failure.reason(), Outcome.NOT_APPLIED, failure.recovery(), failure.text(), null, details);
+    }
+  }
+
+  static boolean isTransportError(CopyFailure failure) {
+    return failure.reason().equals(CopyFailure.NOT_CONNECTED)
+        || failure.reason().equals(CopyFailure.NO_ANSWER);
   }
 
   /**

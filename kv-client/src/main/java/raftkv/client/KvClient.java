@@ -1,9 +1,11 @@
+// One thing: the blocking API, in which each method delegates and the rest is its documentation.
 package raftkv.client;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestId;
 
@@ -53,7 +55,7 @@ public final class KvClient implements AutoCloseable {
 
   /** A client whose blocking methods send their requests in this style. */
   KvClient(ClientConfig config, CallStyle style) {
-    this(new Engine(config, false), style);
+    this(new Engine(config, false, null), style);
   }
 
   private KvClient(Engine engine, CallStyle style) {
@@ -85,7 +87,71 @@ public final class KvClient implements AutoCloseable {
    * each other member whose address it can reach and verify as a node of the same cluster.
    */
   public static KvClient connectWithDiscovery(ClientConfig config) {
-    return new KvClient(new Engine(config, true), CallStyle.UNARY);
+    return builder(config).discovery(true).connect();
+  }
+
+  /** Returns a builder for a client with credentials, discovery or both. */
+  public static Builder builder(ClientConfig config) {
+    return new Builder(config);
+  }
+
+  /**
+   * Creates clients. Not thread-safe.
+   *
+   * <pre>{@code
+   * KvClient client = KvClient.builder(config).credentials("alice", password).connect();
+   * }</pre>
+   */
+  public static final class Builder {
+    private final ClientConfig config;
+    private boolean discovery;
+    private @Nullable Credentials credentials;
+
+    private Builder(ClientConfig config) {
+      this.config = config;
+    }
+
+    /** Sets whether the client {@linkplain KvClient#connectWithDiscovery discovers members}. */
+    public Builder discovery(boolean enabled) {
+      discovery = enabled;
+      return this;
+    }
+
+    /**
+     * Makes the client log in before its first request, and again whenever its token is rejected.
+     * With a wrong password, requests fail immediately with {@link KvException#AUTH_FAILED}. While
+     * authentication is off, the credentials are ignored.
+     */
+    public Builder credentials(String user, String password) {
+      return credentials(user, () -> password);
+    }
+
+    /**
+     * Like {@link #credentials(String, String)}, for a password that can change.
+     *
+     * @param password called for each login on the client's thread, so it must return quickly
+     * @throws IllegalArgumentException if the user name is empty
+     */
+    public Builder credentials(String user, Supplier<String> password) {
+      if (user.isEmpty()) {
+        throw new IllegalArgumentException("the user name is empty");
+      }
+      credentials = new Credentials(user, password);
+      return this;
+    }
+
+    /**
+     * Creates the client.
+     *
+     * @throws IllegalArgumentException if a TLS file is unusable
+     */
+    public KvClient connect() {
+      return connect(CallStyle.UNARY);
+    }
+
+    KvClient connect(CallStyle style) {
+      return new KvClient(new Engine(config, discovery, credentials), style);
+    }
   }
 
   /** The same requests with futures. They share this client's connections and sessions. */
@@ -96,6 +162,11 @@ public final class KvClient implements AutoCloseable {
   /** Requests for operators: status, members, snapshots. */
   public ClusterCalls cluster() {
     return cluster;
+  }
+
+  /** Returns the calls that manage users and roles. */
+  public AuthCalls auth() {
+    return new AuthCalls(engine);
   }
 
   /**

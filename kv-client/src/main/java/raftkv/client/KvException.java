@@ -54,6 +54,21 @@ public final class KvException extends RuntimeException {
   /** Reason: a membership change named a configuration that is no longer the current one. */
   public static final String MEMBERS_CHANGED = "MEMBERS_CHANGED";
 
+  /** Reason: authentication is on, and the client has no credentials or no valid token. */
+  public static final String UNAUTHENTICATED = "UNAUTHENTICATED";
+
+  /** Reason: the login failed because the user name or password is wrong. */
+  public static final String AUTH_FAILED = "AUTH_FAILED";
+
+  /** Reason: the user's roles do not permit the request. */
+  public static final String PERMISSION_DENIED = "PERMISSION_DENIED";
+
+  /** Reason: the client's certificate does not permit the request. */
+  public static final String NOT_PERMITTED = "NOT_PERMITTED";
+
+  /** The key in {@link #details} behind {@link #tlsProblem}. */
+  static final String TLS_PROBLEM = "tls_problem";
+
   /** In {@link #details} if no answer, or no connection, came in time. */
   public static final String TIMED_OUT = "timed_out";
 
@@ -112,6 +127,12 @@ public final class KvException extends RuntimeException {
   /** Details from the node, by name, such as {@code leader_endpoint}; or {@link #TIMED_OUT}. */
   public Map<String, String> details() {
     return Map.copyOf(details);
+  }
+
+  /** Returns why the TLS handshake failed, or null if that is not the cause. */
+  public @Nullable TlsProblem tlsProblem() {
+    String name = details.get(TLS_PROBLEM);
+    return name == null ? null : TlsProblem.valueOf(name);
   }
 
   /**

@@ -11,11 +11,12 @@ import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
+import raftkv.client.session.CopyFailure;
 
 /**
  * The connection to one endpoint, made at the first call. gRPC sends nothing again by itself: its
@@ -36,6 +37,7 @@ final class NodeChannel {
 
   private final String name;
   private final ClientLoop loop;
+  private final @Nullable ClientTls tls;
   private final ManagedChannel channel;
   private @Nullable Pipeline pipeline;
 
@@ -49,14 +51,15 @@ final class NodeChannel {
    *
    * @param tls null for a connection without it
    */
-  NodeChannel(Address address, ClientLoop loop, @Nullable SslContext tls) {
+  NodeChannel(Address address, ClientLoop loop, @Nullable ClientTls tls) {
     name = address.toString();
     this.loop = loop;
+    this.tls = tls;
     NettyChannelBuilder builder =
         NodeResolver.channelTo(
             new NodeAddress(address.host(), address.port()), NettyChannelBuilder::forTarget);
     channel =
-        (tls == null ? builder.usePlaintext() : builder.sslContext(tls))
+        (tls == null ? builder.usePlaintext() : builder.sslContext(tls.context()))
             .directExecutor()
             .disableRetry()
             .eventLoopGroup(loop.group())
@@ -70,14 +73,14 @@ final class NodeChannel {
 
   /** Sends one message, once. Never throws. */
   <Q, A> void call(
-      MethodDescriptor<Q, A> method, Q message, long timeoutNanos, ResponseCallback<A> callback) {
+      MethodDescriptor<Q, A> method, Q message, Token token, long timeoutNanos, ResponseCallback<A> callback) {
     ConnectionTracer tracer = new ConnectionTracer();
     ClientCall<Q, A> call =
         newCall(
             method,
             CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS),
             tracer);
-    call.start(new Listener<>(callback, tracer), new Metadata());
+    call.start(new Listener<>(callback, tracer), token.headers());
     call.request(2);
     call.sendMessage(message);
     call.halfClose();
@@ -90,6 +93,20 @@ final class NodeChannel {
       channel.resetConnectBackoff();
     }
     return channel.newCall(method, options.withStreamTracerFactory(tracer));
+  }
+
+  /** Reads the error of a call to this node. */
+  ErrorReader.ParsedError errorOf(
+      Status status, @Nullable Metadata trailers, ConnectionTracer tracer) {
+    boolean connected = tracer.reachedConnection();
+    TlsDiagnosis found = connected ? null : TlsDiagnosis.of(status, tls);
+    if (found == null) {
+      return ErrorReader.read(status, trailers, connected);
+    }
+    return new ErrorReader.ParsedError(
+        CopyFailure.notSent("TLS: " + name + ": " + found.text()),
+        null,
+        Map.of(KvException.TLS_PROBLEM, found.problem().name()));
   }
 
   /** The requests that share a stream to this node. On the loop. */
@@ -117,7 +134,7 @@ final class NodeChannel {
   }
 
   /** Takes the one answer of a unary call. */
-  private static final class Listener<A> extends ClientCall.Listener<A> {
+  private final class Listener<A> extends ClientCall.Listener<A> {
     private final ResponseCallback<A> callback;
     private final ConnectionTracer tracer;
     private @Nullable A answer;
@@ -138,7 +155,7 @@ final class NodeChannel {
       if (status.isOk() && complete != null) {
         callback.onAnswer(complete);
       } else {
-        callback.onFailure(ErrorReader.read(status, trailers, tracer.reachedConnection()));
+        callback.onFailure(errorOf(status, trailers, tracer));
       }
     }
   }

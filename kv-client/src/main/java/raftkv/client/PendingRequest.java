@@ -25,6 +25,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
   private final CallStyle style;
   private final Operation<Q, A, R> operation;
   private final Attempts attempts;
+  private final Login.Renewals renewals;
   private final CompletableFuture<R> result;
 
   /** The session that the sequence number belongs to; null without one, or with a given one. */
@@ -34,6 +35,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
 
   /** Of the last failure. */
   private Map<String, String> details = Map.of();
+
+  /** Reported in place of a later transport error, which may be just another node's closed port. */
+  private ErrorReader.@Nullable ParsedError tlsError;
 
   private long wakeNanos;
   private boolean sentOnce;
@@ -49,6 +53,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     this.style = style;
     this.operation = operation;
     this.result = result;
+    this.renewals = engine.login().renewals();
     this.attempts =
         new Attempts(
             operation.kind(),
@@ -130,28 +135,47 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     engine.timer().fireBy(nanos);
   }
 
+  /** A copy that waits for a login counts as in flight, and fails like one that was refused. */
   private void send(int copy, int endpoint) {
+    sentOnce = true;
+    if (!engine.login().isNeeded()) {
+      transmit(copy, endpoint);
+      return;
+    }
+    engine
+        .login()
+        .whenReady(
+            engine.node(endpoint),
+            attempts.deadlineNanos(),
+            () -> transmit(copy, endpoint),
+            error -> failed(copy, endpoint, error));
+  }
+
+  private void transmit(int copy, int endpoint) {
+    if (ended) {
+      return;
+    }
     Q message = operation.encode().apply(sessionFields());
     int bytes = message.getSerializedSize();
     if (bytes > MAX_REQUEST_BYTES) {
       fail(tooLarge(bytes));
       return;
     }
-    sentOnce = true;
+    Token token = engine.login().token();
     NodeChannel node = engine.node(endpoint);
     if (engine.isTraced()) {
       engine.trace(operation.name() + " copy " + copy + " to " + node);
     }
-    CopyCallback callback = new CopyCallback(copy, endpoint);
+    CopyCallback callback = new CopyCallback(copy, endpoint, token);
     Operation.PipelineForm<Q, A> form = operation.form();
     if (style == CallStyle.PIPELINE && form != null) {
       node.pipeline()
           .call(
               new Pipeline.QueuedCall<>(
-                  operation, form, message, bytes, attempts.deadlineNanos(), callback));
+                  operation, form, message, bytes, token, attempts.deadlineNanos(), callback));
     } else {
       long timeoutNanos = Math.max(1, attempts.deadlineNanos() - now());
-      node.call(operation.method(), message, timeoutNanos, callback);
+      node.call(operation.method(), message, token, timeoutNanos, callback);
     }
   }
 
@@ -172,10 +196,12 @@ final class PendingRequest<Q extends MessageLite, A, R> {
   private final class CopyCallback implements ResponseCallback<A> {
     private final int copy;
     private final int endpoint;
+    private final Token token;
 
-    CopyCallback(int copy, int endpoint) {
+    CopyCallback(int copy, int endpoint, Token token) {
       this.copy = copy;
       this.endpoint = endpoint;
+      this.token = token;
     }
 
     @Override
@@ -190,7 +216,14 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     @Override
     public void onFailure(ErrorReader.ParsedError error) {
       // Never directly: a call may fail while it is being sent, in the middle of a step.
-      engine.loop().executeIfOpen(() -> failed(copy, endpoint, error));
+      engine.loop().executeIfOpen(() -> failed(copy, endpoint, retryingAfterLogin(error)));
+    }
+
+    /** The retry keeps the write's identity, so it still takes effect at most once. */
+    private ErrorReader.ParsedError retryingAfterLogin(ErrorReader.ParsedError error) {
+      return renewals.renewAfter(token, error.failure().reason())
+          ? error.with(error.failure().outcome(), Recovery.LATER)
+          : error;
     }
 
     @Override
@@ -238,6 +271,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     if (session != null && width > 0 && failure.reason().equals("SEQ_NUM_AHEAD")) {
       session.narrow(width);
     }
+    tlsError = error.hasTlsProblem() ? error : tlsError;
     Step step = attempts.onFailure(copy, failure, now());
     if (failure.equals(attempts.lastFailure())) {
       details = error.details();
@@ -285,6 +319,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
           "no answer came in time",
           id,
           details);
+    }
+    if (tlsError != null && ErrorReader.isTransportError(last) && finish.outcome() != Outcome.UNKNOWN) {
+      return tlsError.asException().of(finish.outcome(), id);
     }
     boolean wasLast = finish.deadlinePassed() && !details.containsKey(KvException.TIMED_OUT);
     String text = last.text() + (wasLast ? " (no time left for another try)" : "");

@@ -7,7 +7,9 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import raftkv.client.session.Outcome;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
@@ -26,6 +28,9 @@ import raftkv.proto.kv.v1.PipelineResponse;
  *   the node has no pipelines       sent as unary calls          sent as unary calls
  * </pre>
  *
+ * <p>A stream is authenticated by the token that opened it. After a new login it is half-closed, so
+ * that it still delivers its responses, and another one takes over.
+ *
  * <p>Owned by the loop.
  */
 final class Pipeline {
@@ -35,6 +40,8 @@ final class Pipeline {
   static final int MAX_MESSAGE_CALLS = 256;
   private static final int MAX_MESSAGE_BYTES = 128 << 10;
   private static final long MILLISECOND = 1_000_000;
+  private static final Set<String> ACCESS_ERRORS =
+      Set.of(KvException.UNAUTHENTICATED, KvException.PERMISSION_DENIED, KvException.NOT_PERMITTED);
 
   private final NodeChannel node;
   private final ClientLoop loop;
@@ -53,6 +60,7 @@ final class Pipeline {
       Operation.PipelineForm<Q, A> form,
       Q message,
       int sizeBytes,
+      Token token,
       long deadlineNanos,
       ResponseCallback<A> callback) {
 
@@ -70,7 +78,7 @@ final class Pipeline {
 
     void sendUnary(NodeChannel node, long nowNanos) {
       long timeoutNanos = Math.max(1, deadlineNanos - nowNanos);
-      node.call(operation.method(), message, timeoutNanos, callback);
+      node.call(operation.method(), message, token, timeoutNanos, callback);
     }
   }
 
@@ -103,19 +111,27 @@ final class Pipeline {
 
   /** Sends all requests that the limits and the connection allow now. */
   private void flush() {
-    if (waiting.isEmpty()) {
-      return;
+    while (!waiting.isEmpty()) {
+      Token token = waiting.element().token();
+      Stream current = stream;
+      if (current == null || current.token != token) {
+        open(token);
+      } else if (current.isReady() && current.inFlight() < MAX_IN_FLIGHT) {
+        sendMessage(current);
+      } else {
+        return;
+      }
     }
-    Stream current = stream;
-    if (current == null) {
-      current = new Stream();
-      // Set before the start, because a callback may come during the start.
-      stream = current;
-      current.start();
+  }
+
+  private void open(Token token) {
+    if (stream != null) {
+      stream.call.halfClose();
     }
-    while (!waiting.isEmpty() && current.isReady() && current.inFlight() < MAX_IN_FLIGHT) {
-      sendMessage(current);
-    }
+    Stream next = new Stream(token);
+    // Set before the start, because a callback may come during the start.
+    stream = next;
+    next.start();
   }
 
   private void sendMessage(Stream current) {
@@ -123,6 +139,7 @@ final class Pipeline {
     long now = loop.nowNanos();
     int bytes = 0;
     while (!waiting.isEmpty()
+        && waiting.element().token() == current.token
         && message.getCallsCount() < MAX_MESSAGE_CALLS
         && current.inFlight() < MAX_IN_FLIGHT
         && (bytes == 0 || bytes + waiting.element().sizeBytes() <= MAX_MESSAGE_BYTES)) {
@@ -163,26 +180,35 @@ final class Pipeline {
   /**
    * Ends or sends again what the stream leaves behind.
    *
-   * @param unanswered requests that were sent on it and got no answer
-   * @param error what its end says of those
+   * @param error what its end says of the requests that were sent and got no answer
    * @param unknownMethod whether the node does not know pipelines
    */
   private void onStreamEnd(
-      List<QueuedCall<?, ?>> unanswered, ErrorReader.ParsedError error, boolean unknownMethod) {
-    stream = null;
+      Stream ended, ErrorReader.ParsedError error, boolean unknownMethod) {
+    List<QueuedCall<?, ?>> unanswered = ended.sent.takeAll();
+    List<QueuedCall<?, ?>> unsent = List.of();
+    if (stream == ended) {
+      stream = null;
+      unsent = List.copyOf(waiting);
+      waiting.clear();
+    }
     unsupported |= unknownMethod;
-    List<QueuedCall<?, ?>> unsent = List.copyOf(waiting);
-    waiting.clear();
     if (unknownMethod) {
       long now = loop.nowNanos();
       unanswered.forEach(request -> request.sendUnary(node, now));
       unsent.forEach(request -> request.sendUnary(node, now));
       return;
     }
-    ErrorReader.ParsedError notSent =
-        ErrorReader.notSent(Status.UNAVAILABLE.withDescription(error.failure().text()));
+    ErrorReader.ParsedError notSent = forUnsent(error);
     unanswered.forEach(request -> request.callback().onFailure(error));
     unsent.forEach(request -> request.callback().onFailure(notSent));
+  }
+
+  /** The next stream would meet the same access or TLS error, so those keep their cause. */
+  private static ErrorReader.ParsedError forUnsent(ErrorReader.ParsedError error) {
+    return error.hasTlsProblem() || ACCESS_ERRORS.contains(error.failure().reason())
+        ? error.with(Outcome.NOT_APPLIED, error.failure().recovery())
+        : ErrorReader.notSent(Status.UNAVAILABLE.withDescription(error.failure().text()));
   }
 
   /** One stream, from its start to its end. Brings gRPC's callbacks to the loop. */
@@ -194,10 +220,15 @@ final class Pipeline {
     /** Requests without an answer, by their id on this stream. */
     private final SlotMap<QueuedCall<?, ?>> sent = new SlotMap<>();
 
+    private final Token token;
     private boolean answered;
 
+    Stream(Token token) {
+      this.token = token;
+    }
+
     void start() {
-      call.start(this, new Metadata());
+      call.start(this, token.headers());
       call.request(1);
     }
 
@@ -257,10 +288,9 @@ final class Pipeline {
     }
 
     private void end(Status status, @Nullable Metadata trailers) {
-      ErrorReader.ParsedError error =
-          ErrorReader.read(status, trailers, tracer.reachedConnection());
+      ErrorReader.ParsedError error = node.errorOf(status, trailers, tracer);
       boolean unknownMethod = status.getCode() == Status.Code.UNIMPLEMENTED && !answered;
-      onStreamEnd(sent.takeAll(), error, unknownMethod);
+      onStreamEnd(this, error, unknownMethod);
     }
   }
 }

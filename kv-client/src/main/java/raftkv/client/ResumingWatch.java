@@ -27,6 +27,7 @@ import raftkv.proto.kv.v1.WatchResponse;
  *   the end of a stream
  *   refused for good, such as          fails
  *   COMPACTED
+ *   its token was rejected             nothing: a login, then the next node
  *   any other                          nothing: the next node
  * </pre>
  *
@@ -45,6 +46,8 @@ final class ResumingWatch {
   private final Receiver receiver;
   private final WatchCursor cursor;
   private final Runnable onClientClosed = this::onClientClosed;
+  private Login.Renewals renewals;
+  private ErrorReader.@Nullable ParsedError tlsError;
   private long startNanos;
   private int endpoint;
   private int failures;
@@ -75,6 +78,7 @@ final class ResumingWatch {
     this.options = options;
     this.receiver = receiver;
     this.cursor = new WatchCursor(options.fromIndex());
+    this.renewals = engine.login().renewals();
   }
 
   /** Begins the watch, from any thread. */
@@ -125,6 +129,13 @@ final class ResumingWatch {
   }
 
   private void open() {
+    if (!ended) {
+      long deadlineNanos = engine.loop().nowNanos() + engine.config().timeout().toNanos();
+      engine.login().whenReady(engine.node(endpoint), deadlineNanos, this::openStream, this::onEnd);
+    }
+  }
+
+  private void openStream() {
     if (ended) {
       return;
     }
@@ -177,6 +188,7 @@ final class ResumingWatch {
       receiver.begun();
     }
     failures = 0;
+    renewals = engine.login().renewals();
     ready = cursor.take(message);
     boolean isMark = message.getEventsCount() == 0;
     if (isMark && message.getHeader().getLeaderId() == 0 && engine.leaders().size() > 1) {
@@ -202,13 +214,11 @@ final class ResumingWatch {
   private void onEnd(ErrorReader.ParsedError error) {
     engine.learn(endpoint, error);
     CopyFailure why = error.failure();
-    KvException failure =
-        new KvException(
-            why.reason(), Outcome.NOT_APPLIED, why.recovery(), why.text(), null, error.details());
+    tlsError = error.hasTlsProblem() ? error : tlsError;
     boolean tooLate =
         !heard && engine.loop().nowNanos() - startNanos >= engine.config().timeout().toNanos();
     if (tooLate || (why.recovery() == Recovery.NONE && !anotherNodeMayAccept(why))) {
-      fail(failure);
+      fail((tlsError != null && error.isTransportError() ? tlsError : error).asException());
     } else {
       resume(why.reason() + ", " + why.text(), why.retryAfterNanos());
     }
@@ -250,13 +260,15 @@ final class ResumingWatch {
   /** One call to one node. Brings gRPC's callbacks to the loop. */
   private final class Stream extends ClientCall.Listener<WatchResponse> {
     private final NodeChannel.ConnectionTracer tracer = new NodeChannel.ConnectionTracer();
+    private final NodeChannel node = engine.node(endpoint);
+    private final Token token = engine.login().token();
     private final ClientCall<WatchRequest, WatchResponse> call =
-        engine.node(endpoint).newCall(KvServiceGrpc.getWatchMethod(), CallOptions.DEFAULT, tracer);
+        node.newCall(KvServiceGrpc.getWatchMethod(), CallOptions.DEFAULT, tracer);
     private boolean asked;
     private long askedNanos;
 
     void start() {
-      call.start(this, new Metadata());
+      call.start(this, token.headers());
       if (ready == null) {
         ask();
       }
@@ -285,6 +297,11 @@ final class ResumingWatch {
       }
     }
 
+    private void onError(ErrorReader.ParsedError error) {
+      boolean logsIn = renewals.renewAfter(token, error.failure().reason());
+      onEnd(logsIn ? error.with(Outcome.NOT_APPLIED, Recovery.LATER) : error);
+    }
+
     private void onLost() {
       onEnd(ErrorReader.read(Status.DEADLINE_EXCEEDED, null, true));
     }
@@ -310,7 +327,7 @@ final class ResumingWatch {
           .executeIfOpen(
               () -> {
                 if (stream == this) {
-                  onEnd(ErrorReader.read(status, trailers, tracer.reachedConnection()));
+                  onError(node.errorOf(status, trailers, tracer));
                 }
               });
     }

@@ -1,17 +1,7 @@
 package raftkv.client;
 
-import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
-import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,12 +19,6 @@ import org.jspecify.annotations.Nullable;
  * @param key of that certificate; null without one
  */
 public record TlsConfig(Path authority, @Nullable Path certificate, @Nullable Path key) {
-  /**
-   * What holds the key in memory. Java's default encrypts it for a file that nobody writes, which
-   * takes longer than everything else that a short command does.
-   */
-  private static final String KEY_STORE = "JKS";
-
   /**
    * Checks that certificate and key come together.
    *
@@ -54,49 +38,5 @@ public record TlsConfig(Path authority, @Nullable Path certificate, @Nullable Pa
   /** For nodes that let clients in without a certificate. */
   public static TlsConfig of(Path authority) {
     return new TlsConfig(authority, null, null);
-  }
-
-  /** Reads the files. Nodes are checked by authority and host name. */
-  SslContext context() {
-    SslContextBuilder builder =
-        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
-            .protocols("TLSv1.3", "TLSv1.2")
-            .keyStoreType(KEY_STORE);
-    try {
-      InputStream trusted = read(authority);
-      parse(authority.toString(), () -> builder.trustManager(trusted));
-      if (certificate != null && key != null) {
-        InputStream chain = read(certificate);
-        InputStream secret = read(key);
-        parse(certificate + " with " + key, () -> builder.keyManager(chain, secret));
-      }
-      return builder.build();
-    } catch (SSLException unusable) {
-      throw new IllegalArgumentException("TLS cannot be used: " + unusable.getMessage(), unusable);
-    }
-  }
-
-  private static void parse(String files, Runnable parser) {
-    try {
-      parser.run();
-    } catch (IllegalArgumentException invalid) {
-      String why = String.valueOf(invalid.getMessage()).replace("Input stream", "the file");
-      throw new IllegalArgumentException("cannot use " + files + ": " + why, invalid);
-    }
-  }
-
-  /** Reads a PEM file without the spaces around its lines, at which Netty's parser gives up. */
-  private static InputStream read(Path file) {
-    if (!Files.isReadable(file)) {
-      throw new IllegalArgumentException(
-          file + (Files.exists(file) ? " cannot be read: permission denied" : " does not exist"));
-    }
-    try {
-      List<String> lines = Files.readAllLines(file, StandardCharsets.ISO_8859_1);
-      String text = String.join("\n", lines.stream().map(String::strip).toList());
-      return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
-    } catch (IOException failed) {
-      throw new IllegalArgumentException(file + " cannot be read: " + failed.getMessage(), failed);
-    }
   }
 }

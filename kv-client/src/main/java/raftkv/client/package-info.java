@@ -7,6 +7,7 @@
  *   KvClient --&gt; AsyncKv --&gt; Engine           owns all state, on one thread: the event loop
  *                              |-- PendingRequest  one request; performs the steps of its Attempts
  *                              |-- SessionPool     sequence numbers for this client's writes
+ *                              |-- Login           the token; one LoginRound at a time
  *                              |-- SharedTimer     one timer for the deadlines of all requests
  *                              |-- NodeChannel     one connection per endpoint, with its Pipeline
  *                              '-- ErrorReader     turns a gRPC status into a CopyFailure

@@ -91,6 +91,7 @@ class PipelineTest {
                     Objects.requireNonNull(get.form()),
                     message,
                     message.getSerializedSize(),
+                    Token.NONE,
                     deadlineNanos,
                     callback)));
     return failure;

@@ -1,0 +1,110 @@
+package raftkv.client;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import raftkv.client.ErrorReader.ParsedError;
+import raftkv.client.session.Outcome;
+import raftkv.client.session.Recovery;
+
+/**
+ * A call to one particular node, which is repeated only after a login.
+ *
+ * <p>Such calls also diagnose a cluster without a quorum, where no login succeeds. So if the login
+ * is unavailable or takes half of the timeout, the call is sent anyway: the node may not require a
+ * token. Owned by the loop.
+ */
+final class DirectCall<A> {
+  private final Engine engine;
+  private final NodeChannel node;
+  private final Sender<A> sender;
+  private final BooleanSupplier repeatable;
+  private final long deadlineNanos;
+  private final Login.Renewals renewals;
+  private final CompletableFuture<A> result = new CompletableFuture<>();
+
+  /** Sends the call once. The future fails with a {@link KvException} if the node refuses it. */
+  interface Sender<A> {
+    CompletableFuture<A> send(Token token, long timeoutNanos);
+  }
+
+  private DirectCall(
+      Engine engine,
+      NodeChannel node,
+      Duration timeout,
+      Sender<A> sender,
+      BooleanSupplier repeatable) {
+    this.engine = engine;
+    this.node = node;
+    this.sender = sender;
+    this.repeatable = repeatable;
+    this.deadlineNanos = engine.loop().nowNanos() + timeout.toNanos();
+    this.renewals = engine.login().renewals();
+  }
+
+  /**
+   * Starts a call, from any thread.
+   *
+   * @param repeatable false once the caller has received part of a response
+   */
+  static <A> CompletableFuture<A> start(
+      Engine engine,
+      NodeChannel node,
+      Duration timeout,
+      Sender<A> sender,
+      BooleanSupplier repeatable) {
+    if (!engine.login().hasCredentials()) {
+      return sender.send(Token.NONE, timeout.toNanos());
+    }
+    DirectCall<A> call = new DirectCall<>(engine, node, timeout, sender, repeatable);
+    call.onLoop(() -> call.begin(call.deadlineNanos - timeout.toNanos() / 2));
+    return call.result;
+  }
+
+  private void onLoop(Runnable step) {
+    Runnable closed = () -> result.completeExceptionally(Engine.closed(Outcome.NOT_APPLIED, null));
+    try {
+      engine.loop().execute(() -> (engine.loop().isOpen() ? step : closed).run());
+    } catch (RejectedExecutionException loopClosed) {
+      closed.run();
+    }
+  }
+
+  private void begin(long loginDeadlineNanos) {
+    engine.login().whenReady(node, loginDeadlineNanos, this::send, this::onFirstLoginFailed);
+  }
+
+  private void onFirstLoginFailed(ParsedError error) {
+    if (error.failure().recovery() == Recovery.NONE) {
+      fail(error);
+    } else {
+      send();
+    }
+  }
+
+  private void send() {
+    Token token = engine.login().token();
+    var unused =
+        sender
+            .send(token, Math.max(1, deadlineNanos - engine.loop().nowNanos()))
+            .whenComplete((response, failure) -> onLoop(() -> onEnd(token, response, failure)));
+  }
+
+  private void onEnd(Token sent, @Nullable A response, @Nullable Throwable failure) {
+    if (failure == null) {
+      result.complete(response);
+    } else if (failure instanceof KvException why
+        && renewals.renewAfter(sent, why.reason())
+        && repeatable.getAsBoolean()) {
+      engine.login().whenReady(node, deadlineNanos, this::send, this::fail);
+    } else {
+      result.completeExceptionally(failure);
+    }
+  }
+
+  private void fail(ParsedError error) {
+    result.completeExceptionally(error.asException());
+  }
+}

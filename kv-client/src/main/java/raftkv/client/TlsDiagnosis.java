@@ -1,0 +1,70 @@
+package raftkv.client;
+
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What TLS has to do with a failure to connect.
+ *
+ * @param text for the user
+ */
+record TlsDiagnosis(TlsProblem problem, String text) {
+  /** How HTTP/2 reports a TLS alert record (type 21, version 3.x) in place of its settings. */
+  private static final Pattern ALERT_RECORD = Pattern.compile("not SETTINGS.*: 1503");
+
+  /** The alerts by which a server refuses a client's certificate, or the lack of one. */
+  private static final Pattern CERTIFICATE_ALERT =
+      Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca|access_denied)");
+
+  /**
+   * Examines the status of a call that reached no connection. Returns null if TLS is not the cause.
+   *
+   * @param tls null if the client uses plaintext
+   */
+  static @Nullable TlsDiagnosis of(Status status, @Nullable ClientTls tls) {
+    TlsDiagnosis general = null;
+    for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
+      String message = String.valueOf(cause.getMessage());
+      if (cause instanceof ServerCheck.Untrusted untrusted) {
+        return new TlsDiagnosis(untrusted.problem, message);
+      }
+      if (cause instanceof NotSslRecordException) {
+        return new TlsDiagnosis(TlsProblem.SERVER_USES_PLAINTEXT, "the node does not use TLS");
+      }
+      if (tls == null && ALERT_RECORD.matcher(message).find()) {
+        return new TlsDiagnosis(
+            TlsProblem.SERVER_REQUIRES_TLS, "the node requires TLS, but the client does not use it");
+      }
+      if (tls != null && CERTIFICATE_ALERT.matcher(message).find()) {
+        return ofOwnCertificate(tls.chain());
+      }
+      if (cause instanceof SSLException) {
+        general = new TlsDiagnosis(TlsProblem.OTHER, "the handshake failed: " + message);
+      }
+    }
+    return general;
+  }
+
+  /** Servers differ in their alerts, so the certificate itself is examined. */
+  private static TlsDiagnosis ofOwnCertificate(List<X509Certificate> chain) {
+    if (chain.isEmpty()) {
+      return new TlsDiagnosis(
+          TlsProblem.CLIENT_CERTIFICATE_MISSING, "the node requires a client certificate");
+    }
+    String expiry = ServerCheck.expiryOf(chain);
+    if (expiry != null) {
+      return new TlsDiagnosis(TlsProblem.CLIENT_CERTIFICATE_EXPIRED, "the client " + expiry);
+    }
+    X509Certificate own = chain.get(0);
+    return new TlsDiagnosis(
+        TlsProblem.CLIENT_CERTIFICATE_REJECTED,
+        "the node rejected the client certificate '%s', issued by '%s'"
+            .formatted(
+                own.getSubjectX500Principal().getName(), own.getIssuerX500Principal().getName()));
+  }
+}
