@@ -15,6 +15,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import raftkv.cli.auth.AuthCommand;
+import raftkv.cli.auth.RoleCommand;
+import raftkv.cli.auth.UserCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.member.MemberCommand;
@@ -38,6 +41,9 @@ public final class Cli {
           "shell",
           "transfer",
           "member",
+          "user",
+          "role",
+          "auth",
           "outcome");
 
   /** Commands that need the models of all others. */
@@ -181,6 +187,9 @@ public final class Cli {
     commands.put("status", StatusCommand::new);
     commands.put("members", MembersCommand::new);
     commands.put("member", MemberCommand::new);
+    commands.put("user", UserCommand::new);
+    commands.put("role", RoleCommand::new);
+    commands.put("auth", AuthCommand::new);
     commands.put("transfer", TransferCommand::new);
     commands.put("limits", LimitsCommand::new);
     commands.put("upgrade", UpgradeCommand::new);

@@ -1,20 +1,39 @@
 package raftkv.cli;
 
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 
 /** The clients of a call, or of all calls of a shell. One is made for each configuration. */
 final class Clients implements AutoCloseable {
   private final Map<Key, KvClient> clients = new HashMap<>();
+  private final Map<User, Supplier<String>> passwords = new HashMap<>();
 
-  private record Key(ClientConfig config, boolean discovers) {}
+  /** Who logs in. Without a file, the password comes from a variable or a prompt. */
+  record User(String name, @Nullable Path passwordFile) {}
 
-  KvClient get(ClientConfig config, boolean discovers) {
+  private record Key(ClientConfig config, boolean discovers, @Nullable User user) {}
+
+  KvClient get(ClientConfig config, boolean discovers, @Nullable User user, Terminal terminal) {
     return clients.computeIfAbsent(
-        new Key(config, discovers),
-        key -> discovers ? KvClient.connectWithDiscovery(config) : KvClient.connect(config));
+        new Key(config, discovers, user),
+        key -> {
+          KvClient.Builder builder = KvClient.builder(config).discovery(discovers);
+          if (user != null) {
+            builder.credentials(user.name, passwordOf(user, terminal));
+          }
+          return builder.connect();
+        });
+  }
+
+  /** Returns the user's password source. Only the first call can prompt. */
+  Supplier<String> passwordOf(User user, Terminal terminal) {
+    return passwords.computeIfAbsent(
+        user, key -> new Passwords(terminal).forLogin(user.name, user.passwordFile));
   }
 
   @Override

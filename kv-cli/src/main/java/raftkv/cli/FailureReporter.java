@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.auth.AuthRefusal;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
 import raftkv.client.KvException;
@@ -14,6 +15,9 @@ import raftkv.client.session.RequestId;
 final class FailureReporter {
   private static final String MEMBER_COMMAND = "member";
 
+  /** Their errors quote no stored data, and need their whole explanation. */
+  private static final Set<String> UNABRIDGED = Set.of(MEMBER_COMMAND, "auth");
+
   private final RootCommand root;
 
   FailureReporter(RootCommand root) {
@@ -22,12 +26,13 @@ final class FailureReporter {
 
   /** Reports a failed request. */
   int report(String what, KvException failure) {
-    return report(
-        what,
-        failure,
-        what.equals(MEMBER_COMMAND)
-            ? "repeat the command, which is safe"
-            : unknown(failure.requestId()));
+    String ifUnknown =
+        switch (what) {
+          case MEMBER_COMMAND, "auth" -> "repeat the command, which is safe";
+          case "user", "role" -> "check with 'kv-cli " + what + " get', and repeat it if necessary";
+          default -> unknown(failure.requestId());
+        };
+    return report(what, failure, ifUnknown);
   }
 
   /**
@@ -49,8 +54,8 @@ final class FailureReporter {
 
   private int reportOnStderr(String what, KvException failure, String ifUnknown) {
     var err = root.terminal().err();
-    // A refused membership change quotes no stored data, and needs its whole explanation.
-    String why = what.equals(MEMBER_COMMAND) ? why(failure) : Excerpt.of(why(failure));
+    boolean isWhole = UNABRIDGED.contains(what) || failure.tlsProblem() != null;
+    String why = isWhole ? why(failure) : Excerpt.of(why(failure));
     err.println("kv-cli: " + Excerpt.of(what) + ": " + verdict(failure) + ": " + why);
     String now = whatNow(failure, ifUnknown);
     if (!now.isEmpty()) {
@@ -68,6 +73,10 @@ final class FailureReporter {
     }
     if (failure.reason().equals(KvException.MEMBERS_CHANGED)) {
       return ExitCode.NOT_MET;
+    }
+    AuthRefusal refusal = AuthRefusal.of(failure);
+    if (refusal != null) {
+      return refusal.exitCode();
     }
     boolean temporary =
         failure.isTransient() || Set.of("DISK_FULL", "STORE_FULL").contains(failure.reason());
@@ -123,6 +132,10 @@ final class FailureReporter {
     }
     if (failure.outcome() == Outcome.UNKNOWN) {
       return ifUnknown;
+    }
+    String access = AccessAdvice.of(failure);
+    if (access != null) {
+      return access;
     }
     boolean timedOut = !detail(failure, KvException.TIMED_OUT).isEmpty();
     if (timedOut || failure.reason().equals(KvException.DEADLINE)) {

@@ -22,6 +22,8 @@ import raftkv.cli.common.Table;
 import raftkv.cli.common.UsageError;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
+import raftkv.client.session.CopyFailure;
+import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusResponse;
 
@@ -75,6 +77,9 @@ final class HashCommand implements Callable<Integer> {
       } else {
         add(cluster.endpoints().get(i), question, at);
       }
+    }
+    if (shared.discovers()) {
+      addUnreached(UnreachedMembers.of(cluster, view, time.atMost(whole)));
     }
     String verdict = verdict();
     // JSON keeps the same verdict, because programs read it.
@@ -141,6 +146,15 @@ final class HashCommand implements Callable<Integer> {
         table.row("-", endpoint, "-", "no answer: " + failure.reason());
         nodes.add(new Json().with("endpoint", endpoint).with("error", failure.reason()));
       }
+    }
+  }
+
+  private void addUnreached(UnreachedMembers unreached) {
+    complete &= unreached.isComplete();
+    for (Member member : unreached.members()) {
+      String id = Integer.toString(member.getNodeId());
+      table.row(id, member.getEndpoint(), "-", "no answer: " + CopyFailure.NOT_CONNECTED);
+      nodes.add(UnreachedMembers.json(member));
     }
   }
 

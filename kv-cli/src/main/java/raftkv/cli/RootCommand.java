@@ -11,6 +11,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import raftkv.address.NodeAddress;
@@ -21,7 +22,6 @@ import raftkv.client.CallStyle;
 import raftkv.client.ClientConfig;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvClient;
-import raftkv.client.TlsConfig;
 
 /** The root command: it has the options that all commands share, and creates the client. */
 @Command(
@@ -85,26 +85,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
               + " KV_TIMEOUT, else 5s, if the command's own help names no other.")
   private @Nullable Duration timeout;
 
-  @Option(
-      names = "--tls-ca",
-      paramLabel = "FILE",
-      scope = ScopeType.INHERIT,
-      description = "For nodes with TLS: their authority's certificate. Default: KV_TLS_CA.")
-  private @Nullable Path tlsCa;
-
-  @Option(
-      names = "--tls-cert",
-      paramLabel = "FILE",
-      scope = ScopeType.INHERIT,
-      description = "Your certificate. Default: KV_TLS_CERT.")
-  private @Nullable Path tlsCert;
-
-  @Option(
-      names = "--tls-key",
-      paramLabel = "FILE",
-      scope = ScopeType.INHERIT,
-      description = "The key of your certificate. Default: KV_TLS_KEY.")
-  private @Nullable Path tlsKey;
+  @Mixin private AccessOptions access = new AccessOptions();
 
   @Option(
       names = {"-v", "--verbose"},
@@ -155,20 +136,12 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     if (timeout != null) {
       environment.put("KV_TIMEOUT", timeout.toMillis() + "ms");
     }
-    putFile(environment, "KV_TLS_CA", tlsCa);
-    putFile(environment, "KV_TLS_CERT", tlsCert);
-    putFile(environment, "KV_TLS_KEY", tlsKey);
+    access.export(environment);
     Terminal same = new Terminal(plain.out(), plain.err(), in, environment, terminal.outIsPipe());
     int code = new Cli(same).run(clients, words);
     plain.out().flush();
     plain.err().flush();
     return code;
-  }
-
-  private static void putFile(Map<String, String> environment, String name, @Nullable Path file) {
-    if (file != null) {
-      environment.put(name, file.toString());
-    }
   }
 
   Terminal terminal() {
@@ -182,15 +155,13 @@ final class RootCommand implements Callable<Integer>, CommandContext {
   void readEnvironment() {
     format = format == null ? formatOf(variable("KV_OUTPUT")) : format;
     timeout = timeout == null ? timeoutOf(variable("KV_TIMEOUT")) : timeout;
-    tlsCa = tlsCa == null ? fileOf("KV_TLS_CA") : tlsCa;
-    tlsCert = tlsCert == null ? fileOf("KV_TLS_CERT") : tlsCert;
-    tlsKey = tlsKey == null ? fileOf("KV_TLS_KEY") : tlsKey;
+    access.read(terminal.environment());
     discover |= port == null && isTrue("KV_DISCOVER");
     if (endpoints == null && port == null && !variable("KV_ENDPOINTS").isEmpty()) {
       endpoints = List.of(variable("KV_ENDPOINTS"));
       try {
         configOf(endpoints);
-        if (tlsCa == null) {
+        if (!access.usesTls()) {
           NodeAddress.checkPlaintext(endpoints);
         }
       } catch (UsageError | IllegalArgumentException wrong) {
@@ -205,10 +176,6 @@ final class RootCommand implements Callable<Integer>, CommandContext {
       case "false", "0", "" -> false;
       default -> throw new UsageError(name + ": use true or false, not '" + variable(name) + "'");
     };
-  }
-
-  private @Nullable Path fileOf(String variable) {
-    return variable(variable).isEmpty() ? null : Path.of(variable(variable));
   }
 
   Format format() {
@@ -249,7 +216,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
   /** Returns the given timeout, or the other one if there is none, which TLS makes longer. */
   @Override
   public Duration timeoutOr(Duration other) {
-    Duration ofCommand = tlsCa == null ? other : other.plus(FIRST_HANDSHAKE);
+    Duration ofCommand = access.usesTls() ? other.plus(FIRST_HANDSHAKE) : other;
     return timeout == null ? ofCommand : timeout;
   }
 
@@ -296,7 +263,8 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     ClientConfig config =
         configOf(nodes).withTimeout(timeoutOr(defaultTimeout)).withAsyncStyle(style);
     try {
-      return clients.get(secured(verbose ? config.withTrace(this::trace) : config), discovers);
+      config = access.secure(verbose ? config.withTrace(this::trace) : config);
+      return clients.get(config, discovers, access.user(), terminal);
     } catch (IllegalArgumentException unusable) {
       throw new UsageError(String.valueOf(unusable.getMessage()));
     }
@@ -304,23 +272,28 @@ final class RootCommand implements Callable<Integer>, CommandContext {
 
   @Override
   public void print(String text, Json json) {
-    new ResultPrinter(this).print(text, json);
+    ResultPrinter printer = new ResultPrinter(this);
+    if (printer.isJson() || !text.isEmpty()) {
+      printer.print(text, json);
+    }
+  }
+
+  @Override
+  public String newPassword(String user, @Nullable Path file) {
+    return new Passwords(terminal).forChange(user, file);
+  }
+
+  /** Gets the password now, so that no prompt interrupts a line of the shell. */
+  void preparePassword() {
+    Clients.User user = access.user();
+    if (user != null) {
+      var unused = clients.passwordOf(user, terminal);
+    }
   }
 
   @Override
   public void note(String sentence) {
     new ResultPrinter(this).note(sentence);
-  }
-
-  private ClientConfig secured(ClientConfig config) {
-    Path authority = tlsCa;
-    if (authority != null) {
-      return config.withTls(new TlsConfig(authority, tlsCert, tlsKey));
-    }
-    if (tlsCert != null || tlsKey != null) {
-      throw new UsageError("--tls-cert and --tls-key need --tls-ca, the authority of the nodes");
-    }
-    return config;
   }
 
   private static ClientConfig configOf(List<String> endpoints) {

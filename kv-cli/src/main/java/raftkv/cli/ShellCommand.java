@@ -27,6 +27,7 @@ final class ShellCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     RootCommand shared = Objects.requireNonNull(root);
+    shared.preparePassword();
     if (shared.terminal().isInteractive()) {
       try (EditedInput input = new EditedInput(shared, Cli.commandNames())) {
         int unused = runAll(shared, input);

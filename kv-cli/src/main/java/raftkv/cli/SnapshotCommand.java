@@ -2,7 +2,9 @@ package raftkv.cli;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -12,9 +14,12 @@ import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.RemainingTime;
 import raftkv.cli.common.Table;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
+import raftkv.client.session.CopyFailure;
+import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.SnapshotResponse;
 
 /** Makes nodes take a snapshot now. */
@@ -27,6 +32,7 @@ import raftkv.proto.kv.v1.SnapshotResponse;
     })
 final class SnapshotCommand implements Callable<Integer> {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
 
   @ParentCommand private @Nullable RootCommand root;
 
@@ -39,15 +45,39 @@ final class SnapshotCommand implements Callable<Integer> {
     RootCommand shared = Objects.requireNonNull(root);
     ClusterCalls cluster = shared.cluster();
     Duration timeout = shared.timeoutOr(DEFAULT_TIMEOUT);
-    List<CompletableFuture<SnapshotResponse>> questions = new ArrayList<>();
+    RemainingTime time = new RemainingTime(timeout);
+    Duration statusTimeout = new RemainingTime(timeout.dividedBy(4)).atMost(STATUS_TIMEOUT);
+    ClusterView view = ClusterView.ask(cluster, statusTimeout);
+    Map<Integer, CompletableFuture<SnapshotResponse>> requests = new HashMap<>();
     for (int i = 0; i < cluster.endpoints().size(); i++) {
-      questions.add(cluster.snapshot(i, timeout));
+      if (!ClusterView.isRemoved(view.statuses().get(i))) {
+        requests.put(i, cluster.snapshot(i, time.atMost(timeout)));
+      }
     }
-    for (int i = 0; i < questions.size(); i++) {
-      add(cluster.endpoints().get(i), questions.get(i));
+    for (int i = 0; i < cluster.endpoints().size(); i++) {
+      String endpoint = cluster.endpoints().get(i);
+      CompletableFuture<SnapshotResponse> request = requests.get(i);
+      if (request == null) {
+        table.row("-", endpoint, "-", "-", "removed");
+        nodes.add(new Json().with("endpoint", endpoint).with("removed", true));
+      } else {
+        add(endpoint, request);
+      }
+    }
+    if (shared.discovers()) {
+      addUnreached(UnreachedMembers.of(cluster, view, time.atMost(statusTimeout)));
     }
     new ResultPrinter(shared).print(table.toString(), new Json().with("nodes", nodes));
-    return complete ? ExitCode.DONE : ExitCode.UNAVAILABLE;
+    return complete && !requests.isEmpty() ? ExitCode.DONE : ExitCode.UNAVAILABLE;
+  }
+
+  private void addUnreached(UnreachedMembers unreached) {
+    complete &= unreached.isComplete();
+    for (Member member : unreached.members()) {
+      String id = Integer.toString(member.getNodeId());
+      table.row(id, member.getEndpoint(), "-", "-", CopyFailure.NOT_CONNECTED);
+      nodes.add(UnreachedMembers.json(member));
+    }
   }
 
   private void add(String endpoint, CompletableFuture<SnapshotResponse> question) {

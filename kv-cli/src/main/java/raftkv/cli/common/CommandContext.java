@@ -1,6 +1,8 @@
 package raftkv.cli.common;
 
+import java.nio.file.Path;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import raftkv.client.CallStyle;
 import raftkv.client.KvClient;
 
@@ -12,8 +14,11 @@ public interface CommandContext {
   /** Returns the timeout that the user gave, or else the command's default. */
   Duration timeoutOr(Duration other);
 
-  /** Prints the result on stdout, in the chosen format. */
+  /** Prints the result on stdout, in the chosen format. An empty text prints no line. */
   void print(String text, Json json);
+
+  /** Returns a password to be set: from the file if there is one, a variable, or a prompt. */
+  String newPassword(String user, @Nullable Path file);
 
   /** Prints progress or a warning on stderr. */
   void note(String sentence);

@@ -50,6 +50,19 @@ public final class Json {
     return this;
   }
 
+  public Json withStrings(String name, List<String> values) {
+    name(name);
+    text.append('[');
+    String separator = "";
+    for (String value : values) {
+      text.append(separator);
+      quote(value);
+      separator = ",";
+    }
+    text.append(']');
+    return this;
+  }
+
   private void name(String name) {
     if (text.length() > 1) {
       text.append(',');

@@ -1,0 +1,100 @@
+package raftkv.cli;
+
+import java.nio.file.Path;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+import raftkv.cli.common.UsageError;
+import raftkv.client.ClientConfig;
+import raftkv.client.TlsConfig;
+
+/** The options of all commands for TLS and for logging in. */
+final class AccessOptions {
+  @Option(
+      names = "--tls-ca",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "Use TLS, and verify the nodes with this CA certificate. Default: KV_TLS_CA.")
+  private @Nullable Path tlsCa;
+
+  @Option(
+      names = "--tls-cert",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "The client certificate. Default: KV_TLS_CERT.")
+  private @Nullable Path tlsCert;
+
+  @Option(
+      names = "--tls-key",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "The client certificate's private key. Default: KV_TLS_KEY.")
+  private @Nullable Path tlsKey;
+
+  @Option(
+      names = "--user",
+      paramLabel = "NAME",
+      scope = ScopeType.INHERIT,
+      description = "Log in as this user. Default: KV_USER.")
+  private @Nullable String user;
+
+  @Option(
+      names = "--password-file",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description =
+          "Read the user's password from the first line of FILE. Default: KV_PASSWORD_FILE, else"
+              + " KV_PASSWORD, else a prompt.")
+  private @Nullable Path passwordFile;
+
+  /** Reads the missing options from the environment. */
+  void read(Map<String, String> environment) {
+    tlsCa = tlsCa == null ? file(environment, "KV_TLS_CA") : tlsCa;
+    tlsCert = tlsCert == null ? file(environment, "KV_TLS_CERT") : tlsCert;
+    tlsKey = tlsKey == null ? file(environment, "KV_TLS_KEY") : tlsKey;
+    user = user == null ? environment.getOrDefault("KV_USER", "").strip() : user;
+    if (passwordFile != null && user.isEmpty()) {
+      throw new UsageError("--password-file requires --user");
+    }
+    passwordFile = passwordFile == null ? file(environment, "KV_PASSWORD_FILE") : passwordFile;
+  }
+
+  private static @Nullable Path file(Map<String, String> environment, String variable) {
+    String path = environment.getOrDefault(variable, "").strip();
+    return path.isEmpty() ? null : Path.of(path);
+  }
+
+  /** Passes the options on to a command of the shell. */
+  void export(Map<String, String> environment) {
+    put(environment, "KV_TLS_CA", tlsCa);
+    put(environment, "KV_TLS_CERT", tlsCert);
+    put(environment, "KV_TLS_KEY", tlsKey);
+    put(environment, "KV_USER", user);
+    put(environment, "KV_PASSWORD_FILE", passwordFile);
+  }
+
+  private static void put(Map<String, String> environment, String name, @Nullable Object value) {
+    if (value != null) {
+      environment.put(name, value.toString());
+    }
+  }
+
+  boolean usesTls() {
+    return tlsCa != null;
+  }
+
+  Clients.@Nullable User user() {
+    return user == null || user.isEmpty() ? null : new Clients.User(user, passwordFile);
+  }
+
+  ClientConfig secure(ClientConfig config) {
+    if (tlsCa != null) {
+      return config.withTls(new TlsConfig(tlsCa, tlsCert, tlsKey));
+    }
+    if (tlsCert != null || tlsKey != null) {
+      throw new UsageError("--tls-cert and --tls-key require --tls-ca, the nodes' CA certificate");
+    }
+    return config;
+  }
+}
