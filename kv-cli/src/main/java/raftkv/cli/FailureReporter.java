@@ -130,10 +130,10 @@ final class FailureReporter {
       return "look whether it took effect; then go on under a new --client-id"
           + (index.isEmpty() ? "" : " with --session-start " + index);
     }
-    if (failure.outcome() == Outcome.UNKNOWN) {
-      return ifUnknown;
-    }
     String access = AccessAdvice.of(failure);
+    if (failure.outcome() == Outcome.UNKNOWN) {
+      return access == null ? ifUnknown : access + "; then " + ifUnknown;
+    }
     if (access != null) {
       return access;
     }

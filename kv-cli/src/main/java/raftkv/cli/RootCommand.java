@@ -40,7 +40,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
   private static final String DEFAULT_ENDPOINTS = "localhost:9001,localhost:9002,localhost:9003";
   static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** The first handshake of a process loads hundreds of classes. */
+  /** The first handshake of a process loads hundreds of classes, and a login runs bcrypt. */
   private static final Duration FIRST_HANDSHAKE = Duration.ofSeconds(2);
 
   private static final int MAX_PORT = 65_535;
@@ -213,10 +213,10 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     return port != null;
   }
 
-  /** Returns the given timeout, or the other one if there is none, which TLS makes longer. */
+  /** Returns the given timeout, or the other one if there is none, which TLS or a login extends. */
   @Override
   public Duration timeoutOr(Duration other) {
-    Duration ofCommand = access.usesTls() ? other.plus(FIRST_HANDSHAKE) : other;
+    Duration ofCommand = access.usesTls() || access.user() != null ? other.plus(FIRST_HANDSHAKE) : other;
     return timeout == null ? ofCommand : timeout;
   }
 

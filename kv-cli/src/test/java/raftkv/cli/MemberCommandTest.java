@@ -219,6 +219,34 @@ class MemberCommandTest {
   }
 
   @Test
+  void snapshotSkipsARemovedNode() {
+    fixture.call("put", "k", "v");
+    membership.remove(3);
+
+    Call snapshot = fixture.call("snapshot");
+
+    assertThat(snapshot.code()).isZero();
+    assertThat(snapshot.out()).contains(cluster.node(3).endpoint()).endsWith(" removed\n");
+    assertThat(fixture.callAt(3, "snapshot").code()).isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"hash", "snapshot"})
+  void memberThatDiscoveryCannotReachIsReported(String command) {
+    cluster.publishEndpoints();
+    fixture.call("put", "k", "v");
+    Map<String, String> discovering =
+        Map.of("KV_ENDPOINTS", cluster.node(1).endpoint(), "KV_DISCOVER", "true");
+    assertThat(fixture.call(discovering, command).code()).isZero();
+    cluster.node(3).stop();
+
+    Call partial = fixture.call(discovering, command);
+
+    assertThat(partial.code()).isEqualTo(3);
+    assertThat(partial.out()).containsPattern("3 +" + cluster.node(3).endpoint() + " .*NOT_CONN");
+  }
+
+  @Test
   void withDiscoveryTheClusterIsNotHealthyUntilEveryMemberResponds() {
     cluster.publishEndpoints();
     cluster.node(3).stop();

@@ -218,6 +218,11 @@ public final class ClusterCalls {
 
   private <Q extends MessageLite, A> CompletableFuture<A> once(
       NodeChannel node, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
+    return once(engine, node, method, message, timeout);
+  }
+
+  static <Q extends MessageLite, A> CompletableFuture<A> once(
+      Engine engine, NodeChannel node, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
     return DirectCall.start(
         engine,
         node,

@@ -1,13 +1,19 @@
 package raftkv.client;
 
+import com.google.protobuf.MessageLite;
+import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import raftkv.proto.etcd.ClusterGrpc;
+import raftkv.proto.etcd.MemberListRequest;
+import raftkv.proto.etcd.MemberListResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MembersRequest;
@@ -157,13 +163,36 @@ final class Discovery {
       return CompletableFuture.failedFuture(malformed);
     }
     candidates.add(node);
-    return requestMembers(node)
-        .thenAcceptAsync(
-            response -> verify(id, node, response.getHeader()), engine.loop()::executeIfOpen);
+    return isMember(id, node)
+        .thenAcceptAsync(matches -> verify(id, node, matches), engine.loop()::executeIfOpen);
   }
 
-  private void verify(int id, NodeChannel node, ResponseHeader header) {
-    if (!isOwnCluster(header) || header.getNodeId() != id) {
+  /**
+   * Asks an address which node it is, without showing it the token. While authentication is on,
+   * only etcd's member list is public; its cluster id is the first 63 bits of ours.
+   */
+  private CompletableFuture<Boolean> isMember(int id, NodeChannel node) {
+    String cluster = clusterId;
+    if (engine.login().token().isEmpty()) {
+      return anonymously(
+              node, ClusterServiceGrpc.getMembersMethod(), MembersRequest.getDefaultInstance())
+          .thenApply(MembersResponse::getHeader)
+          .thenApply(header -> header.getClusterId().equals(cluster) && header.getNodeId() == id);
+    }
+    long etcdId = Math.max(1, HexFormat.fromHexDigitsToLong(cluster, 0, 16) & Long.MAX_VALUE);
+    return anonymously(
+            node, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
+        .thenApply(MemberListResponse::getHeader)
+        .thenApply(header -> header.getClusterId() == etcdId && header.getMemberId() == id);
+  }
+
+  private static <Q extends MessageLite, A> CompletableFuture<A> anonymously(
+      NodeChannel node, MethodDescriptor<Q, A> method, Q request) {
+    return ClusterCalls.send(node, method, request, Token.NONE, TIMEOUT.toNanos());
+  }
+
+  private void verify(int id, NodeChannel node, boolean matches) {
+    if (!matches) {
       engine.trace(node + " is not node " + id + " of this cluster: not used");
       return;
     }
@@ -222,14 +251,13 @@ final class Discovery {
     return List.copyOf(all);
   }
 
-  /** The member list is public, so an address that is not verified yet never sees a token. */
-  private static CompletableFuture<MembersResponse> requestMembers(NodeChannel node) {
-    return ClusterCalls.send(
+  private CompletableFuture<MembersResponse> requestMembers(NodeChannel node) {
+    return ClusterCalls.once(
+        engine,
         node,
         ClusterServiceGrpc.getMembersMethod(),
         MembersRequest.getDefaultInstance(),
-        Token.NONE,
-        TIMEOUT.toNanos());
+        TIMEOUT);
   }
 
   private void whenAllEnd(List<? extends CompletableFuture<?>> futures, Runnable then) {

@@ -19,9 +19,14 @@ import raftkv.proto.etcd.AuthenticateResponse;
  * calls that wait for it decide whether there is another. Owned by the loop.
  */
 final class LoginRound implements ResponseCallback<AuthenticateResponse> {
-  /** The errors of a cluster that has authentication off, or is too old to have it. */
-  private static final Set<String> DISABLED =
-      Set.of("AUTH_NOT_ENABLED", KvException.LEVEL_TOO_LOW, "METHOD_UNKNOWN", "UNIMPLEMENTED");
+  /** The reasons of a cluster that is too old to have users. */
+  private static final Set<String> UNSUPPORTED =
+      Set.of(KvException.LEVEL_TOO_LOW, "METHOD_UNKNOWN", "UNIMPLEMENTED");
+
+  // etcd's API identifies errors by their messages.
+  private static final String NOT_ENABLED = "etcdserver: authentication is not enabled";
+  private static final String WRONG_PASSWORD =
+      "etcdserver: authentication failed, invalid user ID or password";
 
   private static final long MIN_TIMEOUT_NANOS = 1_000_000_000L;
   private static final long MAX_TIMEOUT_NANOS = 5_000_000_000L;
@@ -102,9 +107,9 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
   private void onError(ParsedError error) {
     CopyFailure failure = error.failure();
     engine.trace("login: " + failure.reason() + ", " + failure.text());
-    if (DISABLED.contains(failure.reason())) {
+    if (failure.text().equals(NOT_ENABLED) || UNSUPPORTED.contains(failure.reason())) {
       succeeded.accept(new Token(""));
-    } else if (failure.reason().equals(KvException.AUTH_FAILED)) {
+    } else if (failure.text().equals(WRONG_PASSWORD)) {
       ParsedError wrong = loginFailed("wrong user name or password");
       rejection = new Rejection(request, wrong, engine.loop().nowNanos() + REJECTION_NANOS);
       failed.accept(wrong);

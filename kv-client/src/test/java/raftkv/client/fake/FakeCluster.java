@@ -7,6 +7,7 @@ import raftkv.client.ClientConfig;
 /** A fake cluster of three nodes with a shared store. The test decides which node leads. */
 public final class FakeCluster implements AutoCloseable {
   private final FakeStore store = new FakeStore();
+  private final FakeAuth auth = new FakeAuth();
   private final List<FakeNode> nodes = new CopyOnWriteArrayList<>();
   private final FakeMembership membership = new FakeMembership();
   private volatile Leadership leadership = new Leadership(1, 1);
@@ -56,6 +57,11 @@ public final class FakeCluster implements AutoCloseable {
   /** The configuration that all nodes share. */
   public FakeMembership membership() {
     return membership;
+  }
+
+  /** The user and tokens that all nodes share. */
+  public FakeAuth auth() {
+    return auth;
   }
 
   /** Returns a node by its id, which starts at 1. */

@@ -141,6 +141,10 @@ final class FakeKvService extends KvServiceGrpc.KvServiceImplBase {
 
   @Override
   public void txn(TxnRequest request, StreamObserver<TxnResponse> observer) {
+    if (request.equals(TxnRequest.getDefaultInstance())) {
+      node.onLeaderQuestion(TxnResponse.newBuilder().setHeader(node.header())::build, observer);
+      return;
+    }
     node.onData(request, () -> store.txn(request, node.header()), observer);
   }
 

@@ -193,6 +193,10 @@ public final class FakeNode implements AutoCloseable {
   }
 
   <A> void onData(MessageLite request, Supplier<A> apply, StreamObserver<A> observer) {
+    if (!cluster.auth().admitsCurrentCall()) {
+      observer.onError(FakeAuth.unauthenticated());
+      return;
+    }
     Treatment treatment;
     synchronized (this) {
       received.add(request);
@@ -247,6 +251,9 @@ public final class FakeNode implements AutoCloseable {
           .directExecutor()
           .addService(new FakeKvService(this))
           .addService(new FakeClusterService(this))
+          .addService(cluster.auth().serviceOf(this))
+          .addService(FakeAuth.memberListOf(this))
+          .intercept(cluster.auth())
           .build()
           .start();
     } catch (IOException e) {

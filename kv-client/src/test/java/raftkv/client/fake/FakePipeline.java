@@ -14,6 +14,8 @@ final class FakePipeline implements StreamObserver<PipelineRequest> {
   private final FakeKvService service;
   private final StreamObserver<PipelineResponse> out;
   private boolean ended;
+  private boolean halfClosed;
+  private int unanswered;
 
   FakePipeline(FakeKvService service, StreamObserver<PipelineResponse> out) {
     this.service = service;
@@ -26,6 +28,9 @@ final class FakePipeline implements StreamObserver<PipelineRequest> {
   }
 
   private void treat(PipelineCall call) {
+    synchronized (this) {
+      unanswered++;
+    }
     switch (call.getCallCase()) {
       case PUT -> service.put(call.getPut(), reply(call, PipelineAnswer.Builder::setPut));
       case GET -> service.get(call.getGet(), reply(call, PipelineAnswer.Builder::setGet));
@@ -83,6 +88,8 @@ final class FakePipeline implements StreamObserver<PipelineRequest> {
   private synchronized void send(PipelineAnswer answer) {
     if (!ended) {
       out.onNext(PipelineResponse.newBuilder().addAnswers(answer).build());
+      unanswered--;
+      closeIfDone();
     }
   }
 
@@ -100,7 +107,14 @@ final class FakePipeline implements StreamObserver<PipelineRequest> {
 
   @Override
   public synchronized void onCompleted() {
-    ended = true;
-    out.onCompleted();
+    halfClosed = true;
+    closeIfDone();
+  }
+
+  private void closeIfDone() {
+    if (halfClosed && unanswered == 0 && !ended) {
+      ended = true;
+      out.onCompleted();
+    }
   }
 }

@@ -32,6 +32,12 @@ public final class Refusal {
     return new Refusal(code, reason);
   }
 
+  /** Sets the message. */
+  public Refusal saying(String message) {
+    status.setMessage(message);
+    return this;
+  }
+
   /** Adds a metadata entry. */
   public Refusal with(String name, Object value) {
     info.putMetadata(name, String.valueOf(value));

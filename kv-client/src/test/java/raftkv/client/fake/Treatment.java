@@ -1,6 +1,7 @@
 package raftkv.client.fake;
 
 import io.grpc.Status;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import raftkv.client.fake.FakeNode.Reply;
 
@@ -16,6 +17,16 @@ public interface Treatment {
       @Override
       public <A> void treat(Supplier<A> apply, Reply<A> reply) {
         reply.answer(apply.get());
+      }
+    };
+  }
+
+  /** Applies the request and answers once the future has completed. */
+  static Treatment answerAfter(CompletableFuture<Void> release) {
+    return new Treatment() {
+      @Override
+      public <A> void treat(Supplier<A> apply, Reply<A> reply) {
+        var unused = release.thenRun(() -> reply.answer(apply.get()));
       }
     };
   }
