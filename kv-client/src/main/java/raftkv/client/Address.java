@@ -10,10 +10,9 @@ import raftkv.address.NodeAddress;
  */
 public record Address(String host, int port) {
   /**
-   * Parses {@code host:port}, {@code [IPv6]:port}, or a port alone, which means localhost. Blanks
-   * around the text are ignored, and so is a scheme, as in {@code http://a:1}.
+   * Parses {@code host:port}, {@code [IPv6]:port}, or just a port, which means localhost. Surrounding whitespace is ignored, as is a scheme, as in {@code http://a:1}.
    *
-   * @throws IllegalArgumentException if the text is malformed; the message is made for the user
+   * @throws IllegalArgumentException if the text is malformed
    */
   public static Address parse(String text) {
     NodeAddress read = NodeAddress.parse(completed(text.strip()));

@@ -3,18 +3,17 @@ package raftkv.client;
 import raftkv.proto.kv.v1.ResponseHeader;
 
 /**
- * Which node answered, and from which state. Part of every result.
+ * The node that responded, and the state it had. Part of every result.
  *
  * @param clusterId identity of the cluster, 32 hex digits; empty until a new cluster has formed
- * @param nodeId the node that answered
+ * @param nodeId the responding node
  * @param term its current term
  * @param appliedIndex the last log index that it had applied; pass it to {@link ReadMode#staleFrom}
  *     to read a state that is at least as new
  * @param leaderId the leader that it knows; 0 if none
  * @param leaderEndpoint the address of that leader, as the nodes reach it; empty if none
- * @param deduplicated whether this is the stored answer to an earlier copy of the same write
- * @param retried whether this call sent more than one copy of the write, and another one may have
- *     taken effect. Then {@code deduplicated} may mean no more than that
+ * @param deduplicated whether this is the stored response to an earlier attempt of the same write
+ * @param retried whether this call retried the write and an earlier attempt may have taken effect, which would explain {@code deduplicated}
  */
 public record AnsweredBy(
     String clusterId,
@@ -25,7 +24,7 @@ public record AnsweredBy(
     String leaderEndpoint,
     boolean deduplicated,
     boolean retried) {
-  /** The same for a request that was sent once. */
+  /** Creates the header of a request that was not retried. */
   public AnsweredBy(
       String clusterId,
       int nodeId,
@@ -50,8 +49,7 @@ public record AnsweredBy(
   }
 
   /**
-   * Whether an earlier call had sent the same write. Only possible for a write under an identity
-   * that the caller chose, see {@link WriteOptions#withId}.
+   * Whether an earlier call had sent the same write. Only possible for a write with a caller-supplied id; see {@link WriteOptions#withId}.
    */
   public boolean isRepeated() {
     return deduplicated && !retried;

@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestId;
 
 /**
- * The requests of {@link KvClient} with futures, for many requests at a time. Thread-safe. By
+ * The asynchronous form of {@link KvClient}, for many concurrent requests. Thread-safe. By
  * default all requests to one node share a stream, see {@link ClientConfig#asyncStyle}.
  *
  * <p>A future completes with the result or with a {@link KvException}, on the client's own thread.
  * A callback must not block that thread: use the {@code Async} methods of {@link CompletableFuture}
  * for slow ones. Cancelling a future does not cancel the request; {@link #cancel} does that.
  *
- * <p>Requests are independent: two writes to one key that are under way together are applied in any
+ * <p>Requests are independent: two writes to one key that are in flight together may be applied in any
  * order. To order them, wait for the first result.
  */
 public final class AsyncKv {
@@ -68,7 +68,7 @@ public final class AsyncKv {
   /**
    * Reads one page of entries.
    *
-   * @param timeout for this page, instead of the client's own
+   * @param timeout for this page, overriding the client's timeout
    */
   public CompletableFuture<ListPage> list(PageRequest page, ReadMode mode, Duration timeout) {
     return engine.submit(Reads.list(page, mode), style, timeout);
@@ -79,17 +79,17 @@ public final class AsyncKv {
     return count(KeyRange.prefix(prefix), mode);
   }
 
-  /** Counts keys. */
+  /** Counts the keys in a range. */
   public CompletableFuture<CountResult> count(KeyRange keys, ReadMode mode) {
     return engine.submit(Reads.count(keys, mode), style);
   }
 
-  /** Performs a transaction, see {@link KvClient#txn(Txn)}. */
+  /** Executes a transaction, see {@link KvClient#txn(Txn)}. */
   public CompletableFuture<TxnResult> txn(Txn txn, WriteOptions options) {
     return engine.submit(Writes.txn(txn, options), style);
   }
 
-  /** Stores a value for a limited time, see {@link KvClient#putWithTtl}. */
+  /** Stores a value with a TTL or a lease, see {@link KvClient#putWithTtl}. */
   public CompletableFuture<PutResult> put(
       String key, KvValue value, Lifetime lifetime, WriteOptions options) {
     return lifetime instanceof Lifetime.Unlimited
@@ -97,14 +97,13 @@ public final class AsyncKv {
         : engine.submit(Writes.put(TxnOperation.put(key, value).with(lifetime), options), style);
   }
 
-  /** Deletes keys, all at once. */
+  /** Deletes a range atomically. */
   public CompletableFuture<DeletedKeys> deleteRange(KeyRange keys, WriteOptions options) {
     return engine.submit(Writes.deleteRange(keys, options), style);
   }
 
   /**
-   * Publishes the changes of keys. Each subscriber has a watch of its own, which begins with the
-   * subscription and ends as {@link Watch} says. Subscribers are called on the client's own thread,
+   * Publishes the changes of keys. Each subscriber has its own {@link Watch}, which starts with the subscription. Subscribers are called on the client's own thread,
    * and must not block it.
    */
   public Flow.Publisher<WatchBatch> watch(KeyRange keys, WatchOptions options) {
@@ -117,33 +116,31 @@ public final class AsyncKv {
   }
 
   /**
-   * Waits for a lock, see {@link KvClient#tryLock}. Cancelling the future gives up the place in
-   * line.
+   * Waits for a lock, see {@link KvClient#tryLock}. Cancelling the future stops waiting.
    */
   public Turn<Lock> lock(String name, LockOptions options) {
     return new LockAttempt<>(engine, this, name, options, Lock::new).start(KvValue.of(""));
   }
 
   /**
-   * Waits to be elected, see {@link KvClient#tryElect}. Cancelling the future gives up the place in
-   * line.
+   * Waits to be elected, see {@link KvClient#tryElect}. Cancelling the future stops waiting.
    */
   public Turn<Election> elect(String name, KvValue value, LockOptions options) {
     return new LockAttempt<>(engine, this, name, options, place -> new Election(this, place))
         .start(value);
   }
 
-  /** Reads who leads, see {@link KvClient#leaderOf}. */
+  /** Returns an election's leader, see {@link KvClient#leaderOf}. */
   public CompletableFuture<@Nullable KvEntry> leaderOf(String name) {
     return LineStore.holder(engine, name);
   }
 
-  /** Tells what became of a write, see {@link KvClient#fateOf}. */
+  /** Returns the outcome of an earlier write, see {@link KvClient#fateOf}. */
   public CompletableFuture<FateResult> fateOf(RequestId id) {
     return engine.submit(Reads.fateOf(id), style);
   }
 
-  /** Cancels a write that is not applied so far, see {@link KvClient#cancel}. */
+  /** Cancels a write that has not been applied yet, see {@link KvClient#cancel}. */
   public CompletableFuture<FateResult> cancel(RequestId id) {
     return engine.submit(Reads.cancel(id), style);
   }

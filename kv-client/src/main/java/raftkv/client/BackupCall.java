@@ -75,7 +75,7 @@ final class BackupCall extends ClientCall.Listener<BackupResponse> {
       return;
     }
     Status failure =
-        status.isOk() ? Status.UNAVAILABLE.withDescription("the copy has no end") : status;
+        status.isOk() ? Status.UNAVAILABLE.withDescription("the backup is truncated") : status;
     result.completeExceptionally(node.errorOf(failure, trailers, tracer).asException());
   }
 }

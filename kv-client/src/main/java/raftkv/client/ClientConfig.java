@@ -8,7 +8,7 @@ import raftkv.address.NodeAddress;
 import raftkv.client.session.RetryPolicy;
 
 /**
- * The configuration of a {@link KvClient}. Begin with {@link #of} and change what differs:
+ * The configuration of a {@link KvClient}. Start with {@link #of} and override the defaults:
  *
  * <pre>{@code
  * ClientConfig config =
@@ -16,20 +16,18 @@ import raftkv.client.session.RetryPolicy;
  *         .withTimeout(Duration.ofSeconds(3));
  * }</pre>
  *
- * @param endpoints addresses of the nodes, {@code host:port} each, at least one. Without
+ * @param endpoints addresses of the nodes, at least one, as {@code host:port}. Without
  *     {@linkplain KvClient#connectWithDiscovery discovery} the client connects to no other address,
- *     so name all nodes. An item may hold several, separated by commas
- * @param timeout for a request as a whole, with all its retries
- * @param maxInFlight most writes that are sent and not answered. Above 128, the default window of a
+ *     so list all members. An item may hold several, separated by commas
+ * @param timeout for each request, including its retries
+ * @param maxInFlight the maximum number of writes in flight. Above 128, the default window of a
  *     session, the client opens several sessions
- * @param maxWaiting most writes that wait in the client until they may be sent; more are refused
- *     with {@link KvException#CLIENT_BUSY}
- * @param policy the limits of retries
- * @param asyncStyle how the requests of {@link KvClient#async} travel; those of the blocking
- *     methods are always calls of their own
- * @param trace gets a line for each copy of a request that is sent, and for how it ended. Called on
+ * @param maxWaiting the maximum number of writes queued in the client; further ones fail with {@link KvException#CLIENT_BUSY}
+ * @param policy retry timing and limits
+ * @param asyncStyle how {@link KvClient#async} sends requests; the blocking methods always use unary calls
+ * @param trace receives a line for each attempt and its result. Called on
  *     the client's own thread, so it must not block
- * @param tls for a cluster whose nodes use TLS; null for a connection without it
+ * @param tls the TLS files; null for plaintext
  */
 public record ClientConfig(
     List<String> endpoints,
@@ -54,7 +52,7 @@ public record ClientConfig(
     this(endpoints, timeout, maxInFlight, maxWaiting, policy, asyncStyle, trace, null);
   }
 
-  /** A timeout of 10 s, 64 writes in flight, 16,384 waiting, pipelines, no trace. */
+  /** Returns the defaults: a 10 s timeout, 64 writes in flight, 16,384 queued, and pipelining. */
   public static ClientConfig of(List<String> endpoints) {
     return new ClientConfig(
         endpoints,
@@ -69,18 +67,18 @@ public record ClientConfig(
   /**
    * Checks the values.
    *
-   * @throws IllegalArgumentException if one is malformed; the message is made for the user
+   * @throws IllegalArgumentException if one is invalid
    */
   public ClientConfig {
     endpoints = List.copyOf(NodeAddress.items(endpoints));
     if (endpoints.isEmpty()) {
-      throw new IllegalArgumentException("at least one endpoint is needed");
+      throw new IllegalArgumentException("at least one endpoint is required");
     }
     if (timeout.isNegative() || timeout.isZero()) {
-      throw new IllegalArgumentException("a timeout has to be positive, not " + timeout);
+      throw new IllegalArgumentException("the timeout must be positive, but is " + timeout);
     }
     if (maxInFlight < 1) {
-      throw new IllegalArgumentException("at least one write has to be in flight");
+      throw new IllegalArgumentException("maxInFlight must be at least 1");
     }
     for (String endpoint : endpoints) {
       Address.parse(endpoint);
@@ -92,40 +90,40 @@ public record ClientConfig(
     return trace != NO_TRACE;
   }
 
-  /** The same with another timeout. */
+  /** Returns a copy with another timeout. */
   public ClientConfig withTimeout(Duration other) {
     return new ClientConfig(
         endpoints, other, maxInFlight, maxWaiting, policy, asyncStyle, trace, tls);
   }
 
-  /** The same with another limit of writes in flight. */
+  /** Returns a copy with another limit on writes in flight. */
   public ClientConfig withMaxInFlight(int other) {
     return new ClientConfig(endpoints, timeout, other, maxWaiting, policy, asyncStyle, trace, tls);
   }
 
-  /** The same with another limit of writes that wait. */
+  /** Returns a copy with another limit on queued writes. */
   public ClientConfig withMaxWaiting(int other) {
     return new ClientConfig(endpoints, timeout, maxInFlight, other, policy, asyncStyle, trace, tls);
   }
 
-  /** The same with another retry policy. */
+  /** Returns a copy with another retry policy. */
   public ClientConfig withPolicy(RetryPolicy other) {
     return new ClientConfig(
         endpoints, timeout, maxInFlight, maxWaiting, other, asyncStyle, trace, tls);
   }
 
-  /** The same with another style for the requests of {@link KvClient#async}. */
+  /** Returns a copy with another style for the requests of {@link KvClient#async}. */
   public ClientConfig withAsyncStyle(CallStyle other) {
     return new ClientConfig(endpoints, timeout, maxInFlight, maxWaiting, policy, other, trace, tls);
   }
 
-  /** The same with a listener for the trace. */
+  /** Returns a copy with a trace listener. */
   public ClientConfig withTrace(Consumer<String> listener) {
     return new ClientConfig(
         endpoints, timeout, maxInFlight, maxWaiting, policy, asyncStyle, listener, tls);
   }
 
-  /** The same for a cluster whose nodes use TLS. */
+  /** Returns a copy that uses TLS. */
   public ClientConfig withTls(TlsConfig other) {
     return new ClientConfig(
         endpoints, timeout, maxInFlight, maxWaiting, policy, asyncStyle, trace, other);

@@ -32,13 +32,10 @@ import raftkv.proto.kv.v1.TransferLeadershipRequest;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 
 /**
- * Requests for operators. Thread-safe. The results are the messages of the gRPC API, which {@code
+ * Administrative calls. Thread-safe. The results are the messages of the gRPC API, which {@code
  * cluster.proto} describes.
  *
- * <p>Each request goes to one endpoint, once, because its answer is about that node; only {@link
- * #transferLeadership}, {@link #finishUpgrade} and the calls about limits find the leader by
- * themselves. An endpoint is given by its place in {@link #endpoints}, from 0. A future completes
- * with a {@link KvException} if the node does not answer in time, or refuses.
+ * <p>Most calls query one node and are not retried; its {@code endpoint} is an index into {@link #endpoints}. {@link #transferLeadership}, {@link #finishUpgrade} and the calls for limits find the leader. A future fails with a {@link KvException} if the node rejects the call or it times out.
  *
  * <pre>{@code
  * ClusterCalls cluster = client.cluster();
@@ -69,7 +66,7 @@ public final class ClusterCalls {
   }
 
   /**
-   * The role, indexes, limits and condition of one node. It answers at once, even without leader.
+   * The role, indexes, limits and condition of one node. It responds immediately, even without a leader.
    */
   public CompletableFuture<StatusResponse> status(int endpoint, Duration timeout) {
     return once(
@@ -90,7 +87,7 @@ public final class ClusterCalls {
         timeout);
   }
 
-  /** The members of the cluster, as one node sees them. The leader knows most. */
+  /** The members of the cluster, as one node sees them. Only the leader reports their progress. */
   public CompletableFuture<MembersResponse> members(int endpoint, Duration timeout) {
     return once(
         engine.configured().get(endpoint),
@@ -128,7 +125,7 @@ public final class ClusterCalls {
         timeout);
   }
 
-  /** Makes one node take a snapshot now. Completes when the snapshot is durable. */
+  /** Triggers a snapshot on one node. Completes when the snapshot is durable. */
   public CompletableFuture<SnapshotResponse> snapshot(int endpoint, Duration timeout) {
     return once(
         engine.configured().get(endpoint),
@@ -138,13 +135,11 @@ public final class ClusterCalls {
   }
 
   /**
-   * Receives a copy of the whole state, from which {@code kv-server restore} makes a new cluster.
-   * The node may be any member: the copy contains every write that was acknowledged before.
+   * Streams a backup for {@code kv-server restore}. Any member can serve it; it contains every write that was acknowledged before.
    *
-   * @param timeout for the whole copy
-   * @param messages takes the messages one after the other, on the client's network thread. The
-   *     node sends no more than it takes
-   * @return the last message, with the checksum of all data. Without it, the copy is not complete
+   * @param timeout for the whole transfer
+   * @param messages receives the messages in order, on the client's thread. A slow consumer slows the node's sending
+   * @return the last message, with the checksum of all data. Without it, the backup is incomplete
    */
   public CompletableFuture<BackupResponse> backup(
       int endpoint, Duration timeout, Consumer<BackupResponse> messages) {
@@ -152,11 +147,9 @@ public final class ClusterCalls {
   }
 
   /**
-   * Moves leadership to another node, within the client's own timeout. If the answer is lost, the
-   * future completes with a {@link KvException} of unknown outcome, and the request is not sent
-   * again: a second transfer could move leadership back.
+   * Transfers leadership, within the client's timeout. If the response is lost, the outcome is unknown and the request is not retried: a second transfer could move leadership back.
    *
-   * @param targetId id of the node; 0 for the one whose log is most complete
+   * @param targetId the new leader; 0 for the most up-to-date voter
    */
   public CompletableFuture<TransferLeadershipResponse> transferLeadership(int targetId) {
     TransferLeadershipRequest request =
@@ -173,8 +166,7 @@ public final class ClusterCalls {
   }
 
   /**
-   * Lets the data get the format of the newest program now, instead of some minutes after the last
-   * node was replaced. Older programs cannot come back then.
+   * Upgrades to the newest data format now, rather than some minutes after the last node was upgraded. After that, a rollback to an older version is impossible.
    */
   public CompletableFuture<FinishUpgradeResponse> finishUpgrade() {
     return engine.submit(
@@ -188,7 +180,7 @@ public final class ClusterCalls {
         CallStyle.UNARY);
   }
 
-  /** The cluster's adjustable limits, and how much of them is used. */
+  /** The cluster's adjustable limits, and the current usage. */
   public CompletableFuture<GetLimitsResponse> limits() {
     return engine.submit(
         new Operation<>(
@@ -202,7 +194,7 @@ public final class ClusterCalls {
   }
 
   /**
-   * Changes the limits that are set in {@code change}, on all nodes. With TLS, for operators only.
+   * Changes the limits that are set in {@code change}, on all nodes. Requires an operator's certificate or the role root, if either is in use.
    */
   public CompletableFuture<SetLimitsResponse> setLimits(AdjustableLimits change) {
     return engine.submit(

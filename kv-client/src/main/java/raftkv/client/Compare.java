@@ -3,9 +3,7 @@ package raftkv.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A condition of a {@link Txn}. It looks at the state before the transaction. On a range, it has to
- * hold for each key. Where there is no key, all numbers are 0, and a condition on the value does
- * not hold.
+ * A condition of a {@link Txn}. It is evaluated on the state before the transaction, and on a range must hold for every key. For a missing key, all numbers are 0 and any condition on the value is false.
  *
  * @param value what the value is compared with, byte by byte; null for the other properties
  * @param number what a number is compared with; 0 for the value
@@ -26,22 +24,22 @@ public record Compare(
     LEASE_ID
   }
 
-  /** How the state has to relate to the given value or number. */
+  /** How the stored property must compare with the operand. */
   public enum Relation {
-    /** The same. */
+    /** Equal to the operand. */
     EQUAL,
-    /** Another one. */
+    /** Different from the operand. */
     NOT_EQUAL,
-    /** The state is greater. */
+    /** Greater than the operand. */
     GREATER,
-    /** The state is less. */
+    /** Less than the operand. */
     LESS
   }
 
-  /** Refuses a condition on the value without one, and the other way round. */
+  /** Checks that a value is given if and only if the property is {@code VALUE}. */
   public Compare {
     if ((property == Property.VALUE) != (value != null)) {
-      throw new IllegalArgumentException("only a condition on the value has one");
+      throw new IllegalArgumentException("a value is required for Property.VALUE, and not allowed otherwise");
     }
   }
 
@@ -50,17 +48,17 @@ public record Compare(
     return value(key, Relation.EQUAL, KvValue.of(value));
   }
 
-  /** The value of the key relates to this one. */
+  /** Compares the key's value with the given one. */
   public static Compare value(String key, Relation relation, KvValue value) {
     return new Compare(KeyRange.key(key), Property.VALUE, relation, value, 0);
   }
 
-  /** A number of the key, or of each key of a range, relates to this one. */
+  /** Compares a numeric property of a key, or of each key in a range. */
   public static Compare number(KeyRange keys, Property property, Relation relation, long number) {
     return new Compare(keys, property, relation, null, number);
   }
 
-  /** The key was not written to since the write at this log index. */
+  /** The key was last modified at this log index. */
   public static Compare modIndex(String key, long modIndex) {
     return number(KeyRange.key(key), Property.MOD_INDEX, Relation.EQUAL, modIndex);
   }

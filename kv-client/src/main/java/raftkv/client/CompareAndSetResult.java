@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.proto.kv.v1.CompareAndSetResponse;
 
 /**
- * The result of a conditional write. A condition that does not hold is a result and no exception.
+ * The result of a conditional write. A failed condition is not an exception.
  *
  * @param succeeded whether the condition held and the value was stored
  * @param index log index of this request

@@ -3,14 +3,14 @@ package raftkv.client;
 /** The condition of a {@link KvClient#compareAndSet(String, Condition, KvValue)}. */
 public sealed interface Condition {
   /**
-   * The key has this value. A value of text never equals one of bytes, see {@link KvValue}.
+   * The key has this value. A text value never equals a binary one; see {@link KvValue}.
    *
-   * <p>A value can come back: A, then B, then A again. {@link ModIndexIs} notices that.
+   * <p>Use {@link ModIndexIs} to detect a value that changed and then changed back (the ABA problem).
    */
   record ValueIs(KvValue value) implements Condition {}
 
   /**
-   * The key was not written to since the write at this log index.
+   * The key was last modified at this log index.
    *
    * @param modIndex from {@link KvEntry#modIndex}
    */

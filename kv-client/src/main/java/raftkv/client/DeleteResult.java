@@ -4,14 +4,12 @@ import org.jspecify.annotations.Nullable;
 import raftkv.proto.kv.v1.DeleteResponse;
 
 /**
- * The result of a delete. A key that does not exist, or a condition that does not hold, is a result
- * and no exception.
+ * The result of a delete. A missing key or a failed condition is not an exception.
  *
  * @param found whether the key existed
  * @param succeeded whether the key was deleted: it existed, and the condition held if there was one
  * @param index log index of this request
- * @param entry the entry that was deleted, or that did not meet the condition; null if the key did
- *     not exist
+ * @param entry the entry that was deleted, or that did not meet the condition; null if the key did not exist, or the user may not read it
  */
 public record DeleteResult(
     boolean found, boolean succeeded, long index, @Nullable KvEntry entry, AnsweredBy by) {

@@ -4,7 +4,7 @@ import raftkv.proto.kv.v1.DeleteRangeResponse;
 import raftkv.proto.kv.v1.LeaseRevokeResponse;
 
 /**
- * The result of a request that deletes any number of keys at once.
+ * The result of a request that deletes a range atomically.
  *
  * @param count how many keys were deleted
  * @param index log index of this request

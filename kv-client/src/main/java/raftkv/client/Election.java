@@ -4,8 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An election that this program has won: it leads until it resigns, dies, or is out of contact with
- * the cluster for the election's time. Others wait in line, and see the leader's value with {@link
+ * An election that this client has won. It leads until it resigns, dies, or cannot reach the cluster for one TTL. The other candidates wait, and see the leader's value with {@link
  * KvClient#leaderOf}.
  *
  * <pre>{@code
@@ -41,24 +40,24 @@ public final class Election implements AutoCloseable {
   }
 
   /**
-   * Whether this program leads. Turns false before the lease can expire, but only shortly after
+   * Whether this client leads. Turns false before the lease can expire, but only shortly after
    * another client deletes the key or revokes the lease.
    */
   public boolean isLeader() {
     return place.lease().isAlive();
   }
 
-  /** How long the leadership cannot expire, see {@link Lease#remaining}; zero once it has ended. */
+  /** The minimum time until the leadership expires, as in {@link Lease#remaining}; zero once it has ended. */
   public Duration remaining() {
     return place.lease().remaining();
   }
 
-  /** Completes when the leadership is lost, or given up; see {@link Lease#end}. */
+  /** Completes when the leadership is lost or resigned; see {@link Lease#end}. */
   public CompletableFuture<Lease.End> end() {
     return place.lease().end();
   }
 
-  /** Changes the leader's value. The result is false if this program does not lead any more. */
+  /** Changes the leader's value. The result is false if this client is no longer the leader. */
   public CompletableFuture<Boolean> proclaim(KvValue value) {
     Compare same =
         Compare.number(
@@ -70,12 +69,12 @@ public final class Election implements AutoCloseable {
     return kv.txn(Txn.when(same).then(put), WriteOptions.DEFAULT).thenApply(TxnResult::succeeded);
   }
 
-  /** Gives the leadership up, without waiting; see {@link Lease#release}. */
+  /** Resigns asynchronously; see {@link Lease#release}. */
   public CompletableFuture<Void> release() {
     return place.lease().release();
   }
 
-  /** Gives the leadership up. Never fails: at the latest it ends after its time. */
+  /** Resigns. Never throws: if the cluster is unreachable, the leadership expires after its TTL. */
   @Override
   public void close() {
     place.lease().close();

@@ -211,7 +211,7 @@ final class Engine implements AutoCloseable {
   <R> R await(CompletableFuture<R> future) {
     if (loop.isCurrentThread()) {
       throw new IllegalStateException(
-          "a blocking method was called on the client's own thread, where no answer can arrive");
+          "a blocking method was called on the client's own thread, which would deadlock");
     }
     try {
       return future.join();

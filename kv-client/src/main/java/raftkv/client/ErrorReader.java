@@ -196,8 +196,8 @@ final class ErrorReader {
     // The transport's own text has internal terms, and no more information than this.
     CopyFailure late =
         reachedConnection
-            ? CopyFailure.lost("no answer came in time")
-            : CopyFailure.notSent("no connection was made in time");
+            ? CopyFailure.lost("timed out waiting for a response")
+            : CopyFailure.notSent("timed out while connecting");
     return new ParsedError(late, null, Map.of(KvException.TIMED_OUT, "true"));
   }
 

@@ -6,13 +6,13 @@ import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
 import raftkv.proto.kv.v1.RequestOutcome;
 
 /**
- * What became of an earlier write: the result of {@link KvClient#fateOf} and {@link
+ * The outcome of an earlier write, as returned by {@link KvClient#fateOf} and {@link
  * KvClient#cancel}.
  *
  * @param index log index at which the write was applied; 0 if it was not
  * @param answer the stored result of the write: a {@link PutResult}, {@link DeleteResult}, {@link
  *     CompareAndSetResult}, {@link TxnResult}, {@link LeaseGrant} or {@link DeletedKeys}; a {@link
- *     Refused}, if the state did not allow the write; null if none is stored. A put with a lifetime
+ *     Refused}, if the write was rejected when it was applied; null if none is stored. A put with a lifetime
  *     and the deletion of a range are transactions
  */
 public record FateResult(Fate fate, long index, @Nullable Record answer, AnsweredBy by) {
@@ -20,19 +20,18 @@ public record FateResult(Fate fate, long index, @Nullable Record answer, Answere
   public enum Fate {
     /** It was applied. If it had a condition, {@code answer} says whether the condition held. */
     APPLIED,
-    /** It is not applied so far. A copy may still be on its way and be applied later. */
+    /** It has not been applied yet, but may still be in flight. */
     NOT_YET_APPLIED,
-    /** It was cancelled, or refused by the state: it was not applied and never will be. */
+    /** It was cancelled, or rejected: it was not applied and never will be. */
     NOT_APPLIED,
     /**
-     * Nothing is known: the cluster has forgotten the session or the sequence number, or the
-     * question lacks the session's start.
+     * Unknown: the cluster no longer remembers the session or sequence number, or the query lacks the session start.
      */
     EXPIRED
   }
 
   /**
-   * The error that the write got.
+   * The error with which the write was rejected.
    *
    * @param reason as in {@link KvException#reason}
    */

@@ -1,13 +1,13 @@
 package raftkv.client;
 
-/** The keys that a request is about: one key, those with a prefix, or those between two bounds. */
+/** A set of keys: one key, those with a prefix, or those between two bounds. */
 public sealed interface KeyRange {
   /** One key. */
   static KeyRange key(String key) {
     return new Key(key);
   }
 
-  /** All keys that begin with this; with an empty prefix, all keys. */
+  /** All keys with this prefix; with an empty prefix, all keys. */
   static KeyRange prefix(String prefix) {
     return new Prefix(prefix);
   }
@@ -18,10 +18,10 @@ public sealed interface KeyRange {
   }
 
   /**
-   * The keys between two bounds, in the order of their bytes.
+   * The keys between two bounds, compared bytewise.
    *
    * @param from the first key; empty for no bound
-   * @param to the key behind the last one; empty for no bound
+   * @param to the exclusive upper bound; empty for no bound
    */
   static KeyRange between(String from, String to) {
     return from.isEmpty() && to.isEmpty() ? all() : new Between(from, to);
@@ -30,20 +30,20 @@ public sealed interface KeyRange {
   /** One key. */
   record Key(String key) implements KeyRange {}
 
-  /** All keys that begin with this. */
+  /** All keys with this prefix. */
   record Prefix(String prefix) implements KeyRange {}
 
   /**
    * The keys between two bounds, of which one may be missing.
    *
    * @param from the first key; empty for no bound
-   * @param to the key behind the last one; empty for no bound
+   * @param to the exclusive upper bound; empty for no bound
    */
   record Between(String from, String to) implements KeyRange {
-    /** Refuses two missing bounds: that is a prefix, the empty one. */
+    /** Requires at least one bound; use {@link KeyRange#all} for none. */
     public Between {
       if (from.isEmpty() && to.isEmpty()) {
-        throw new IllegalArgumentException("a range needs a bound");
+        throw new IllegalArgumentException("a range requires at least one bound");
       }
     }
   }

@@ -10,8 +10,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestId;
 
 /**
- * A client of one cluster, with blocking methods. Thread-safe: one instance serves a whole program.
- * It connects to a node when it first sends a request there.
+ * A blocking client for one cluster. It is thread-safe, so share one instance per process. Connections are opened on first use.
  *
  * <pre>{@code
  * try (KvClient client = KvClient.connect("localhost:9001", "localhost:9002")) {
@@ -20,13 +19,9 @@ import raftkv.client.session.RequestId;
  * }
  * }</pre>
  *
- * <p>The client finds the leader by itself. It sends a request again, to other nodes too, until it
- * gets an answer, the request is refused for good, or the timeout ends. A write takes effect at
- * most once, however many copies of it were sent.
+ * <p>The client finds the leader, and retries each request, at other nodes too, until it succeeds, is permanently rejected, or times out. A write takes effect at most once, however often it is retried.
  *
- * <p>Every request throws {@link KvException} if it gets no answer or is refused. A write whose
- * answer is lost may have been applied: then {@link KvException#outcome} is {@code UNKNOWN}. Do not
- * simply call the method again, which would be a new write. Settle the old one first:
+ * <p>Requests throw {@link KvException} if they fail. A write whose response is lost may have been applied, in which case {@link KvException#outcome} is {@code UNKNOWN}. Calling the method again would be a new write, so resolve the old one first:
  *
  * <pre>{@code
  * try {
@@ -43,8 +38,7 @@ import raftkv.client.session.RequestId;
  * }
  * }</pre>
  *
- * <p>A blocking method must not be called in a callback of {@link #async}, which runs on the
- * client's own thread: it throws {@link IllegalStateException} there.
+ * <p>Blocking methods throw {@link IllegalStateException} if they are called from a callback of {@link #async}, which runs on the client's thread.
  */
 public final class KvClient implements AutoCloseable {
   private final Engine engine;
@@ -67,11 +61,10 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Creates a client with a timeout of 10 s. It knows only these nodes, so name all of them.
+   * Creates a client with a timeout of 10 s. It uses only these nodes, so list all members.
    *
-   * @param endpoints {@code host:port} each, or a port alone for localhost
-   * @throws IllegalArgumentException if there is no endpoint, or one is malformed; the message is
-   *     made for the user
+   * @param endpoints each {@code host:port}, or just a port for localhost
+   * @throws IllegalArgumentException if there is no endpoint, or one is malformed
    */
   public static KvClient connect(String... endpoints) {
     return connect(ClientConfig.of(List.of(endpoints)));
@@ -154,12 +147,12 @@ public final class KvClient implements AutoCloseable {
     }
   }
 
-  /** The same requests with futures. They share this client's connections and sessions. */
+  /** Returns the asynchronous API. It shares this client's connections and sessions. */
   public AsyncKv async() {
     return async;
   }
 
-  /** Requests for operators: status, members, snapshots. */
+  /** Returns the administrative calls, such as status, members and snapshots. */
   public ClusterCalls cluster() {
     return cluster;
   }
@@ -170,37 +163,36 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Stores text under a key, whatever is there.
+   * Stores text under a key, replacing any existing value.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public PutResult put(String key, String value) {
     return put(key, KvValue.of(value), WriteOptions.DEFAULT);
   }
 
   /**
-   * Stores a value under a key, whatever is there. When this returns, a majority of the nodes has
-   * the write on disk.
+   * Stores a value under a key, replacing any existing value. On return, the write is durable on a quorum.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public PutResult put(String key, KvValue value, WriteOptions options) {
     return await(blocking.put(key, value, options));
   }
 
   /**
-   * Reads one key. Sees every write that was confirmed before.
+   * Reads one key linearizably: it sees every write that was acknowledged before.
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public GetResult get(String key) {
     return get(key, ReadMode.LINEARIZABLE);
   }
 
   /**
-   * Reads one key. A key that does not exist is a result and no exception.
+   * Reads one key. A missing key is not an error; see {@link GetResult#found}.
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public GetResult get(String key, ReadMode mode) {
     return await(blocking.get(key, mode));
@@ -209,7 +201,7 @@ public final class KvClient implements AutoCloseable {
   /**
    * Deletes a key. If it does not exist, {@link DeleteResult#found} is false.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public DeleteResult delete(String key) {
     return delete(key, WriteOptions.DEFAULT);
@@ -218,33 +210,31 @@ public final class KvClient implements AutoCloseable {
   /**
    * Deletes a key. If it does not exist, {@link DeleteResult#found} is false.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public DeleteResult delete(String key, WriteOptions options) {
     return await(blocking.delete(key, options));
   }
 
   /**
-   * Deletes a key if nobody has written to it since. To release a lock, pass the {@code index} of
-   * the {@link #compareAndSet(String, Condition, KvValue)} that took it: then the lock of somebody
-   * else stays.
+   * Deletes a key unless it was modified after {@code modIndex}. To release a lock, pass the {@code index} of the {@link #compareAndSet(String, Condition, KvValue)} that acquired it, so that another client's lock is left alone.
    *
-   * @param modIndex log index of the write that the key has to hold, see {@link KvEntry#modIndex}
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @param modIndex the expected {@link KvEntry#modIndex}
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public DeleteResult deleteIf(String key, long modIndex, WriteOptions options) {
     return await(blocking.deleteIf(key, modIndex, options));
   }
 
   /**
-   * Stores a value if a condition holds. To take a lock:
+   * Stores a value if a condition holds. For example, to acquire a lock:
    *
    * <pre>{@code
    * KvValue me = KvValue.of("worker-7");
    * boolean locked = client.compareAndSet("lock", new Condition.Absent(), me).succeeded();
    * }</pre>
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public CompareAndSetResult compareAndSet(String key, Condition condition, KvValue value) {
     return compareAndSet(key, condition, value, WriteOptions.DEFAULT);
@@ -254,7 +244,7 @@ public final class KvClient implements AutoCloseable {
    * Stores a value if a condition holds. If it does not, {@link CompareAndSetResult#succeeded} is
    * false and the result has the current entry.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public CompareAndSetResult compareAndSet(
       String key, Condition condition, KvValue value, WriteOptions options) {
@@ -262,8 +252,7 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Reads one page of entries. Each page shows the state of its own time, so writes between two
-   * pages may be seen in part.
+   * Reads one page of entries. Each page is read separately; use {@link ReadMode#at} to read all of them from the same state.
    *
    * <pre>{@code
    * PageRequest request = PageRequest.of("user/");
@@ -273,7 +262,7 @@ public final class KvClient implements AutoCloseable {
    * }
    * }</pre>
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public ListPage list(PageRequest page, ReadMode mode) {
     return await(blocking.list(page, mode));
@@ -282,71 +271,70 @@ public final class KvClient implements AutoCloseable {
   /**
    * Counts the keys that begin with a prefix; an empty prefix counts all.
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public CountResult count(String prefix, ReadMode mode) {
     return await(blocking.count(prefix, mode));
   }
 
   /**
-   * Counts keys.
+   * Counts the keys in a range.
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public CountResult count(KeyRange keys, ReadMode mode) {
     return await(blocking.count(keys, mode));
   }
 
   /**
-   * Performs a transaction: everything at once, or nothing.
+   * Executes a transaction atomically.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public TxnResult txn(Txn txn) {
     return txn(txn, WriteOptions.DEFAULT);
   }
 
   /**
-   * Performs a transaction: everything at once, or nothing.
+   * Executes a transaction atomically.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public TxnResult txn(Txn txn, WriteOptions options) {
     return await(blocking.txn(txn, options));
   }
 
   /**
-   * Stores text that is deleted after this time.
+   * Stores text under a key that expires after the TTL.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public PutResult putWithTtl(String key, String value, Duration ttl) {
     return put(key, KvValue.of(value), new Lifetime.Ttl(ttl), WriteOptions.DEFAULT);
   }
 
   /**
-   * Stores a value for a limited time, or until a lease ends.
+   * Stores a value with a TTL or a lease.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public PutResult put(String key, KvValue value, Lifetime lifetime, WriteOptions options) {
     return await(blocking.put(key, value, lifetime, options));
   }
 
   /**
-   * Deletes keys, all at once. The cluster limits their number: {@link ClusterCalls#limits}.
+   * Deletes a range atomically. The number of keys is limited; see {@link ClusterCalls#limits}.
    *
-   * @throws KvException if no node confirmed it; see the class comment for an unknown outcome
+   * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public DeletedKeys deleteRange(KeyRange keys) {
     return await(blocking.deleteRange(keys, WriteOptions.DEFAULT));
   }
 
   /**
-   * Watches keys. With {@link WatchOptions#NOW}, this returns once the watch has begun: every
-   * change that is made after that will be told.
+   * Watches keys. With {@link WatchOptions#NOW}, this returns once the watch is established, so that no later change is missed.
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public Watch watch(KeyRange keys, WatchOptions options) {
     Watch watch = new Watch(engine, keys, options);
@@ -361,85 +349,80 @@ public final class KvClient implements AutoCloseable {
   /**
    * Creates a lease that the client keeps alive until it is closed.
    *
-   * @param ttl how long the lease lives without contact to the cluster
-   * @throws KvException if no node confirmed it
+   * @param ttl how long the lease survives without a keep-alive
+   * @throws KvException if the write was not confirmed
    */
   public Lease openLease(Duration ttl) {
     return await(async.openLease(ttl));
   }
 
-  /** Single requests about leases, for programs that keep them alive themselves. */
+  /** Returns the individual lease calls, for programs that send their own keep-alives. */
   public LeaseCalls leases() {
     return leases;
   }
 
   /**
-   * Waits for a lock and takes it. Who came first gets it first.
+   * Acquires a lock, waiting as long as necessary. Waiters are served in order of arrival.
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public Lock lock(String name) {
-    return Objects.requireNonNull(tryLock(name, LockOptions.DEFAULT), "patience has no end");
+    return Objects.requireNonNull(tryLock(name, LockOptions.DEFAULT), "the wait is unlimited");
   }
 
   /**
-   * Takes a lock. Returns null if others hold it for longer than the patience of the options.
+   * Acquires a lock. Returns null if it is not available within {@link LockOptions#patience}.
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public @Nullable Lock tryLock(String name, LockOptions options) {
     return await(blocking.lock(name, options));
   }
 
   /**
-   * Waits until this program is elected. Who came first is elected first.
+   * Campaigns until this client is elected. Candidates are elected in order of arrival.
    *
-   * @param value tells others who leads, see {@link #leaderOf}
-   * @throws KvException if no node could answer
+   * @param value identifies the leader to others; see {@link #leaderOf}
+   * @throws KvException if the request failed
    */
   public Election elect(String name, String value) {
     return Objects.requireNonNull(
-        tryElect(name, KvValue.of(value), LockOptions.DEFAULT), "patience has no end");
+        tryElect(name, KvValue.of(value), LockOptions.DEFAULT), "the wait is unlimited");
   }
 
   /**
-   * Waits until this program is elected. Returns null if others lead for longer than the patience
-   * of the options.
+   * Campaigns in an election. Returns null if this client is not elected within {@link LockOptions#patience}.
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public @Nullable Election tryElect(String name, KvValue value, LockOptions options) {
     return await(blocking.elect(name, value, options));
   }
 
   /**
-   * Reads who leads: the entry with the value of the leader. Null if nobody leads.
+   * Returns the entry of an election's leader, or null if there is none.
    *
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public @Nullable KvEntry leaderOf(String name) {
     return await(blocking.leaderOf(name));
   }
 
   /**
-   * Tells what became of a write. {@code NOT_YET_APPLIED} is no promise: a copy may still be on its
-   * way. Use {@link #cancel} for a final answer.
+   * Returns the outcome of an earlier write. {@code NOT_YET_APPLIED} is not final, because the write may still be in flight; use {@link #cancel} for a final result.
    *
    * @param id from {@link KvException#requestId}, or the caller's own
-   * @throws KvException if no node could answer
+   * @throws KvException if the request failed
    */
   public FateResult fateOf(RequestId id) {
     return await(blocking.fateOf(id));
   }
 
   /**
-   * Cancels a write that is not applied so far, so that it never will be, and tells what became of
-   * it. The answer is final: {@code APPLIED} or {@code NOT_APPLIED}; or {@code EXPIRED}, if the
-   * cluster has forgotten the write. If the answer is lost, call it again: cancelling twice is the
-   * same as cancelling once.
+   * Prevents a write from being applied, unless it already was, and returns its final outcome: {@code APPLIED}, {@code NOT_APPLIED}, or {@code EXPIRED} if the cluster no longer remembers it. This call is idempotent.
    *
    * @param id from {@link KvException#requestId}, or the caller's own
-   * @throws KvException if no node confirmed it
+   * @throws KvException if the write was not confirmed
    */
   public FateResult cancel(RequestId id) {
     return await(blocking.cancel(id));
@@ -450,7 +433,7 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Closes all connections. Requests under way end with a {@link KvException} of reason {@link
+   * Closes all connections. Requests in flight fail with a {@link KvException} of reason {@link
    * KvException#CLOSED}; the outcome of a write that was already sent is then unknown.
    */
   @Override

@@ -5,14 +5,14 @@ import org.jspecify.annotations.Nullable;
 import raftkv.proto.kv.v1.Entry;
 
 /**
- * A key and what is stored under it.
+ * A key with its value and metadata.
  *
  * @param key empty if it is not UTF-8: clients of the etcd API can store such keys
  * @param createIndex log index of the write that created the key
  * @param modIndex log index of the last write to the key: {@link Condition.ModIndexIs} and {@link
  *     KvClient#deleteIf} compare with it
  * @param version number of writes since the key was created, from 1
- * @param leaseId the lease that the key ends with; 0 if none
+ * @param leaseId the lease that the key is attached to; 0 if none
  */
 public record KvEntry(
     String key, KvValue value, long createIndex, long modIndex, long version, long leaseId) {

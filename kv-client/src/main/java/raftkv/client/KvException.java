@@ -8,44 +8,42 @@ import raftkv.client.session.Recovery;
 import raftkv.client.session.RequestId;
 
 /**
- * A request got no answer, or was refused. The message says why, for people; {@link #reason} for
- * programs.
+ * A request was rejected or got no response. The message is for people, {@link #reason} for programs.
  *
  * <p>{@link #outcome} says what is known of a write; for a read it is always {@code NOT_APPLIED}:
  *
  * <ul>
  *   <li>{@code NOT_APPLIED}: the write did not take effect. It is safe to call the method again.
  *   <li>{@code UNKNOWN}: the write may have taken effect, or may still do so. {@link
- *       KvClient#cancel} settles it, with {@link #requestId}.
- *   <li>{@code APPLIED}: the write was applied before, but its stored answer was dropped. Whether
+ *       KvClient#cancel} resolves it, given the {@link #requestId}.
+ *   <li>{@code APPLIED}: the write was applied before, but its stored response was discarded. Whether
  *       its condition held, if it had one, is no longer known.
  * </ul>
  */
 public final class KvException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Reason: the timeout ended before a node answered. */
+  /** Reason: the request timed out before a node responded. */
   public static final String DEADLINE = "DEADLINE";
 
   /** Reason: the client was closed. */
   public static final String CLOSED = "CLOSED";
 
-  /** Reason: too many writes wait in this client, see {@link ClientConfig#maxWaiting}. */
+  /** Reason: too many writes are queued in this client; see {@link ClientConfig#maxWaiting}. */
   public static final String CLIENT_BUSY = "CLIENT_BUSY";
 
   /** Reason: the request is larger than any node accepts. It was not sent. */
   public static final String REQUEST_TOO_LARGE = "REQUEST_TOO_LARGE";
 
   /**
-   * Reason: the cluster no longer keeps the state or the changes that were asked for. {@link
-   * #oldestIndex} says which it keeps.
+   * Reason: the requested index has been compacted; see {@link #oldestIndex}.
    */
   public static final String COMPACTED = "COMPACTED";
 
-  /** Reason: a node runs an older version, so the cluster cannot do this yet. */
+  /** Reason: a node runs an older version, so the cluster does not support this yet. */
   public static final String LEVEL_TOO_LOW = "LEVEL_TOO_LOW";
 
-  /** Reason: the lease has ended, or never existed. */
+  /** Reason: the lease has expired, was revoked, or never existed. */
   public static final String LEASE_NOT_FOUND = "LEASE_NOT_FOUND";
 
   /** Reason: the key of a client waiting for a lock or an election was deleted. */
@@ -69,7 +67,7 @@ public final class KvException extends RuntimeException {
   /** The key in {@link #details} behind {@link #tlsProblem}. */
   static final String TLS_PROBLEM = "tls_problem";
 
-  /** In {@link #details} if no answer, or no connection, came in time. */
+  /** The key in {@link #details} that marks a response or connection timeout. */
   public static final String TIMED_OUT = "timed_out";
 
   private final String reason;
@@ -99,26 +97,26 @@ public final class KvException extends RuntimeException {
   }
 
   /**
-   * The reason that a node gave, such as {@code NO_LEADER}, or a constant of this class or of
+   * Returns the node's reason, such as {@code NO_LEADER}, or a constant of this class or of
    * {@link raftkv.client.session.CopyFailure}.
    */
   public String reason() {
     return reason;
   }
 
-  /** What is known of the request, all copies of it taken together. */
+  /** Returns the outcome of the request, taking all attempts into account. */
   public Outcome outcome() {
     return outcome;
   }
 
-  /** Whether the same request may succeed later; false if it was refused for good. */
+  /** Whether the same request may succeed later; false if the rejection is permanent. */
   public boolean isTransient() {
     return recovery != Recovery.NONE && recovery != Recovery.NEW_SESSION;
   }
 
   /**
    * The identity of the write, for {@link KvClient#fateOf} and {@link KvClient#cancel}. Null for a
-   * read, and for a write that ended before it got one.
+   * read, and for a write that failed before it was assigned one.
    */
   public @Nullable RequestId requestId() {
     return requestId;
@@ -136,9 +134,7 @@ public final class KvException extends RuntimeException {
   }
 
   /**
-   * If the reason is {@link #COMPACTED}: the first log index that can still be read, and from which
-   * changes can be watched. After a gap, list the keys and watch from the index behind {@link
-   * ListPage#index}. 0 for other reasons.
+   * For {@link #COMPACTED}, returns the oldest index that can still be read or watched; otherwise 0. To recover, list the keys and watch from {@link ListPage#index} + 1.
    */
   public long oldestIndex() {
     String index = details.get("oldest_index");

@@ -5,29 +5,28 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
 /**
- * A value: text or bytes. The store remembers which of the two it is, so a value of text never
- * equals one of bytes, even if their bytes are the same.
+ * A value: text or bytes. The store preserves the type, so a text value never equals a binary one, even if their bytes are the same.
  */
 public sealed interface KvValue {
-  /** A value of text. */
+  /** A text value. */
   static KvValue of(String text) {
     return new Text(text);
   }
 
-  /** A value of bytes, which are copied. */
+  /** Returns a binary value with a copy of the bytes. */
   static KvValue of(byte[] bytes) {
     return new Raw(ByteString.copyFrom(bytes));
   }
 
-  /** A copy of the bytes; those of text are UTF-8. */
+  /** Returns a copy of the bytes; text is encoded as UTF-8. */
   byte[] toBytes();
 
-  /** The text. Bytes are decoded as UTF-8, with U+FFFD for what is malformed. */
+  /** The text. Bytes are decoded as UTF-8, with U+FFFD for malformed input. */
   String toText();
 
-  /** A value of text. */
+  /** A text value. */
   record Text(String text) implements KvValue {
-    /** Refuses null at once, instead of when the value is sent. */
+    /** Rejects null. */
     public Text {
       Objects.requireNonNull(text, "text");
     }
@@ -43,9 +42,9 @@ public sealed interface KvValue {
     }
   }
 
-  /** A value of bytes. */
+  /** A binary value. */
   record Raw(ByteString bytes) implements KvValue {
-    /** Refuses null at once, instead of when the value is sent. */
+    /** Rejects null. */
     public Raw {
       Objects.requireNonNull(bytes, "bytes");
     }

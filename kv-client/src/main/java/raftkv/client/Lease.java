@@ -6,9 +6,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease that the client keeps alive in the background, until it is closed. When the lease ends,
- * its keys are deleted: also if this program dies, or cannot reach the cluster for the lease's
- * time.
+ * A lease that the client keeps alive in the background, until it is closed. Its keys are deleted when it is closed or expires, which happens if this process dies or cannot reach the cluster for one TTL.
  *
  * <pre>{@code
  * try (Lease lease = client.openLease(Duration.ofSeconds(10))) {
@@ -17,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>The client counts the time from when it sends a keep-alive, so it never takes the lease for
- * alive longer than the cluster does. Thread-safe.
+ * <p>The client measures the TTL from when it sends a keep-alive, so it never considers a lease alive for longer than the cluster does. Thread-safe.
  */
 public final class Lease implements AutoCloseable {
   /** How often a keep-alive is sent in the lease's time. Two of them may fail. */
@@ -40,11 +37,11 @@ public final class Lease implements AutoCloseable {
 
   /** Why a lease is no longer kept alive. */
   public enum End {
-    /** This program closed the lease, or the client. */
+    /** The lease or its client was closed. */
     CLOSED,
     /** The lease was revoked or has expired; or the key of a lock or election was deleted. */
     GONE,
-    /** No node confirmed it in time: the lease may have ended, or may soon end. */
+    /** No keep-alive succeeded in time, so the lease may have expired or be about to. */
     UNCONFIRMED
   }
 
@@ -68,14 +65,13 @@ public final class Lease implements AutoCloseable {
             });
   }
 
-  /** Its id, for {@link Lifetime.OfLease}. */
+  /** Returns the id, for {@link Lifetime.OfLease}. */
   public long id() {
     return id;
   }
 
   /**
-   * Whether the lease certainly lives. Ask this before each step that needs it: after a pause of
-   * the whole process, {@link #end} may be told later than this method.
+   * Whether the lease is certainly alive. Check this before each step that depends on it: after a process pause, {@link #end} may complete later than this turns false.
    */
   public boolean isAlive() {
     return !end.isDone() && engine.loop().nowNanos() - aliveUntilNanos < 0;
@@ -100,8 +96,7 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Completes when the lease is no longer kept alive, and says why. Completes on the client's own
-   * thread, so what is chained to it must not block.
+   * Completes when the lease is no longer kept alive, with the reason. Callbacks run on the client's thread and must not block.
    */
   public CompletableFuture<End> end() {
     return end.copy();
@@ -160,8 +155,7 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Ends the lease, without waiting. The future completes when its keys are deleted, or when that
-   * could not be done: then they are deleted at the end of the lease's time. Repeated calls wait
+   * Revokes the lease asynchronously. The future completes when its keys are deleted or the attempt has failed, in which case they expire with the lease. Repeated calls wait
    * for the same request.
    */
   public CompletableFuture<Void> release() {
@@ -187,7 +181,7 @@ public final class Lease implements AutoCloseable {
         .handle((deleted, failure) -> null);
   }
 
-  /** Ends the lease. Its keys are deleted. Never fails, see {@link #release}. */
+  /** Revokes the lease and deletes its keys. Never throws; see {@link #release}. */
   @Override
   public void close() {
     CompletableFuture<Void> done = release();

@@ -17,10 +17,9 @@ import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 
 /**
- * Single requests about leases, for programs that keep them alive themselves. Most programs use
- * {@link KvClient#openLease}, which does that for them. Thread-safe; futures as in {@link AsyncKv}.
+ * The individual lease calls, for programs that send their own keep-alives. Most use {@link KvClient#openLease} instead. Thread-safe; futures as in {@link AsyncKv}.
  *
- * <p>A lease that has ended, or never existed, fails a request with {@link
+ * <p>Calls on an expired or unknown lease fail with {@link
  * KvException#LEASE_NOT_FOUND}.
  */
 public final class LeaseCalls {
@@ -33,26 +32,25 @@ public final class LeaseCalls {
   /**
    * Creates a lease.
    *
-   * @param ttl the time without a keep-alive after which it ends, and its keys are deleted
+   * @param ttl the time without a keep-alive after which the lease expires, and its keys are deleted
    */
   public CompletableFuture<LeaseGrant> grant(Duration ttl) {
     return engine.submit(grantRequest(ttl), CallStyle.UNARY);
   }
 
-  /** Ends a lease now. Its keys are deleted. */
+  /** Revokes a lease and deletes its keys. */
   public CompletableFuture<DeletedKeys> revoke(long leaseId) {
     return engine.submit(revokeRequest(leaseId), CallStyle.UNARY);
   }
 
   /**
-   * Starts the time of a lease again. The result says how long the lease lives, counted from the
-   * call of this method, not from the answer.
+   * Renews a lease. Returns its TTL, which counts from this call rather than from the response.
    */
   public CompletableFuture<Duration> keepAlive(long leaseId) {
     return engine.submit(keepAliveRequest(leaseId), CallStyle.UNARY);
   }
 
-  /** The time that a lease has left, and its keys. */
+  /** Returns a lease's remaining TTL and its keys. */
   public CompletableFuture<LeaseInfo> info(long leaseId) {
     Operation<LeaseInfoRequest, LeaseInfoResponse, LeaseInfo> request =
         new Operation<>(

@@ -4,9 +4,9 @@ import java.time.Duration;
 import raftkv.proto.kv.v1.LeaseGrantResponse;
 
 /**
- * A lease was created.
+ * A newly granted lease.
  *
- * @param ttl the time without a keep-alive after which it ends
+ * @param ttl the time without a keep-alive after which the lease expires
  */
 public record LeaseGrant(long leaseId, Duration ttl, AnsweredBy by) {
   static LeaseGrant of(LeaseGrantResponse response, boolean retried) {

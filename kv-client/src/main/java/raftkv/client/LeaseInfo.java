@@ -7,10 +7,10 @@ import raftkv.proto.kv.v1.LeaseInfoResponse;
 /**
  * The state of a lease.
  *
- * @param ttl the time that a keep-alive gives
- * @param remaining the lease lives at least this long without one
+ * @param ttl the TTL that each keep-alive restores
+ * @param remaining a lower bound on the time until it expires
  * @param keyCount number of its keys
- * @param keys its first keys in their order, with empty values
+ * @param keys its first keys, in order and without values
  */
 public record LeaseInfo(
     Duration ttl, Duration remaining, long keyCount, List<KvEntry> keys, AnsweredBy by) {

@@ -2,23 +2,23 @@ package raftkv.client;
 
 import java.time.Duration;
 
-/** How long a key stays. Each put decides this anew. */
+/** When a key expires. Each put replaces the previous lifetime. */
 public sealed interface Lifetime {
-  /** Until it is deleted. */
+  /** The key never expires. */
   Lifetime UNLIMITED = new Unlimited();
 
-  /** Until it is deleted. */
+  /** The key never expires. */
   record Unlimited() implements Lifetime {}
 
   /**
-   * The key is deleted after this time. It gets a lease of its own, which {@link LeaseCalls} can
+   * The key expires after this time. It gets its own lease, which {@link LeaseCalls} can
    * renew.
    */
   record Ttl(Duration time) implements Lifetime {}
 
-  /** The key is deleted when the lease ends. */
+  /** The key is deleted when the lease expires or is revoked. */
   record OfLease(long leaseId) implements Lifetime {}
 
-  /** As long as before. The key has to exist. */
+  /** The key keeps its current lease, and must exist. */
   record Unchanged() implements Lifetime {}
 }

@@ -4,9 +4,9 @@ import java.util.List;
 import raftkv.proto.kv.v1.ListResponse;
 
 /**
- * One page of entries, in the order of the bytes of their keys.
+ * One page of entries, sorted bytewise by key.
  *
- * @param entries with empty values if only the keys were asked for
+ * @param entries with empty values if only keys were requested
  * @param nextPageToken empty if this is the last page; see {@link PageRequest#after}
  * @param index log index of the state that was read. A watch from the next one misses nothing, and
  *     {@link ReadMode#at} reads the other pages of the same state

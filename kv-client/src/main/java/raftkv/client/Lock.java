@@ -4,8 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A lock that this program holds. It loses the lock if it is out of contact with the cluster for
- * the lock's time, because it may be dead: then the next one gets it.
+ * A lock that this client holds. If the client cannot reach the cluster for one TTL, the lock expires and passes to the next waiter.
  *
  * <pre>{@code
  * try (Lock lock = client.lock("jobs/cleanup")) {
@@ -13,8 +12,7 @@ import java.util.concurrent.CompletableFuture;
  * }
  * }</pre>
  *
- * <p>A program that is paused cannot notice in time that it has lost the lock. So whatever the lock
- * protects should remember the highest {@link #token} it has seen, and refuse lower ones.
+ * <p>A paused process may not notice in time that it has lost the lock. The protected resource should therefore remember the highest fencing {@link #token} it has seen, and reject lower ones.
  */
 public final class Lock implements AutoCloseable {
   private final LockAttempt.Place place;
@@ -28,7 +26,7 @@ public final class Lock implements AutoCloseable {
     return place.name();
   }
 
-  /** The key that stands for this holder. It is deleted when the lock is released or lost. */
+  /** The holder's key. It is deleted when the lock is released or lost. */
   public String key() {
     return place.key();
   }
@@ -39,32 +37,32 @@ public final class Lock implements AutoCloseable {
   }
 
   /**
-   * Whether this program holds the lock. Turns false before the lease can expire, but only shortly
+   * Whether this client holds the lock. Turns false before the lease can expire, but only shortly
    * after another client deletes the key or revokes the lease.
    */
   public boolean isHeld() {
     return place.lease().isAlive();
   }
 
-  /** How long the lock cannot expire, see {@link Lease#remaining}; zero once it has ended. */
+  /** The minimum time until the lock expires, as in {@link Lease#remaining}; zero once it has ended. */
   public Duration remaining() {
     return place.lease().remaining();
   }
 
   /**
    * Completes when the lock is lost, or released; see {@link Lease#end}. With {@link
-   * Lease.End#UNCONFIRMED} somebody else may have it soon, so stop at once.
+   * Lease.End#UNCONFIRMED} another client may acquire it soon, so stop immediately.
    */
   public CompletableFuture<Lease.End> end() {
     return place.lease().end();
   }
 
-  /** Releases the lock, without waiting; see {@link Lease#release}. */
+  /** Releases the lock asynchronously; see {@link Lease#release}. */
   public CompletableFuture<Void> release() {
     return place.lease().release();
   }
 
-  /** Releases the lock. Never fails: at the latest it is free after its time. */
+  /** Releases the lock. Never throws: if the cluster is unreachable, the lock expires after its TTL. */
   @Override
   public void close() {
     place.lease().close();

@@ -101,7 +101,7 @@ final class LockAttempt<T> {
 
   private void onLeaseEnd(Lease.End end) {
     String reason = end == Lease.End.CLOSED ? KvException.CLOSED : KvException.LEASE_NOT_FOUND;
-    turn.completeExceptionally(failure(reason, "the lease ended"));
+    turn.completeExceptionally(failure(reason, "the lease was lost"));
   }
 
   private KvException failure(String reason, String event) {
@@ -154,7 +154,7 @@ final class LockAttempt<T> {
 
     @Override
     public void lost() {
-      String event = "the key '" + place.key() + "' was deleted or its lease ended";
+      String event = "the key '" + place.key() + "' was deleted or its lease expired";
       end(failure(KvException.KEY_DELETED, event), Lease.End.GONE);
     }
 

@@ -5,23 +5,22 @@ import java.time.Duration;
 /**
  * Options of {@link KvClient#tryLock} and {@link KvClient#tryElect}.
  *
- * @param ttl how long the holder may be out of contact with the cluster before the next one gets
- *     the lock. Longer than an election of the cluster, which takes a few seconds
- * @param patience how long to wait for others; zero to give up at once
+ * @param ttl how long the lock survives without a keep-alive. It should exceed a leader election, which can take a few seconds
+ * @param patience how long to wait for the lock; zero not to wait
  */
 public record LockOptions(Duration ttl, Duration patience) {
-  /** The patience of somebody who never gives up. */
+  /** The patience for waiting indefinitely. */
   public static final Duration FOREVER = Duration.ofDays(36_500);
 
-  /** 10 s out of contact; never gives up. */
+  /** A TTL of 10 s; waits indefinitely. */
   public static final LockOptions DEFAULT = new LockOptions(Duration.ofSeconds(10), FOREVER);
 
-  /** The same with another time out of contact. */
+  /** Returns a copy with another TTL. */
   public LockOptions withTtl(Duration other) {
     return new LockOptions(other, patience);
   }
 
-  /** The same with another patience. */
+  /** Returns a copy with another patience. */
   public LockOptions withPatience(Duration other) {
     return new LockOptions(ttl, other);
   }

@@ -4,13 +4,13 @@ package raftkv.client;
  * Selects one page of a list. For the next page, see {@link #after}.
  *
  * @param prefix lists the keys that begin with it; empty for all keys
- * @param size most entries on the page, up to 1,000; 0 for the nodes' default of 100. A page also
+ * @param size the maximum number of entries, up to 1,000; 0 for the nodes' default of 100. A page also
  *     ends at about 1 MiB
- * @param token {@link ListPage#nextPageToken} of the page before; empty for the first page
- * @param part whether the values are wanted
- * @param from the first key; empty for no bound. Not together with a prefix, as {@code to}
- * @param to the key behind the last one; empty for no bound
- * @param order whether the page begins with the first or the last key
+ * @param token {@link ListPage#nextPageToken} of the previous page; empty for the first page
+ * @param part whether to include the values
+ * @param from the first key; empty for no bound. Like {@code to}, it cannot be combined with a prefix
+ * @param to the exclusive upper bound; empty for no bound
+ * @param order the sort order
  */
 public record PageRequest(
     String prefix, int size, String token, Part part, String from, String to, Order order) {
@@ -24,9 +24,9 @@ public record PageRequest(
 
   /** The order of the keys, by their bytes. */
   public enum Order {
-    /** From the first to the last. */
+    /** Lowest key first. */
     ASCENDING,
-    /** From the last to the first. */
+    /** Highest key first. */
     DESCENDING
   }
 
@@ -49,17 +49,17 @@ public record PageRequest(
     return new PageRequest("", 0, "", Part.ENTRIES, bounds.from(), bounds.to(), Order.ASCENDING);
   }
 
-  /** The same in another order. */
+  /** Returns a copy with another sort order. */
   public PageRequest in(Order other) {
     return new PageRequest(prefix, size, token, part, from, to, other);
   }
 
-  /** The same with another number of entries. */
+  /** Returns a copy with another page size. */
   public PageRequest withSize(int other) {
     return new PageRequest(prefix, other, token, part, from, to, order);
   }
 
-  /** The same with other parts of the entries. */
+  /** Returns a copy that includes or omits the values. */
   public PageRequest with(Part other) {
     return new PageRequest(prefix, size, token, other, from, to, order);
   }

@@ -299,7 +299,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
             KvException.DEADLINE,
             Outcome.NOT_APPLIED,
             Recovery.LATER,
-            "it could not be sent in time",
+            "timed out before the request could be sent",
             null,
             details));
   }
@@ -316,7 +316,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
           KvException.DEADLINE,
           finish.outcome(),
           Recovery.LATER,
-          "no answer came in time",
+          "timed out waiting for a response",
           id,
           details);
     }
@@ -324,7 +324,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
       return tlsError.asException().of(finish.outcome(), id);
     }
     boolean wasLast = finish.deadlinePassed() && !details.containsKey(KvException.TIMED_OUT);
-    String text = last.text() + (wasLast ? " (no time left for another try)" : "");
+    String text = last.text() + (wasLast ? " (no time left to retry)" : "");
     return new KvException(last.reason(), finish.outcome(), last.recovery(), text, id, details);
   }
 
@@ -333,7 +333,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
         KvException.REQUEST_TOO_LARGE,
         Outcome.NOT_APPLIED,
         Recovery.NONE,
-        "a request of " + bytes + " bytes is above the limit of " + MAX_REQUEST_BYTES,
+        "a request of " + bytes + " bytes exceeds the limit of " + MAX_REQUEST_BYTES,
         null,
         Map.of());
   }

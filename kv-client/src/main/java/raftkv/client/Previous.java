@@ -1,9 +1,9 @@
 package raftkv.client;
 
-/** Whether a result has the entries as they were before the change. */
+/** Whether a result includes the entries as they were before the change. */
 public enum Previous {
-  /** It has not. */
+  /** They are omitted. */
   IGNORED,
-  /** It has. */
+  /** They are included. */
   RETURNED
 }

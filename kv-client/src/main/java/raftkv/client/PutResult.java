@@ -8,8 +8,8 @@ import raftkv.proto.kv.v1.TxnResponse;
  *
  * @param modIndex log index of this write
  * @param createIndex log index of the write that created the key
- * @param version number of writes since the key was created, this one included
- * @param leaseId the lease that the key ends with; 0 if none
+ * @param version number of writes since the key was created, including this one
+ * @param leaseId the lease that the key is attached to; 0 if none
  */
 public record PutResult(
     long modIndex, long createIndex, long version, AnsweredBy by, long leaseId) {

@@ -5,26 +5,26 @@ package raftkv.client;
  *
  * @param consistency what the read guarantees
  * @param minIndex for stale reads: the node waits until it has applied this log index
- * @param maxStalenessMillis for stale reads: the node refuses if its state may be older; 0 for no
+ * @param maxStalenessMillis for stale reads: the node rejects the read if its state may be older than this; 0 for no
  *     limit
- * @param atIndex reads the state after this log index; 0 for the present one
+ * @param atIndex the log index to read at; 0 for the current state
  */
 public record ReadMode(
     Consistency consistency, long minIndex, long maxStalenessMillis, long atIndex) {
-  /** Sees every write that was confirmed before the read began. Needs a majority of the nodes. */
+  /** Sees every write that was acknowledged before the read began. Requires a quorum. */
   public static final ReadMode LINEARIZABLE = new ReadMode(Consistency.LINEARIZABLE, 0, 0);
 
-  /** Sees the state of one node, which may lack the latest writes. Needs that node alone. */
+  /** Sees the state of one node, which may lack the latest writes. Requires no quorum. */
   public static final ReadMode STALE = new ReadMode(Consistency.STALE, 0, 0);
 
-  /** Reads the present state. */
+  /** Creates a mode that reads the current state. */
   public ReadMode(Consistency consistency, long minIndex, long maxStalenessMillis) {
     this(consistency, minIndex, maxStalenessMillis, 0);
   }
 
   /** What a read guarantees. */
   public enum Consistency {
-    /** Sees every write that was confirmed before. */
+    /** Sees every write that was acknowledged before. */
     LINEARIZABLE,
     /** Sees the state of one node, which may lack the latest writes. */
     STALE
@@ -44,7 +44,7 @@ public record ReadMode(
   }
 
   /**
-   * The same for the state after a log index. If the cluster no longer keeps that state, the read
+   * Returns a copy that reads the state as of a log index. If that index has been compacted, the read
    * fails with {@link KvException#COMPACTED}.
    */
   public ReadMode at(long index) {

@@ -101,7 +101,7 @@ final class Reads {
           KvException.LEVEL_TOO_LOW,
           Outcome.NOT_APPLIED,
           Recovery.NONE,
-          "the node that answered runs an older version, which cannot read this",
+          "the responding node runs an older version that does not support this read",
           null,
           Map.of());
     }

@@ -53,7 +53,7 @@ final class SessionPool {
               KvException.CLIENT_BUSY,
               Outcome.NOT_APPLIED,
               Recovery.LATER,
-              "overloaded: " + waiting.size() + " writes wait in this client, which is its limit",
+              "overloaded: this client's queue is full, with " + waiting.size() + " writes",
               null,
               Map.of()));
       return;

@@ -5,8 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files for a cluster whose nodes use TLS, in PEM. {@code kv-server cert client NAME} makes
- * them.
+ * The PEM files for TLS, from {@code kv-server cert client NAME} or an existing PKI. The key may be PKCS #8, PKCS #1 or SEC1, must not be encrypted, and may share a file with the certificate. Nodes are verified by CA and host name.
  *
  * <pre>{@code
  * ClientConfig config =
@@ -14,28 +13,28 @@ import org.jspecify.annotations.Nullable;
  *         .withTls(TlsConfig.of(ca, certificate, key));
  * }</pre>
  *
- * @param authority that the nodes' certificates come from
- * @param certificate of this client; null if the nodes let clients in without one
- * @param key of that certificate; null without one
+ * @param authority the CA certificates that the nodes' certificates must chain to
+ * @param certificate the client certificate, followed by any intermediates; null for none
+ * @param key the certificate's private key; null for none
  */
 public record TlsConfig(Path authority, @Nullable Path certificate, @Nullable Path key) {
   /**
    * Checks that certificate and key come together.
    *
-   * @throws IllegalArgumentException if one is missing; the message is made for the user
+   * @throws IllegalArgumentException if only one is given
    */
   public TlsConfig {
     if ((certificate == null) != (key == null)) {
-      throw new IllegalArgumentException("a certificate and its key are needed together");
+      throw new IllegalArgumentException("a client certificate and its key must be given together");
     }
   }
 
-  /** For a client that shows a certificate. */
+  /** Returns a configuration with a client certificate. */
   public static TlsConfig of(Path authority, Path certificate, Path key) {
     return new TlsConfig(authority, certificate, key);
   }
 
-  /** For nodes that let clients in without a certificate. */
+  /** Returns a configuration without a client certificate. */
   public static TlsConfig of(Path authority) {
     return new TlsConfig(authority, null, null);
   }

@@ -5,8 +5,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of waiting for a lock or an election: null if others had it for longer than the
- * patience of the options. Cancelling it gives up the place in line.
+ * The result of waiting for a lock or an election: null if {@link LockOptions#patience} ran out. Cancelling it stops waiting.
  *
  * @param <T> {@link Lock} or {@link Election}
  */
@@ -21,9 +20,7 @@ public final class Turn<T> extends CompletableFuture<@Nullable T> {
   }
 
   /**
-   * Completes when a place that was given up is free, so that nobody waits for it. If the cluster
-   * cannot be reached, this takes no longer than the lock's time, after which the place is free
-   * anyway. A place that was taken is freed by {@link Lock#release} or {@link Election#release}.
+   * Completes when a client that stopped waiting no longer blocks others. If the cluster is unreachable, that takes at most one TTL. After a successful wait, use {@link Lock#release} or {@link Election#release}.
    */
   public CompletableFuture<Void> left() {
     return left.copy();
@@ -41,7 +38,7 @@ public final class Turn<T> extends CompletableFuture<@Nullable T> {
   }
 
   /**
-   * Adds a listener for the {@link #blocker}. It is called at once if that is known, and on the
+   * Adds a listener for the {@link #blocker}. It is called immediately if that is known, and on the
    * client's own thread when it changes, so it must not block.
    */
   public void onBlocked(Consumer<KvEntry> added) {

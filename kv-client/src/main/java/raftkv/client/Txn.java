@@ -4,8 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A transaction: if all conditions hold, the operations take effect, else the alternatives;
- * everything at once, or nothing. Each method returns a new object.
+ * An atomic transaction: if all conditions hold, the operations are executed, otherwise the alternatives. Immutable.
  *
  * <pre>{@code
  * TxnResult result =
@@ -15,8 +14,7 @@ import java.util.List;
  *             .otherwise(TxnOperation.get("a")));
  * }</pre>
  *
- * <p>Each branch may change a key once. There may be 128 conditions, operations and alternatives
- * each.
+ * <p>A branch may modify each key only once. Conditions, operations and alternatives are limited to 128 each.
  */
 public record Txn(
     List<Compare> conditions, List<TxnOperation> operations, List<TxnOperation> alternatives) {
@@ -27,7 +25,7 @@ public record Txn(
     alternatives = List.copyOf(alternatives);
   }
 
-  /** A transaction without operations that has these conditions. */
+  /** Starts a transaction with these conditions. */
   public static Txn when(Compare... conditions) {
     return new Txn(List.of(conditions), List.of(), List.of());
   }
@@ -37,17 +35,17 @@ public record Txn(
     return new Txn(List.of(), List.of(operations), List.of());
   }
 
-  /** The same with more conditions. */
+  /** Returns a copy with more conditions. */
   public Txn and(Compare... more) {
     return new Txn(join(conditions, more), operations, alternatives);
   }
 
-  /** The same with more operations for the case that all conditions hold. */
+  /** Returns a copy with more operations to execute if all conditions hold. */
   public Txn then(TxnOperation... more) {
     return new Txn(conditions, join(operations, more), alternatives);
   }
 
-  /** The same with more operations for the case that a condition does not hold. */
+  /** Returns a copy with more operations to execute if a condition fails. */
   public Txn otherwise(TxnOperation... more) {
     return new Txn(conditions, operations, join(alternatives, more));
   }

@@ -30,12 +30,12 @@ public sealed interface TxnOperation {
     return list(KeyRange.key(key));
   }
 
-  /** Reads keys. The results of a transaction have at most 1 MiB, or a single entry. */
+  /** Reads keys. A transaction's results are limited to 1 MiB, unless they are a single entry. */
   static Read list(KeyRange keys) {
     return new Read(keys, 0, PageRequest.Order.ASCENDING, Content.ENTRIES, 0);
   }
 
-  /** A transaction inside. Its conditions, too, look at the state before the outer one. */
+  /** Nests a transaction. Its conditions are also evaluated on the state before the outer one. */
   static Nested txn(Txn txn) {
     return new Nested(txn);
   }
@@ -53,26 +53,26 @@ public sealed interface TxnOperation {
   /**
    * Stores a value.
    *
-   * @param value null to keep the present one; then the key has to exist
+   * @param value null to keep the current value, in which case the key must exist
    */
   record Put(String key, @Nullable KvValue value, Lifetime lifetime, Previous previous)
       implements TxnOperation {
-    /** The same; the key is deleted after this time. */
+    /** Returns a copy with a TTL. */
     public Put withTtl(Duration time) {
       return with(new Lifetime.Ttl(time));
     }
 
-    /** The same; the key is deleted when this lease ends. */
+    /** Returns a copy that attaches the key to a lease. */
     public Put underLease(long leaseId) {
       return with(new Lifetime.OfLease(leaseId));
     }
 
-    /** The same with another lifetime. */
+    /** Returns a copy with another lifetime. */
     public Put with(Lifetime other) {
       return new Put(key, value, other, previous);
     }
 
-    /** The same; the result has the entry before. */
+    /** Returns a copy whose result includes the previous entry. */
     public Put withPrevious() {
       return new Put(key, value, lifetime, Previous.RETURNED);
     }
@@ -80,7 +80,7 @@ public sealed interface TxnOperation {
 
   /** Deletes keys. */
   record Delete(KeyRange keys, Previous previous) implements TxnOperation {
-    /** The same; the result has the deleted entries. */
+    /** Returns a copy whose result includes the deleted entries. */
     public Delete withPrevious() {
       return new Delete(keys, Previous.RETURNED);
     }
@@ -89,12 +89,12 @@ public sealed interface TxnOperation {
   /**
    * Reads keys.
    *
-   * @param limit most entries; 0 for all
-   * @param atIndex reads the state after this log index; 0 for the present one
+   * @param limit the maximum number of entries; 0 for all
+   * @param atIndex the log index to read at; 0 for the current state
    */
   record Read(KeyRange keys, int limit, PageRequest.Order order, Content content, long atIndex)
       implements TxnOperation {}
 
-  /** A transaction inside another one. */
+  /** A nested transaction. */
   record Nested(Txn txn) implements TxnOperation {}
 }

@@ -5,12 +5,12 @@ import org.jspecify.annotations.Nullable;
 import raftkv.proto.kv.v1.TxnResponse;
 
 /**
- * The result of a {@link Txn}. A condition that does not hold is a result and no exception.
+ * The result of a {@link Txn}. A failed condition is not an exception.
  *
  * @param succeeded whether all conditions held
  * @param index log index of this request: the {@code modIndex} of what it stored. 0 if no operation
  *     could write
- * @param results one for each operation that was performed, in their order
+ * @param results one for each operation that was executed, in their order
  */
 public record TxnResult(
     boolean succeeded, long index, List<OperationResult> results, AnsweredBy by) {
@@ -30,7 +30,7 @@ public record TxnResult(
   /**
    * The entry that {@link TxnOperation#get} read; null if the key does not exist.
    *
-   * @param place of the get among the operations that were performed, from 0
+   * @param place the position of the get among the executed operations, from 0
    */
   public @Nullable KvEntry entry(int place) {
     OperationResult.Found found = (OperationResult.Found) results.get(place);

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the changes of keys to a thread that waits for them. For one thread at a time.
+ * A blocking stream of changes to keys. Only one thread may read it at a time.
  *
  * <pre>{@code
  * try (Watch watch = client.watch(KeyRange.prefix("config/"), WatchOptions.NOW)) {
@@ -18,10 +18,7 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>The watch continues at another node by itself, without loss and repetition. Only one thing can
- * end it for good: the changes that come next are no longer kept, because this program read too
- * slowly or was away for too long. Then {@link #next} throws a {@link KvException} with the reason
- * {@link KvException#COMPACTED}.
+ * <p>The watch fails over without losing or repeating events. {@link #next} throws a {@link KvException} with {@link KvException#COMPACTED} if the reader has fallen behind the retained history, and also if the user has lost the permission or can no longer log in.
  */
 public final class Watch implements AutoCloseable {
   /** Batches that are fetched before they are taken. */
@@ -79,7 +76,7 @@ public final class Watch implements AutoCloseable {
   }
 
   /**
-   * Waits for the next changes. Returns null if there are none within this time.
+   * Waits for the next changes. Returns null if there are none before the timeout.
    *
    * @throws KvException if the watch has ended
    */
@@ -98,7 +95,7 @@ public final class Watch implements AutoCloseable {
     return (WatchBatch) next;
   }
 
-  /** Ends the watch. A thread that waits in {@link #next} gets {@link KvException#CLOSED}. */
+  /** Cancels the watch. A thread blocked in {@link #next} gets {@link KvException#CLOSED}. */
   @Override
   public void close() {
     engine.loop().executeIfOpen(source::cancel);

@@ -3,11 +3,10 @@ package raftkv.client;
 import java.util.List;
 
 /**
- * Changes of the watched keys, in the order of the log.
+ * Changes to the watched keys, in log order.
  *
- * @param index log index up to which all changes were told. A program that continues later passes
- *     it, plus 1, to {@link WatchOptions#from}
- * @param events at least one. Those of one request are in one batch
+ * @param index all changes up to this log index have been delivered. To resume later, pass the next index to {@link WatchOptions#from}
+ * @param events at least one. The events of one write are never split across batches
  */
 public record WatchBatch(long index, List<WatchEvent> events, AnsweredBy by) {
   /** Copies the list. */

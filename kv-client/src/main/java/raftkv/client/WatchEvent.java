@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param index log index of the change
  * @param entry the entry after the change; null if the key was deleted, by a client or with its
  *     lease
- * @param previous the entry before; null if there was none, or it was not asked for
+ * @param previous the entry before the change; null if there was none, or it was not requested
  */
 public record WatchEvent(
     String key, long index, @Nullable KvEntry entry, @Nullable KvEntry previous) {

@@ -55,7 +55,7 @@ final class WatchPublisher implements Flow.Publisher<WatchBatch> {
       watch.request(batches);
     } else if (watch.isUnderWay()) {
       watch.cancel();
-      subscriber.onError(new IllegalArgumentException("a request for " + batches + " batches"));
+      subscriber.onError(new IllegalArgumentException("the demand must be positive, but is " + batches));
     }
   }
 }

@@ -4,11 +4,9 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestId;
 
 /**
- * Options of a write. Most programs need {@link #DEFAULT} alone.
+ * Options of a write. Most programs need only {@link #DEFAULT}.
  *
- * <p>A write has an identity, so that it takes effect once, however often it is sent. By default
- * the client chooses it, and forgets it when it is closed. A program that wants to repeat a write
- * after a restart chooses the identity itself and stores it before the first try:
+ * <p>Each write has an id, so that retries take effect only once. By default the client assigns it. To retry a write after your program restarts, supply your own id and persist it before the first attempt:
  *
  * <pre>{@code
  * RequestId id = new RequestId("billing-7", orderNumber);
@@ -16,31 +14,29 @@ import raftkv.client.session.RequestId;
  * }</pre>
  *
  * @param routing whether a follower may forward the write to the leader
- * @param id the identity that the caller chose; null to let the client choose
+ * @param id a caller-supplied id; null to let the client assign one
  * @param sessionStart an applied index that the caller saw before it chose the client id; null if
  *     it saw none
- * @param ackSeq the caller needs no answer up to this sequence number any more; null if it sends
+ * @param ackSeq the stored responses up to this sequence number may be discarded; null if it sends
  *     one request at a time
  */
 public record WriteOptions(
     Routing routing, @Nullable RequestId id, @Nullable Long sessionStart, @Nullable Long ackSeq) {
-  /** Any node may take the write, and the client chooses its identity. */
+  /** Any node may accept the write, and the client assigns its id. */
   public static final WriteOptions DEFAULT = new WriteOptions(Routing.ANY, null, null, null);
 
-  /** Which nodes may take a write. */
+  /** Which nodes may accept a write. */
   public enum Routing {
     /** Any node: a follower forwards it to the leader. */
     ANY,
-    /** Only the leader: a follower refuses, and names the leader. */
+    /** Only the leader: a follower rejects it and names the leader. */
     LEADER_ONLY
   }
 
   /**
-   * The same with an identity that the caller chose. If a write with this identity was applied
-   * before, its stored answer is returned and nothing is written. One client id may have one
-   * request at a time, with rising sequence numbers.
+   * Returns a copy with a caller-supplied id. If a write with this id was already applied, its stored response is returned and nothing is written. Send one request at a time per client id, with increasing sequence numbers.
    *
-   * @param start an applied index that the caller saw before it chose the client id; null to take
+   * @param start an applied index that the caller saw before it chose the client id; null to use
    *     {@link RequestId#sessionStart}
    */
   public WriteOptions withId(RequestId given, @Nullable Long start) {
@@ -48,17 +44,16 @@ public record WriteOptions(
   }
 
   /**
-   * The same with an identity that the caller chose, for a client id that has many requests at a
-   * time. {@link raftkv.client.session.SessionWindow} gives out the numbers and the floor.
+   * Like {@link #withId}, for a client id with several requests in flight. {@link raftkv.client.session.SessionWindow} allocates the numbers and the floor.
    *
    * @param start as in {@link #withId}
-   * @param floor the caller needs no answer up to this sequence number any more
+   * @param floor the stored responses up to this sequence number may be discarded
    */
   public WriteOptions withWindowedId(RequestId given, @Nullable Long start, long floor) {
     return new WriteOptions(routing, given, start(given, start), floor);
   }
 
-  /** The same with another routing. */
+  /** Returns a copy with another routing. */
   public WriteOptions withRouting(Routing wanted) {
     return new WriteOptions(wanted, id, sessionStart, ackSeq);
   }

@@ -1,7 +1,6 @@
 /**
- * The client library. Start with {@link raftkv.client.KvClient}: its methods block. {@link
- * raftkv.client.AsyncKv} has the same requests with futures, {@link raftkv.client.ClusterCalls} the
- * requests of operators.
+ * The client library. Start with {@link raftkv.client.KvClient}: the blocking API. {@link
+ * raftkv.client.AsyncKv} is its asynchronous form, {@link raftkv.client.ClusterCalls} has the administrative calls, and {@link raftkv.client.AuthCalls} manages users.
  *
  * <pre>
  *   KvClient --&gt; AsyncKv --&gt; Engine           owns all state, on one thread: the event loop

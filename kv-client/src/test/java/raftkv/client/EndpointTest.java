@@ -65,7 +65,7 @@ class EndpointTest {
         .hasMessage("'b' needs a port from 1 to 65535, as in localhost:9001");
     assertThatThrownBy(() -> KvClient.connect(" , "))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("at least one endpoint is needed");
+        .hasMessage("at least one endpoint is required");
   }
 
   /**

@@ -53,7 +53,7 @@ public final class LeaderMap {
   /** Endpoints as {@code host:port}, at least one. */
   public LeaderMap(List<String> endpoints) {
     if (endpoints.isEmpty()) {
-      throw new IllegalArgumentException("at least one endpoint is needed");
+      throw new IllegalArgumentException("at least one endpoint is required");
     }
     endpoints.forEach(address -> this.endpoints.add(new Endpoint(address)));
     this.configured = endpoints.size();

@@ -1,6 +1,6 @@
 package raftkv.client.session;
 
-/** What is certain about a write. An unknown outcome is never called failed. */
+/** Whether a write took effect. An unknown outcome is never reported as a failure to apply. */
 public enum Outcome {
   /** It did not take effect and, unless it is sent again, never will. */
   NOT_APPLIED,

@@ -1,17 +1,15 @@
 package raftkv.client.session;
 
 /**
- * The identity of a write: any number of copies of it take effect once.
+ * The id of a write, which makes retries take effect only once.
  *
  * @param clientId unique to the session, 1 to 64 bytes
  * @param seqNum from 1
  * @param sessionStart an applied index that was seen when the client id was chosen, constant for
- *     the session; 0 if none is known. A session that was opened after an eviction is shown only to
- *     those that bring the start that its writes carry: without it, what is asked of them is
- *     answered as forgotten (safety rule 4.4)
+ *     the session; 0 if none is known. Pass the same value when querying a write's outcome, or it may be reported as expired (safety rule 4.4)
  */
 public record RequestId(String clientId, long seqNum, long sessionStart) {
-  /** Of a session without a start. */
+  /** Creates an id without a session start. */
   public RequestId(String clientId, long seqNum) {
     this(clientId, seqNum, 0);
   }

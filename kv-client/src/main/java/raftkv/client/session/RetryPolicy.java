@@ -1,19 +1,16 @@
 package raftkv.client.session;
 
 /**
- * The limits of a client's patience, in nanoseconds.
+ * Retry timing, in nanoseconds, and limits.
  *
- * @param silenceNanos without an answer for so long, another endpoint is asked who leads
- * @param questionGapNanos least time between two such questions of one client
- * @param minBackoffNanos first pause after all endpoints were tried
- * @param maxBackoffNanos longest pause
- * @param graceNanos how long after the deadline the last word of a copy is waited for: the call
- *     itself ends at the deadline, and only it can tell that nothing was sent
- * @param lastWordNanos after a refusal for good, how long the answers of other copies are waited
- *     for: only together can they say that nothing was applied
- * @param distrustNanos how long an endpoint that let a deadline pass without a word is not taken
- *     for the leader: until a dead connection has been found out
- * @param maxOutstandingCopies copies of one request without an answer at any time
+ * @param silenceNanos how long to wait for a response before asking another endpoint for the leader
+ * @param questionGapNanos the minimum interval between such queries
+ * @param minBackoffNanos the initial backoff, after all endpoints were tried
+ * @param maxBackoffNanos the maximum backoff
+ * @param graceNanos how long to wait after the deadline for an attempt to report whether it was sent at all
+ * @param lastWordNanos after a permanent rejection, how long to wait for the other attempts, all of which must fail for the write to count as not applied
+ * @param distrustNanos how long an endpoint that timed out silently is not used as the leader; long enough to detect a dead connection
+ * @param maxOutstandingCopies the maximum number of attempts of one request in flight
  */
 public record RetryPolicy(
     long silenceNanos,
@@ -27,8 +24,7 @@ public record RetryPolicy(
   private static final long MILLI = 1_000_000;
 
   /**
-   * 150 ms of silence, 5 questions a second, pauses of 8 to 250 ms, 20 ms of grace, 1 s for last
-   * words, 15 s of distrust, 8 copies.
+   * Asks for the leader after 150 ms, at most 5 times a second; backs off for 8 to 250 ms; 20 ms of grace; waits 1 s for other attempts; avoids a silent endpoint for 15 s; 8 attempts in flight.
    */
   public static final RetryPolicy DEFAULT =
       new RetryPolicy(
