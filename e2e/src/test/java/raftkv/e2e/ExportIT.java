@@ -79,7 +79,7 @@ class ExportIT {
       Program full = shell(from, "\"$0\" export > " + FULL);
       Program left = shell(from, "{ \"$0\" export; echo $? >&2; } | head -c 1");
       assertThat(full.exitCode()).isEqualTo(3);
-      assertThat(left.err()).isEqualTo("kv-cli: the output could not be written to its end\n3\n");
+      assertThat(left.err()).isEqualTo("kv-cli: could not write all of the output\n3\n");
     }
     try (Cluster to = Cluster.started(other, Cluster.PATIENT_ELECTIONS)) {
       Program load = shell(to, "\"$0\" load dump");

@@ -57,7 +57,7 @@ class OutputIT {
       Program reader = shell(cluster, "{ \"$0\" list; echo $? >&2; } | head -c 1");
 
       assertThat(disk.exitCode()).isEqualTo(3);
-      assertThat(disk.err()).isEqualTo("kv-cli: the output could not be written to its end\n");
+      assertThat(disk.err()).isEqualTo("kv-cli: could not write all of the output\n");
       assertThat(reader.out()).isEqualTo("k");
       assertThat(reader.err())
           .as("a reader that closes the pipe early is no failure")

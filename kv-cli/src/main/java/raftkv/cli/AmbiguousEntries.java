@@ -45,14 +45,14 @@ final class AmbiguousEntries {
   @Override
   public String toString() {
     if (keysOnly) {
-      return "keys with line ends: " + withLineEnds + "; '-o json' shows them apart";
+      return "keys with newlines: " + withLineEnds + "; use '-o json' to tell them apart";
     }
-    String lineEnds = withLineEnds == 0 ? "" : "with line ends: " + withLineEnds;
-    String rest = others == 0 ? "" : "with bytes, backslashes, or blanks in the key: " + others;
+    String lineEnds = withLineEnds == 0 ? "" : "with newlines: " + withLineEnds;
+    String rest = others == 0 ? "" : "with binary data, backslashes, or spaces in the key: " + others;
     return "entries "
         + lineEnds
         + (withLineEnds == 0 || others == 0 ? "" : ", ")
         + rest
-        + "; 'kv-cli load' reads them again from 'kv-cli export', not from this list";
+        + "; 'kv-cli load' would misread this list, so use 'kv-cli export'";
   }
 }

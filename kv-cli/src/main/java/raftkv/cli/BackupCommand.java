@@ -21,13 +21,13 @@ import raftkv.cli.common.UsageError;
 @Command(
     name = "backup",
     description = {
-      "Write a copy of the whole cluster to FILE.",
-      "'kv-server restore' makes a new cluster from it. It contains every write that was acknowledged before.",
+      "Back up the cluster to FILE.",
+      "The backup contains every write acknowledged before it started. Restore it" + " with 'kv-server restore'.",
     },
     footer = {
       "",
-      "The file gets its name when it is complete and was read back.",
-      "Exit codes: 0 written; 2 usage, or FILE exists; 3 not written. Default of --timeout: 1h.",
+      "FILE appears only once the backup is complete and verified.",
+      "Exit codes: 0 written; 2 usage error, or FILE exists; 3 not written. Default --timeout: 1h.",
     })
 final class BackupCommand implements Callable<Integer> {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofHours(1);
@@ -41,8 +41,7 @@ final class BackupCommand implements Callable<Integer> {
       names = "--keep",
       paramLabel = "N",
       description =
-          "The argument is a directory: write a file with the time in its name, then delete the"
-              + " oldest such files, so that N are left.")
+          "Treat FILE as a directory: write a timestamped backup there, and keep only the" + " newest N.")
   private @Nullable Integer keep;
 
   @Parameters(paramLabel = "FILE", description = "The file to write.")
@@ -54,7 +53,7 @@ final class BackupCommand implements Callable<Integer> {
     Integer kept = keep;
     if (kept != null && (kept < 1 || force)) {
       throw new UsageError(
-          force ? "--keep never replaces a file: leave out --force" : "--keep needs at least 1");
+          force ? "--keep cannot be combined with --force" : "--keep must be at least 1");
     }
     DatedBackups dated = new DatedBackups(path);
     try {
@@ -90,10 +89,10 @@ final class BackupCommand implements Callable<Integer> {
       return path;
     }
     if (!force) {
-      throw new UsageError(path + " exists: --force replaces it");
+      throw new UsageError(path + " already exists: use --force to replace it");
     }
     if (!Files.isRegularFile(path)) {
-      throw new UsageError(path + " is not a file that can be replaced");
+      throw new UsageError(path + " is not a regular file");
     }
     return path.toRealPath();
   }

@@ -91,7 +91,7 @@ final class BackupFile implements AutoCloseable {
     channel.force(true);
     channel.close();
     if (!checksum().equals(sha256)) {
-      throw new IOException("the file has other bytes than the node has sent");
+      throw new IOException("checksum mismatch: the file differs from what the node sent");
     }
     long keys = keys();
     if (replace) {

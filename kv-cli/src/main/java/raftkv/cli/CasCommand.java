@@ -24,7 +24,7 @@ import raftkv.client.KvValue;
 import raftkv.client.session.Outcome;
 
 /** Stores a value if a condition holds. */
-@Command(name = "cas", description = "Store a value if, and only if, a condition holds.")
+@Command(name = "cas", description = "Compare and set: store a value only if a condition holds.")
 final class CasCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private WriteFlags flags = new WriteFlags();
@@ -33,22 +33,22 @@ final class CasCommand implements Callable<Integer> {
       names = "--if-value",
       parameterConsumer = LiteralWord.class,
       paramLabel = "VALUE",
-      description = "The current value is this.")
+      description = "Require this current value.")
   private @Nullable String ifValue;
 
   @Option(
       names = "--if-index",
       paramLabel = "INDEX",
-      description = "The key's last change was at this index (mod_index).")
+      description = "Require this mod_index, the index of the key's last change.")
   private @Nullable Long ifIndex;
 
-  @Option(names = "--if-absent", description = "The key does not exist.")
+  @Option(names = "--if-absent", description = "Require that the key does not exist.")
   private boolean ifAbsent;
 
   @Parameters(index = "0", paramLabel = "KEY", description = "Key.")
   private String key = "";
 
-  @Parameters(index = "1", paramLabel = "VALUE", description = "New value, - for stdin.")
+  @Parameters(index = "1", paramLabel = "VALUE", description = "The new value; - for stdin.")
   private String value = "";
 
   @Override
@@ -78,7 +78,7 @@ final class CasCommand implements Callable<Integer> {
       given.add(new Condition.Absent());
     }
     if (given.size() != 1) {
-      throw new UsageError("cas needs exactly one of --if-value, --if-index, --if-absent");
+      throw new UsageError("cas requires exactly one of --if-value, --if-index and --if-absent");
     }
     return given.get(0);
   }
@@ -113,7 +113,7 @@ final class CasCommand implements Callable<Integer> {
         CommandLine.Model.CommandSpec command) {
       if (words.isEmpty()) {
         throw new CommandLine.ParameterException(
-            command.commandLine(), "Missing value behind " + option);
+            command.commandLine(), "Missing value for " + option);
       }
       option.setValue(words.pop());
     }

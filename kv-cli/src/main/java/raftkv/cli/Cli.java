@@ -104,7 +104,7 @@ public final class Cli {
     if (!changing && !command.equals("export") && terminal.outIsPipe().getAsBoolean()) {
       return code;
     }
-    terminal.err().println("kv-cli: the output could not be written to its end");
+    terminal.err().println("kv-cli: could not write all of the output");
     if (code != ExitCode.DONE) {
       return code;
     }
@@ -224,11 +224,11 @@ public final class Cli {
                   + word
                   + "'"
                   + Suggestion.after(word, command.optionsMap().keySet())
-              : "one word too many: '" + word + "'";
+              : "unexpected argument '" + word + "'";
     }
     terminal.err().println("kv-cli: " + Excerpt.of(sentence));
     if (sentence.startsWith("unknown option") && command.parent() != null) {
-      terminal.err().println("  A value that begins with '-' goes behind a '--'.");
+      terminal.err().println("  Put '--' before a value that starts with '-'.");
     }
     terminal.err().println("  Try '" + command.qualifiedName() + " --help'.");
     return ExitCode.USAGE;
@@ -257,7 +257,7 @@ public final class Cli {
       return ExitCode.USAGE;
     }
     if (failure instanceof InterruptedException) {
-      terminal.err().println("kv-cli: " + of.getCommandName() + " was stopped");
+      terminal.err().println("kv-cli: " + of.getCommandName() + " was interrupted");
       return ExitCode.DONE;
     }
     if (failure instanceof IOException || failure instanceof UncheckedIOException) {
@@ -266,7 +266,7 @@ public final class Cli {
     }
     StringWriter trace = new StringWriter();
     failure.printStackTrace(new PrintWriter(trace));
-    terminal.err().println("kv-cli: a bug, please report it: " + trace);
+    terminal.err().println("kv-cli: internal error, please report it: " + trace);
     // A read has changed nothing, and would fail again.
     return CHANGING.contains(of.getCommandName()) ? ExitCode.UNKNOWN : ExitCode.REFUSED;
   }

@@ -13,8 +13,8 @@ import raftkv.cli.common.ExitCode;
 /** Prints a script that completes commands and options in a shell. */
 @Command(
     name = "completion",
-    description = "Print a script with which bash or zsh completes commands and options.",
-    footer = {"", "Once: source <(kv-cli completion bash). For good: that line in ~/.bashrc."})
+    description = "Print a completion script for bash or zsh.",
+    footer = {"", "Run 'source <(kv-cli completion bash)', or add that line to ~/.bashrc."})
 final class CompletionCommand implements Callable<Integer> {
   @Spec private CommandLine.Model.@Nullable CommandSpec spec;
 

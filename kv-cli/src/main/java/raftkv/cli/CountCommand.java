@@ -12,12 +12,12 @@ import raftkv.cli.common.Json;
 import raftkv.client.CountResult;
 
 /** Prints the number of keys. */
-@Command(name = "count", description = "Print how many keys there are.")
+@Command(name = "count", description = "Count keys.")
 final class CountCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private ReadFlags flags = new ReadFlags();
 
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys that begin so.")
+  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
   private String prefix = "";
 
   @Override

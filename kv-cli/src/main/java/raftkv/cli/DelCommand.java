@@ -26,14 +26,12 @@ import raftkv.client.session.Outcome;
 /** Removes keys. */
 @Command(
     name = "del",
-    description = "Remove keys; --if-index releases a lock safely.",
+    description = "Delete keys, or all keys with a prefix.",
     footer = {
       "",
-      "Several keys are removed one by one, not all or none: each is reported, and the exit"
-          + " code is that of the worst: 1 if a key was not found.",
+      "Several keys are deleted one by one, not atomically. Each is reported, and the" + " exit code is the highest: 1 if a key was not found.",
       "",
-      "A --prefix is removed atomically, up to the keys per delete of kv-cli limits. More are removed"
-          + " in steps: others see some of them gone before the rest.",
+      "A --prefix is deleted atomically up to the 'keys per delete' in 'kv-cli" + " limits', and in several steps beyond that.",
     })
 final class DelCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
@@ -42,19 +40,19 @@ final class DelCommand implements Callable<Integer> {
   @Option(
       names = "--if-index",
       paramLabel = "INDEX",
-      description = "Only if the key's last change was at this index (mod_index). For one key.")
+      description = "Delete a single key only if it has this mod_index, as when releasing a lock.")
   private @Nullable Long ifIndex;
 
   @Option(
       names = "--prefix",
       paramLabel = "PREFIX",
-      description = "Remove all keys that begin so; '' means all keys.")
+      description = "Delete all keys with this prefix; '' for every key.")
   private @Nullable String prefix;
 
-  @Option(names = "--yes", description = "Do not ask before removing a prefix on a terminal.")
+  @Option(names = "--yes", description = "Do not ask for confirmation before deleting a prefix.")
   private boolean yes;
 
-  @Parameters(arity = "0..*", paramLabel = "KEY", description = "Keys, in the order of removal.")
+  @Parameters(arity = "0..*", paramLabel = "KEY", description = "The keys to delete, in order.")
   private List<String> keys = List.of();
 
   @Override
@@ -64,15 +62,15 @@ final class DelCommand implements Callable<Integer> {
     String begin = prefix;
     if (begin != null) {
       if (!keys.isEmpty() || ifIndex != null) {
-        throw new UsageError("--prefix goes neither with keys nor with --if-index");
+        throw new UsageError("--prefix cannot be combined with keys or --if-index");
       }
       return deletePrefix(shared, begin, options);
     }
     if (keys.isEmpty()) {
-      throw new UsageError("del needs a key, or --prefix PREFIX");
+      throw new UsageError("del requires a key or --prefix PREFIX");
     }
     if (keys.size() > 1 && (ifIndex != null || flags.hasId())) {
-      throw new UsageError("--if-index, --client-id and --seq are for one key");
+      throw new UsageError("--if-index, --client-id and --seq require a single key");
     }
     ResultPrinter printer = new ResultPrinter(shared);
     BulkWriter deletes = new BulkWriter();
@@ -93,7 +91,7 @@ final class DelCommand implements Callable<Integer> {
     if (!yes && shared.terminal().isInteractive()) {
       long count = shared.client().count(range, ReadMode.LINEARIZABLE).count();
       if (count > 0 && !shared.terminal().confirm(question(begin, count))) {
-        printer.note("nothing was removed");
+        printer.note("nothing was deleted");
         return ExitCode.NOT_MET;
       }
     }
@@ -120,7 +118,7 @@ final class DelCommand implements Callable<Integer> {
             .with("deduplicated", last.by().deduplicated());
     String duplicate = flags.duplicateMark(last.by());
     if (deletion.count() == 0) {
-      printer.printNegative("no key begins with '" + begin + "'" + duplicate, json);
+      printer.printNegative("no key starts with '" + begin + "'" + duplicate, json);
       return ExitCode.NOT_MET;
     }
     String sentence = deletion.count() + " keys deleted at index " + last.index() + duplicate;
@@ -137,8 +135,8 @@ final class DelCommand implements Callable<Integer> {
   }
 
   private static String question(String begin, long count) {
-    String which = begin.isEmpty() ? "all " + count + " keys" : count + " keys of '" + begin + "'";
-    return "remove " + which + "? [y/N] ";
+    String which = begin.isEmpty() ? "all " + count + " keys" : count + " keys with prefix '" + begin + "'";
+    return "delete " + which + "? [y/N] ";
   }
 
   private CompletableFuture<DeleteResult> send(

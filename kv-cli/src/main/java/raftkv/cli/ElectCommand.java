@@ -20,14 +20,14 @@ import raftkv.client.Turn;
 /** Runs a command while it leads, or tells who leads. */
 @Command(
     name = "elect",
-    description = "Run a command on one of several machines: that of the leader.",
+    description = "Campaign in an election, and run a command while leading.",
     customSynopsis = {
       "kv-cli elect [options] NAME -- COMMAND...   (runs it once elected)",
       "       kv-cli elect NAME                         (prints the leader)",
     },
     footer = {
       "",
-      "As 'lock': KV_LOCK_TOKEN, the end of the command, and exit codes are the same.",
+      "KV_LOCK_TOKEN, stopping the command, and exit codes work as for 'lock'.",
     })
 final class ElectCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
@@ -36,13 +36,13 @@ final class ElectCommand implements Callable<Integer> {
   @Option(
       names = "--value",
       paramLabel = "TEXT",
-      description = "What others see of this leader. Default: HOSTNAME, if it is set.")
+      description = "The value that identifies this leader. Default: HOSTNAME, if set.")
   private @Nullable String value;
 
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the election.")
   private String name = "";
 
-  @Parameters(index = "1..*", arity = "0..*", paramLabel = "COMMAND", description = "With words.")
+  @Parameters(index = "1..*", arity = "0..*", paramLabel = "COMMAND", description = "The command to run.")
   private List<String> command = List.of();
 
   @Override
@@ -60,7 +60,7 @@ final class ElectCommand implements Callable<Integer> {
     if (code.isEmpty()) {
       Json json = new Json().with("name", name).with("elected", false);
       new ResultPrinter(shared)
-          .printBlocked("another one leads '" + name + "'", json, turn.blocker());
+          .printBlocked("another candidate leads '" + name + "'", json, turn.blocker());
     }
     return code.orElse(ExitCode.NOT_MET);
   }
@@ -70,7 +70,7 @@ final class ElectCommand implements Callable<Integer> {
     KvEntry leader = shared.client().leaderOf(name);
     if (leader == null) {
       Json json = new Json().with("name", name).with("found", false);
-      printer.printNegative("nobody leads '" + name + "'", json);
+      printer.printNegative("election '" + name + "' has no leader", json);
       return ExitCode.NOT_MET;
     }
     Json json = ResultPrinter.entry(leader).with("name", name).with("found", true);

@@ -108,8 +108,7 @@ final class Escapes {
       case '\\' -> '\\';
       default ->
           throw new UsageError(
-              "a backslash is followed by one of t n r s x \\, and itself written \\\\;"
-                  + " --raw takes lines as they are");
+              "invalid escape: use \\t \\n \\r \\s \\xHH or \\\\, or --raw to disable escapes");
     };
   }
 
@@ -117,7 +116,7 @@ final class Escapes {
     int high = at < toExclusive ? Character.digit(line[at], 16) : -1;
     int low = at + 1 < toExclusive ? Character.digit(line[at + 1], 16) : -1;
     if (high < 0 || low < 0) {
-      throw new UsageError("\\x is followed by two hex digits; --raw takes lines as they are");
+      throw new UsageError("\\x requires two hex digits; --raw disables escapes");
     }
     return high << 4 | low;
   }

@@ -18,14 +18,13 @@ import raftkv.client.PageRequest;
 @Command(
     name = "export",
     description = {
-      "Write keys and values to stdout, in the form that 'load' reads, byte for byte.",
-      "--output does not change it.",
+      "Export keys and values to stdout, losslessly, for 'load'.",
+      "--output has no effect.",
     },
     footer = {
       "",
-      "It is read page by page: what others write meanwhile may be in it or not. Each entry"
-          + " is whole, and stderr says at the end whether anything was written.",
-      "'load' refuses an export without its last line. Without --timeout each page has 5s.",
+      "Pages are read separately, so concurrent writes may or may not be included." + " The summary on stderr says whether the export is consistent; --at makes it" + " so.",
+      "'load' rejects a truncated export. Default --timeout: 5s per page.",
     })
 final class ExportCommand implements Callable<Integer> {
   /** The first and the last line. If the last one is missing, load detects an incomplete export. */
@@ -36,7 +35,7 @@ final class ExportCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private ReadFlags flags = new ReadFlags();
 
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys that begin so.")
+  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
   private String prefix = "";
 
   /** The range of the indexes of all pages. If it is a single index, the export is of one state. */
@@ -64,7 +63,7 @@ final class ExportCommand implements Callable<Integer> {
       }
     } catch (KvException failure) {
       int code = new FailureReporter(shared).reportOnStderr("export", failure);
-      new ResultPrinter(shared).note("the export is not whole: 'load' will refuse it");
+      new ResultPrinter(shared).note("the export is incomplete: 'load' will reject it");
       return code;
     }
     out.println(END);
@@ -105,6 +104,6 @@ final class ExportCommand implements Callable<Integer> {
             + lowestIndex
             + " to "
             + highestIndex
-            + ": what was written meanwhile may be in it or not";
+            + ": concurrent writes may or may not be included";
   }
 }

@@ -59,7 +59,7 @@ final class FailureReporter {
     err.println("kv-cli: " + Excerpt.of(what) + ": " + verdict(failure) + ": " + why);
     String now = whatNow(failure, ifUnknown);
     if (!now.isEmpty()) {
-      err.println("  What now: " + now);
+      err.println("  Hint: " + now);
     }
     return codeOf(failure);
   }
@@ -108,7 +108,7 @@ final class FailureReporter {
     return switch (failure.outcome()) {
       case APPLIED -> "applied";
       case UNKNOWN -> "OUTCOME UNKNOWN, it may have been applied";
-      case NOT_APPLIED -> write ? "not applied" : "not done";
+      case NOT_APPLIED -> write ? "not applied" : "failed";
     };
   }
 
@@ -127,8 +127,8 @@ final class FailureReporter {
   private static String whatNow(KvException failure, String ifUnknown) {
     if (failure.reason().equals("SESSION_EXPIRED")) {
       String index = detail(failure, "current_index");
-      return "look whether it took effect; then go on under a new --client-id"
-          + (index.isEmpty() ? "" : " with --session-start " + index);
+      return "check whether it took effect, then continue with a new --client-id"
+          + (index.isEmpty() ? "" : " and --session-start " + index);
     }
     String access = AccessAdvice.of(failure);
     if (failure.outcome() == Outcome.UNKNOWN) {
@@ -139,31 +139,30 @@ final class FailureReporter {
     }
     boolean timedOut = !detail(failure, KvException.TIMED_OUT).isEmpty();
     if (timedOut || failure.reason().equals(KvException.DEADLINE)) {
-      return "'kv-cli status' shows which nodes answer: they may be overloaded, paused, or behind a"
-          + " firewall; or try again, with a longer --timeout";
+      return "the nodes may be overloaded, paused or behind a firewall; check 'kv-cli" + " status', or retry with a longer --timeout";
     }
     return switch (failure.reason()) {
       case CopyFailure.NOT_CONNECTED ->
-          "start the nodes (bin/kv-cluster), or name others by --endpoints or --port";
+          "start the nodes (bin/kv-cluster), or check --endpoints or --port";
       case "NOT_LEADER" ->
-          "add the leader to --endpoints, use --discover, or leave out --leader-only";
-      case "NO_LEADER" -> "a majority of the nodes has to be up; see 'kv-cli status'";
+          "add the leader to --endpoints, use --discover, or omit --leader-only";
+      case "NO_LEADER" -> "a quorum of the nodes must be running; see 'kv-cli status'";
       case KvException.LEVEL_TOO_LOW ->
-          "update all nodes; some minutes after the last one the cluster can do it";
+          "upgrade all nodes, then wait a few minutes or run 'kv-cli upgrade finish'";
       case KvException.COMPACTED ->
-          "the past is kept from index "
+          "the history starts at index "
               + failure.oldestIndex()
-              + " on; who missed changes lists the keys, then watches --from behind that";
-      case "METHOD_UNKNOWN" -> "update this node: it runs an older version";
+              + "; to catch up, list the keys and watch --from the next index";
+      case "METHOD_UNKNOWN" -> "upgrade this node: it runs an older version";
       case "TOO_MANY_KEYS" ->
-          "remove fewer keys at a time, by longer prefixes, or leave out --client-id";
+          "delete fewer keys at a time by using longer prefixes, or omit --client-id";
       case "NOT_READY" -> ifNotReady(detail(failure, "waits_for"));
       case KvException.MEMBERS_CHANGED -> "check 'kv-cli member list', then decide again";
-      case "OVERLOADED" -> "try again a little later";
-      case "SEQ_NUM_REUSED" -> "another request had this number: take the next --seq";
-      case "CANCELLED_BY_CLIENT" -> "the number is sealed for good: take the next --seq";
+      case "OVERLOADED" -> "retry later";
+      case "SEQ_NUM_REUSED" -> "another request used this number: use the next --seq";
+      case "CANCELLED_BY_CLIENT" -> "this number was cancelled: use the next --seq";
       case CopyFailure.NO_ANSWER ->
-          "try again, with a longer --timeout if need be; -v shows each attempt";
+          "retry, with a longer --timeout if necessary; -v shows each attempt";
       default -> "";
     };
   }
@@ -176,13 +175,13 @@ final class FailureReporter {
 
   private static String unknown(@Nullable RequestId id) {
     if (id == null) {
-      return "look whether it took effect before doing it again";
+      return "check whether it took effect before retrying";
     }
     return "'kv-cli outcome --client-id "
         + id.clientId()
         + " --seq "
         + id.seqNum()
         + (id.sessionStart() == 0 ? "" : " --session-start " + id.sessionStart())
-        + "' tells; with --cancel it is also kept from happening later";
+        + "' shows the outcome; add --cancel to prevent it from being applied later";
   }
 }

@@ -39,6 +39,6 @@ final class FormatWarnings {
     boolean one = count.size() == 1 && count.containsValue(1L);
     return sentence.isEmpty()
         ? ""
-        : sentence + (one ? ": loaded as it is" : ": loaded as they are");
+        : sentence + (one ? ": loaded unchanged" : ": loaded unchanged");
   }
 }

@@ -23,7 +23,7 @@ final class GetCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private ReadFlags flags = new ReadFlags();
 
-  @Parameters(arity = "1..*", paramLabel = "KEY", description = "Keys, in the order of printing.")
+  @Parameters(arity = "1..*", paramLabel = "KEY", description = "The keys to read, in order.")
   private List<String> keys = List.of();
 
   @Override

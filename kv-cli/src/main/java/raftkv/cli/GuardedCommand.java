@@ -162,7 +162,7 @@ final class GuardedCommand {
   private void reportLoss(Holding lock, String consequence) {
     if (!shutdown.isDone()) {
       String why = lock.isGone() ? "its key or lease is gone" : "its lease was not renewed in time";
-      new ResultPrinter(root).note("the lock is lost (" + why + "): " + consequence);
+      new ResultPrinter(root).note("lost the lock (" + why + "): " + consequence);
     }
   }
 

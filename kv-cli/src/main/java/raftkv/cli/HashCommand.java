@@ -30,8 +30,8 @@ import raftkv.proto.kv.v1.StatusResponse;
 /** Compares the state hashes of all nodes at the same index. */
 @Command(
     name = "hash",
-    description = "Compare the nodes' state hashes at one index: the highest that any has applied.",
-    footer = {"", "Exit codes: 0 all equal; 1 they differ; 3 a node did not answer."})
+    description = "Compare the nodes' state hashes at the highest applied index.",
+    footer = {"", "Exit codes: 0 all equal; 1 they differ; 3 a node did not respond."})
 final class HashCommand implements Callable<Integer> {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
@@ -43,7 +43,7 @@ final class HashCommand implements Callable<Integer> {
   @Option(
       names = "--index",
       paramLabel = "INDEX",
-      description = "Compare at this index instead, from 1; it must not be long gone.")
+      description = "Compare at this index instead. It must be recent.")
   private @Nullable Long index;
 
   private final Set<String> hashes = new HashSet<>();
@@ -56,7 +56,7 @@ final class HashCommand implements Callable<Integer> {
   public Integer call() {
     Long chosen = index;
     if (chosen != null && chosen < 1) {
-      throw new UsageError("--index " + chosen + " is no index: they begin with 1");
+      throw new UsageError("invalid --index " + chosen + ": indexes start at 1");
     }
     RootCommand shared = Objects.requireNonNull(root);
     ClusterCalls cluster = shared.cluster();

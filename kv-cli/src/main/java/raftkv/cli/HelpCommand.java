@@ -11,7 +11,7 @@ import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.UsageError;
 
 /** Shows the same as --help. */
-@Command(name = "help", description = "Show the help of a command, as COMMAND --help does.")
+@Command(name = "help", description = "Show help for a command.")
 final class HelpCommand implements Callable<Integer> {
   @Spec private CommandLine.Model.@Nullable CommandSpec spec;
 

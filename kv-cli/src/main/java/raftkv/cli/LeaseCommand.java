@@ -21,14 +21,14 @@ import raftkv.client.LeaseInfo;
 /** Creates, renews, shows and ends leases. */
 @Command(
     name = "lease",
-    description = "Create, renew, show and end leases: keys under one are deleted with it.",
+    description = "Grant, renew, inspect and revoke leases.",
     customSynopsis = {
       "kv-cli lease grant TIME      (prints the id, for 'put --lease ID')",
       "       kv-cli lease keep-alive ID   (until stopped, or the lease is gone)",
       "       kv-cli lease info ID",
       "       kv-cli lease revoke ID",
     },
-    footer = {"", "Exit code 1 if there is no such lease, or no longer."})
+    footer = {"", "A lease's keys are deleted when it expires or is revoked. Exit code 1 if the" + " lease is not found."})
 final class LeaseCommand implements Callable<Integer> {
   /** How often a lease is renewed in its time. */
   private static final int KEEP_ALIVES = 3;
@@ -57,10 +57,10 @@ final class LeaseCommand implements Callable<Integer> {
   @Option(names = "--once", description = "keep-alive: renew the lease once.")
   private boolean once;
 
-  @Parameters(index = "0", paramLabel = "ACTION", description = "grant, keep-alive, info, revoke.")
+  @Parameters(index = "0", paramLabel = "ACTION", description = "grant, keep-alive, info or revoke.")
   private Action action = Action.INFO;
 
-  @Parameters(index = "1", paramLabel = "TIME|ID", description = "Time of a new lease, or an id.")
+  @Parameters(index = "1", paramLabel = "TIME|ID", description = "A TTL, or a lease id.")
   private String word = "";
 
   @Override
@@ -79,7 +79,7 @@ final class LeaseCommand implements Callable<Integer> {
     } catch (KvException failure) {
       if (failure.reason().equals(KvException.LEASE_NOT_FOUND)) {
         Json json = new Json().with("lease_id", word).with("found", false);
-        printer.printNegative("lease " + word + " not found, or it has ended", json);
+        printer.printNegative("lease " + word + " not found: it may have expired", json);
         return ExitCode.NOT_MET;
       }
       return new FailureReporter(shared).report("lease " + action + " " + word, failure);
@@ -90,7 +90,7 @@ final class LeaseCommand implements Callable<Integer> {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException notANumber) {
-      throw new UsageError("'" + text + "' is not the id of a lease: 'lease grant' prints one");
+      throw new UsageError("invalid lease id '" + text + "': use the one that 'lease grant' printed");
     }
   }
 

@@ -26,9 +26,9 @@ import raftkv.units.ByteSizes;
       "  kv-cli limits --history-age 30m --history-size 2500m",
       "",
       "Changes apply to all nodes, without a restart. Lowering a limit keeps all stored keys."
-          + " The limit on the index follows the smallest KV_HEAP.",
+          + " The index limit depends on the smallest KV_HEAP.",
       "",
-      "Exit codes: 0 done; 3 the cluster is unavailable; 5 a value is out of range.",
+      "Exit codes: 0 success; 3 the cluster is unavailable; 5 a value is out of range.",
     })
 final class LimitsCommand implements Callable<Integer> {
 

@@ -18,41 +18,40 @@ import raftkv.client.PageRequest;
 /** Prints keys and values, page by page. */
 @Command(
     name = "list",
-    description = "Print keys and values, in the order of the keys' bytes.",
+    description = "List keys and values, sorted by key.",
     footer = {
       "",
-      "Keys and values are printed as they are, but for control characters on a terminal:"
-          + " 'export' writes what 'load' reads again. Without --timeout each page has 5s.",
+      "Nothing is escaped, except control characters on a terminal; use 'export' for" + " output that 'load' can read. Default --timeout: 5s per page.",
     })
 final class ListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private ReadFlags flags = new ReadFlags();
 
-  @Option(names = "--limit", paramLabel = "N", description = "Print N entries at most.")
+  @Option(names = "--limit", paramLabel = "N", description = "Print at most N entries.")
   private long limit = Long.MAX_VALUE;
 
-  @Option(names = "--page-size", paramLabel = "N", description = "Entries asked for at a time.")
+  @Option(names = "--page-size", paramLabel = "N", description = "Entries per request.")
   private int pageSize;
 
-  @Option(names = "--keys", description = "Print keys alone.")
+  @Option(names = "--keys", description = "Print only the keys.")
   private boolean keysOnly;
 
-  @Option(names = "--from", paramLabel = "KEY", description = "Begin with this key.")
+  @Option(names = "--from", paramLabel = "KEY", description = "Start at this key.")
   private String from = "";
 
-  @Option(names = "--to", paramLabel = "KEY", description = "End before this key.")
+  @Option(names = "--to", paramLabel = "KEY", description = "Stop before this key.")
   private String to = "";
 
-  @Option(names = "--reverse", description = "Begin with the last key.")
+  @Option(names = "--reverse", description = "Sort in descending order.")
   private boolean reverse;
 
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys that begin so.")
+  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
   private String prefix = "";
 
   private PageRequest first() {
     boolean isRange = !from.isEmpty() || !to.isEmpty();
     if (isRange && !prefix.isEmpty()) {
-      throw new UsageError("--from and --to do not go with a prefix");
+      throw new UsageError("--from and --to cannot be combined with a prefix");
     }
     KeyRange keys = isRange ? KeyRange.between(from, to) : KeyRange.prefix(prefix);
     return PageRequest.of(keys)

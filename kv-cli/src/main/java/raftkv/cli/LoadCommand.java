@@ -13,33 +13,33 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "load",
     description = {
-      "Store the entries of a file.",
-      "One entry per line: key, one space or tab, value; or what 'export' has written."
+      "Load entries from a file.",
+      "One entry per line: key, one space or tab, value; or the output of 'export'."
           + " Escapes: \\t \\n \\r \\s (space) \\\\ \\xHH (any byte). The file is UTF-8. Empty"
-          + " lines are skipped, comments are not. If any line is bad, nothing is stored (exit"
+          + " lines are skipped, comments are not. If any line is invalid, nothing is stored (exit"
           + " code 2).",
     },
     customSynopsis = "kv-cli load [options] FILE|-",
-    footer = {"", "--timeout is for each entry. Default: 30s."})
+    footer = {"", "Default --timeout: 30s per entry."})
 final class LoadCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
 
   @Option(
       names = "--client-id",
       paramLabel = "ID",
-      description = "Go on with the load that began under this id: nothing is stored twice.")
+      description = "Resume the load with this id. No entry is stored twice.")
   private @Nullable String clientId;
 
   @Option(
       names = "--session-start",
       paramLabel = "INDEX",
-      description = "Goes with an id of your own: an applied index seen when it was chosen.")
+      description = "With your own --client-id: an applied index seen before choosing it.")
   private @Nullable Long sessionStart;
 
-  @Option(names = "--raw", description = "Take lines as they are: a backslash is no escape.")
+  @Option(names = "--raw", description = "Do not interpret backslash escapes.")
   private boolean raw;
 
-  @Parameters(arity = "1", paramLabel = "FILE", description = "The file, - for stdin.")
+  @Parameters(arity = "1", paramLabel = "FILE", description = "The file; - for stdin.")
   private String file = "";
 
   @Override

@@ -84,7 +84,7 @@ record LoadEntry(String key, KvValue value, int bytes) {
 
   private static void checkSize(String what, int size, int limit) {
     if (size > limit) {
-      throw new UsageError("the " + what + " has " + size + " bytes, allowed are " + limit);
+      throw new UsageError("the " + what + " has " + size + " bytes, but the limit is " + limit);
     }
   }
 

@@ -172,7 +172,7 @@ final class LoadFile implements AutoCloseable {
       }
       if (insideExport) {
         throw new UsageError(
-            name + " is a part of an export: its end is missing, so export it again");
+            name + " is a truncated export: export it again");
       }
       return null;
     }
@@ -202,10 +202,10 @@ final class LoadFile implements AutoCloseable {
         return false;
       }
       if (style == LoadEntry.Style.RAW) {
-        throw mistake("this is an export: only load without --raw reads it");
+        throw mistake("this is an export: use 'load' without --raw");
       }
       if (begins == insideExport) {
-        throw mistake("a part of an export is missing before this line, so export it again");
+        throw mistake("part of an export is missing before this line: export it again");
       }
       insideExport = begins;
       return true;
@@ -239,7 +239,7 @@ final class LoadFile implements AutoCloseable {
       number++;
       while (next >= 0 && next != '\n') {
         if (length > limits.maxLineBytes()) {
-          throw mistake("it is longer than any key and value");
+          throw mistake("the line exceeds the maximum key and value size");
         }
         if (length == line.length) {
           line = Arrays.copyOf(line, 2 * length);

@@ -50,14 +50,14 @@ record LoadIdentity(String clientId, @Nullable Long sessionStart, boolean isFres
     }
     long start = Long.parseLong(generated.group(1));
     if (sessionStart != null && sessionStart != start) {
-      throw new UsageError("--session-start is part of this --client-id: leave it out");
+      throw new UsageError("this --client-id includes its session start: omit --session-start");
     }
     if (!facts.digest().startsWith(generated.group(2))) {
       throw new UsageError(
           file
               + " is not what was loaded under "
               + clientId
-              + ": its contents differ, or --raw does");
+              + ": its contents or --raw differ");
     }
     return new LoadIdentity(clientId, start, false);
   }

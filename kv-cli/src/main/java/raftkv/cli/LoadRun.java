@@ -45,7 +45,7 @@ final class LoadRun {
   int run(@Nullable String clientId, @Nullable Long sessionStart)
       throws IOException, InterruptedException {
     if (clientId == null && sessionStart != null) {
-      throw new UsageError("--session-start goes with --client-id");
+      throw new UsageError("--session-start requires --client-id");
     }
     StatusResponse status;
     try {
@@ -79,7 +79,7 @@ final class LoadRun {
             + facts.entries()
             + " entries of "
             + file.name()
-            + "; if it is interrupted, go on with "
+            + "; if interrupted, resume with "
             + (style == LoadEntry.Style.RAW ? "--raw " : "")
             + "--client-id "
             + identity.clientId());
@@ -95,7 +95,7 @@ final class LoadRun {
     print(printer, facts, identity, result);
     Loader.Stop stop = result.stop();
     if (stop == null && !unchanged) {
-      throw new UsageError(file.name() + " was changed while it was loaded");
+      throw new UsageError(file.name() + " changed during the load");
     }
     if (stop == null) {
       return ExitCode.DONE;
@@ -111,9 +111,9 @@ final class LoadRun {
 
   private static String whatNow(String clientId, KvException failure) {
     return switch (failure.reason()) {
-      case "SEQ_NUM_REUSED" -> "something else was loaded under " + clientId + ": take a new id";
-      case "SESSION_EXPIRED" -> "under a new id, all entries are stored again";
-      default -> "the same command with --client-id " + clientId + " goes on from there";
+      case "SEQ_NUM_REUSED" -> "different data was loaded under " + clientId + ": use a new id";
+      case "SESSION_EXPIRED" -> "a new id will store all entries again";
+      default -> "to resume, repeat the command with --client-id " + clientId;
     };
   }
 

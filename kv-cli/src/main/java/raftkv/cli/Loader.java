@@ -208,7 +208,7 @@ final class Loader {
               forgotten
                   + " entries were stored under "
                   + identity.clientId()
-                  + ", more than this file has: it was another one");
+                  + ", more than this file has: that was a different file");
     } else if (id.seqNum() == 1 && forgotten > 0) {
       floor = forgotten;
       window = resumedAt(forgotten);

@@ -17,12 +17,11 @@ import raftkv.client.Turn;
 /** Runs a command while it holds a lock. */
 @Command(
     name = "lock",
-    description = "Wait for a lock, and run a command while it is held.",
+    description = "Acquire a lock, and run a command while holding it.",
     customSynopsis = "kv-cli lock [options] NAME -- COMMAND...",
     footer = {
       "",
-      "The command finds its fencing token in KV_LOCK_TOKEN: a number that rises with each"
-          + " holder. The lock is released when the command exits, and its exit code is returned.",
+      "KV_LOCK_TOKEN holds the fencing token, which increases with each holder. The" + " lock is released when the command exits, and its exit code is returned.",
       "If the lock is lost or about to expire, the command and its descendants get SIGTERM,"
           + " then SIGKILL after at most 2s, and the exit code is 4. If kv-cli itself gets"
           + " SIGKILL, the command keeps running without the lock.",
@@ -34,7 +33,7 @@ final class LockCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the lock.")
   private String name = "";
 
-  @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND", description = "With words.")
+  @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND", description = "The command to run.")
   private List<String> command = List.of();
 
   @Override
@@ -46,7 +45,7 @@ final class LockCommand implements Callable<Integer> {
     if (code.isEmpty()) {
       Json json = new Json().with("name", name).with("locked", false);
       new ResultPrinter(shared)
-          .printBlocked("'" + name + "' is locked by others", json, turn.blocker());
+          .printBlocked("'" + name + "' is held by another client", json, turn.blocker());
     }
     return code.orElse(ExitCode.NOT_MET);
   }

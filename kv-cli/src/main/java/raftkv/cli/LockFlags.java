@@ -18,7 +18,7 @@ final class LockFlags {
       names = "--ttl",
       paramLabel = "TIME",
       converter = DurationText.class,
-      description = "Free it if this process is out of contact for so long. Default: 10s.")
+      description = "The TTL, after which it expires if this process cannot renew it. Default: 10s.")
   private Duration ttl = LockOptions.DEFAULT.ttl();
 
   LockOptions options() {

@@ -21,7 +21,7 @@ import raftkv.proto.kv.v1.MembersResponse;
 @Command(
     name = "members",
     description = "Show the members as the leader sees them.",
-    footer = {"", "Default of --timeout: 2s; a silent node costs half of it."})
+    footer = {"", "Default --timeout: 2s; an unresponsive node uses up half."})
 final class MembersCommand implements Callable<Integer> {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(2);
 
@@ -37,18 +37,18 @@ final class MembersCommand implements Callable<Integer> {
     ClusterView view = ClusterView.ask(cluster, time.atMost(timeout));
     MembersResponse said = view.members(cluster, time.atMost(timeout));
     if (said == null) {
-      shared.terminal().err().println("kv-cli: members: no node answers");
+      shared.terminal().err().println("kv-cli: members: no node responded");
       shared
           .terminal()
           .err()
-          .println("  What now: start the nodes, or name others by --endpoints or --port");
+          .println("  Hint: start the nodes, or check --endpoints or --port");
       return ExitCode.UNAVAILABLE;
     }
     ResultPrinter printer = new ResultPrinter(shared);
     if (!said.getFromLeader() && !printer.isJson()) {
       int leader = said.getHeader().getLeaderId();
       boolean notAsked = shared.isPinned() || view.leaderElsewhere() != 0;
-      String why = notAsked && leader != 0 ? "node " + leader + " leads" : "no leader answers";
+      String why = notAsked && leader != 0 ? "node " + leader + " leads" : "no leader responded";
       printer.note(why + ": this is what node " + said.getHeader().getNodeId() + " sees");
     }
     printer.print(table(said).toString(), json(said));

@@ -11,37 +11,37 @@ import org.jspecify.annotations.Nullable;
 enum OtherFormat {
   /** Recognized by its bytes, not by a pattern. */
   CODE_PAGE(
-      "text in an old code page, for it is not UTF-8",
-      "such values are stored as bytes; 'iconv -f WINDOWS-1252 -t UTF-8' makes text of them",
+      "text in a legacy code page, not UTF-8",
+      "such values are stored as bytes; 'iconv -f WINDOWS-1252 -t UTF-8' converts them to text",
       "(?!)"),
   JOINED_FILE("the start of another file", "its byte-order mark becomes part of the key", "\ufeff"),
-  COMMENT("a comment", "comments are not skipped: take them out first", "#|//|;"),
-  JSON("JSON", "an entry is a key, a blank and the value", "[\\[{}\\]][^\\t]*( |$)"),
+  COMMENT("a comment", "comments are not skipped: remove them first", "#|//|;"),
+  JSON("JSON", "an entry is a key, a space and a value", "[\\[{}\\]][^\\t]*( |$)"),
   ASSIGNMENT(
       "KEY=VALUE",
-      "a blank stands between key and value, and no =",
+      "separate key and value with a space, not =",
       "(export |set )?[\\w.-]+( = ?|=[^ \\t]*( |$))"),
-  YAML("YAML", "a blank alone stands between key and value", "---|- |[\\w./-]+:( |$)"),
-  CSV("CSV", "a blank or tab stands between key and value", "[^ \\t,;]+[,;][^ \\t]*( |$)"),
+  YAML("YAML", "separate key and value with only a space", "---|- |[\\w./-]+:( |$)"),
+  CSV("CSV", "separate key and value with a space or tab", "[^ \\t,;]+[,;][^ \\t]*( |$)"),
   QUOTES(
-      "text in quotes",
-      "quotes are part of key or value; a blank in a key is written \\s",
+      "quoted text",
+      "quotes become part of the key or value; write a space in a key as \\s",
       "[\"']|[^ \\t]+[ \\t](([\"']).*\\2$|\"[^\"]*$)"),
   COLUMNS(
       "columns or indented text",
-      "one blank ends the key, and the value begins behind it",
+      "the first space ends the key, and everything after it is the value",
       "[ \\t]|[^ \\t]+[ \\t]{2,}[^ \\t]"),
   WINDOWS_PATH(
       "a Windows path",
-      "a backslash begins an escape: write \\\\, or load with --raw",
+      "a backslash starts an escape: write \\\\, or load with --raw",
       "[^ \\t]+[ \\t]([A-Za-z]:\\\\[^\\\\]|\\\\\\\\[\\w.-]+\\\\[^\\\\])"),
   NO_BREAK_SPACE(
-      "text with another blank than space or tab in the key",
-      "only those end the key",
+      "a key with non-ASCII whitespace",
+      "only a space or tab ends the key",
       "[^ \\t\\\\]*[\u00a0\u2000-\u200a\u202f\u3000]"),
   BLANK_END(
-      "text with blanks at the end", "they belong to the value", "[^ \\t]+[ \\t].*[^ \\t][ \\t]+$"),
-  OLD_LINE_ENDS("lines that end in CR alone", "a line ends in LF or CR LF", "[^\\r]*\\r");
+      "text with trailing whitespace", "it becomes part of the value", "[^ \\t]+[ \\t].*[^ \\t][ \\t]+$"),
+  OLD_LINE_ENDS("lines that end in a bare CR", "lines must end in LF or CRLF", "[^\\r]*\\r");
 
   /** The number of characters that are checked. */
   private static final int CHECKED_LENGTH = 1_000;

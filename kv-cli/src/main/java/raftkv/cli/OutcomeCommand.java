@@ -15,11 +15,10 @@ import raftkv.client.session.RequestId;
 /** Prints the outcome of an earlier write. */
 @Command(
     name = "outcome",
-    description = "Say what became of an earlier write.",
+    description = "Show whether an earlier write was applied.",
     footer = {
       "",
-      "Exit codes: 0 applied; 1 not applied, or not so far; 3 unavailable; 4 no longer"
-          + " remembered, or nobody knows whether it was cancelled.",
+      "Exit codes: 0 applied; 1 not applied, or not yet; 3 unavailable; 4 no longer" + " remembered, or the outcome of --cancel is unknown.",
     })
 final class OutcomeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
@@ -28,21 +27,21 @@ final class OutcomeCommand implements Callable<Integer> {
       names = "--client-id",
       required = true,
       paramLabel = "ID",
-      description = "As it was sent.")
+      description = "As in the write.")
   private String clientId = "";
 
-  @Option(names = "--seq", required = true, paramLabel = "N", description = "As it was sent.")
+  @Option(names = "--seq", required = true, paramLabel = "N", description = "As in the write.")
   private long seqNum;
 
   @Option(
       names = "--cancel",
-      description = "If it was not applied so far, keep it from ever being applied.")
+      description = "If the write has not been applied yet, ensure that it never is.")
   private boolean cancel;
 
   @Option(
       names = "--session-start",
       paramLabel = "INDEX",
-      description = "As it was sent: without it, a session that has one may not be found.")
+      description = "As in the write. Required to find a session that has one.")
   private long sessionStart;
 
   @Override
@@ -55,13 +54,13 @@ final class OutcomeCommand implements Callable<Integer> {
     } catch (KvException failure) {
       String what = cancel ? "cancel of " + id : "outcome of " + id;
       return new FailureReporter(shared)
-          .report(what, failure, "cancel it again: once or twice is the same");
+          .report(what, failure, "repeat the command, which is safe");
     }
     Json json = new Json().with("outcome", result.fate().name()).with("index", result.index());
     ResultPrinter printer = new ResultPrinter(shared);
     printer.print(sentence(result), json);
     if (result.fate() == FateResult.Fate.EXPIRED && sessionStart == 0) {
-      printer.note("if it was sent with a --session-start, ask with that one");
+      printer.note("if the write had a --session-start, pass the same one");
     }
     return switch (result.fate()) {
       case APPLIED -> ExitCode.DONE;

@@ -41,9 +41,7 @@ import raftkv.client.session.Outcome;
     },
     footer = {
       "",
-      "With --from, --timeout is for each line. Once nobody takes a line in time, or its"
-          + " outcome is unknown, no more are sent. A line that is refused is reported, and the"
-          + " others are stored.",
+      "With --from, --timeout applies to each line. A timeout or unknown outcome" + " stops the command; a rejected line is reported and skipped.",
     })
 final class PutCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
@@ -52,29 +50,29 @@ final class PutCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "FILE",
-      description = "Store what the file holds, a line each: key, blank, value; - for stdin.")
+      description = "Store each line of the file: key, space, value; - for stdin.")
   private @Nullable String from;
 
   @Option(
       names = "--from-file",
       paramLabel = "FILE",
-      description = "Store many lines, as 'load FILE' does: escapes, progress, resumable.")
+      description = "The same as 'load FILE': with escapes, progress and resuming.")
   private @Nullable String fromFile;
 
   @Option(
       names = "--ttl",
       paramLabel = "TIME",
       converter = DurationText.class,
-      description = "Delete the key after this time, such as 30s. Each put decides it anew.")
+      description = "Expire the key after this time, such as 30s. A later put replaces the TTL.")
   private @Nullable Duration ttl;
 
   @Option(
       names = "--lease",
       paramLabel = "ID",
-      description = "Delete the key when this lease ends; see 'kv-cli help lease'.")
+      description = "Attach the key to this lease; see 'kv-cli help lease'.")
   private @Nullable Long lease;
 
-  @Parameters(arity = "0..2", paramLabel = "KEY VALUE", description = "Key; value, - for stdin.")
+  @Parameters(arity = "0..2", paramLabel = "KEY VALUE", description = "The value may be -.")
   private List<String> words = List.of();
 
   @Override
@@ -83,7 +81,7 @@ final class PutCommand implements Callable<Integer> {
     String load = fromFile;
     if (load != null) {
       if (!words.isEmpty() || from != null || ttl != null || lease != null) {
-        throw new UsageError("--from-file takes keys and values from the file alone");
+        throw new UsageError("--from-file cannot be combined with a key, --from, --ttl or --lease");
       }
       return new LoadRun(shared, load, LoadEntry.Style.ESCAPED)
           .run(flags.loadClientId(), flags.sessionStart());
@@ -92,12 +90,12 @@ final class PutCommand implements Callable<Integer> {
     String file = from;
     if (file != null) {
       if (!words.isEmpty() || flags.hasId()) {
-        throw new UsageError("--from takes keys, values and identities from the file alone");
+        throw new UsageError("--from cannot be combined with a key, a value or a request id");
       }
       return putAll(shared, valuesOf(file, shared), options);
     }
     if (words.size() != 2) {
-      throw new UsageError("put needs a key and a value, or --from FILE");
+      throw new UsageError("put requires a key and a value, or --from FILE");
     }
     KvValue value = shared.terminal().value(words.get(1));
     String key = words.get(0);
@@ -108,7 +106,7 @@ final class PutCommand implements Callable<Integer> {
     Duration time = ttl;
     Long id = lease;
     if (time != null && id != null) {
-      throw new UsageError("a key has a --ttl or a --lease, not both");
+      throw new UsageError("--ttl and --lease cannot be combined");
     }
     if (time != null) {
       return new Lifetime.Ttl(time);
@@ -133,7 +131,7 @@ final class PutCommand implements Callable<Integer> {
         doubts.add(
             lines.number(), entry.value() instanceof KvValue.Raw ? null : lines.otherFormat());
         if (values.put(entry.key(), entry.value()) != null) {
-          throw lines.mistake("it names '" + entry.key() + "' again");
+          throw lines.mistake("duplicate key '" + entry.key() + "'");
         }
       }
     }

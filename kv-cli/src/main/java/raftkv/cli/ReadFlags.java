@@ -9,19 +9,19 @@ final class ReadFlags {
   @Option(
       names = "--consistency",
       paramLabel = "MODE",
-      description = "linearizable (default), or stale: the node's own state, at once.")
+      description = "linearizable (default), or stale: the node's local state, without a quorum.")
   private ReadMode.Consistency consistency = ReadMode.Consistency.LINEARIZABLE;
 
   @Option(
       names = "--min-index",
       paramLabel = "INDEX",
-      description = "Stale reads: wait until the node has applied this.")
+      description = "Stale reads: wait until the node has applied this index.")
   private long minIndex;
 
   @Option(
       names = "--at",
       paramLabel = "INDEX",
-      description = "The state after this index, if it is still kept. Default: the present one.")
+      description = "Read the state as of this index, unless it was compacted. Default: the current" + " state.")
   private long atIndex;
 
   ReadMode mode() {

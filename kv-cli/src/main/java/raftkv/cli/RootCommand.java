@@ -26,15 +26,14 @@ import raftkv.client.KvClient;
 /** The root command: it has the options that all commands share, and creates the client. */
 @Command(
     name = "kv-cli",
-    description = "Talks to a cluster of kv-server nodes.",
+    description = "The command-line client for raft-kv.",
     synopsisHeading = "Usage: ",
     commandListHeading = "%nCommands:%n",
     optionListHeading = "%nOptions, before or after the command:%n",
     versionProvider = Version.class,
     footer = {
       "",
-      "Exit codes: 0 done; 1 key not found or condition not met; 2 usage; 3 unavailable,"
-          + " not applied; 4 outcome unknown; 5 refused for good.",
+      "Exit codes: 0 success; 1 key not found or condition not met; 2 usage error; 3" + " unavailable, not applied; 4 outcome unknown; 5 rejected.",
     })
 final class RootCommand implements Callable<Integer>, CommandContext {
   private static final String DEFAULT_ENDPOINTS = "localhost:9001,localhost:9002,localhost:9003";
@@ -51,7 +50,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
       paramLabel = "HOST:PORT",
       scope = ScopeType.INHERIT,
       description =
-          "Nodes to talk to, separated by commas. Default: KV_ENDPOINTS, else localhost:9001 to"
+          "Comma-separated node addresses. Default: KV_ENDPOINTS, else localhost:9001 to"
               + " 9003.")
   private @Nullable List<String> endpoints;
 
@@ -59,20 +58,20 @@ final class RootCommand implements Callable<Integer>, CommandContext {
       names = "--port",
       paramLabel = "N",
       scope = ScopeType.INHERIT,
-      description = "Talk to localhost:N alone, whoever leads.")
+      description = "Use only localhost:N, leader or not.")
   private @Nullable Integer port;
 
   @Option(
       names = "--discover",
       scope = ScopeType.INHERIT,
-      description = "Also talk to the other members, at their own addresses. Default: KV_DISCOVER.")
+      description = "Also use the other members, at their advertised addresses. Default: KV_DISCOVER.")
   private boolean discover;
 
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
       scope = ScopeType.INHERIT,
-      description = "text, json or raw (values with nothing added). Default: KV_OUTPUT, else text.")
+      description = "text, json or raw (exact values, no newline). Default: KV_OUTPUT, else text.")
   private @Nullable Format format;
 
   @Option(
@@ -81,8 +80,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
       scope = ScopeType.INHERIT,
       converter = DurationText.Timeout.class,
       description =
-          "For the whole call, or for each entry of a file: 5 or 5s, 500ms, 1m. Default:"
-              + " KV_TIMEOUT, else 5s, if the command's own help names no other.")
+          "Timeout for the command, or for each entry of a file: 5s, 500ms, 1m. Default:" + " KV_TIMEOUT, else 5s unless the command's help says otherwise.")
   private @Nullable Duration timeout;
 
   @Mixin private AccessOptions access = new AccessOptions();
@@ -90,7 +88,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
   @Option(
       names = {"-v", "--verbose"},
       scope = ScopeType.INHERIT,
-      description = "Show each attempt, and which node it went to, on stderr.")
+      description = "Log each attempt and its node to stderr.")
   private boolean verbose;
 
   @Option(
@@ -191,7 +189,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
         return known;
       }
     }
-    throw new UsageError("KV_OUTPUT: '" + variable + "' is none of text, json, raw");
+    throw new UsageError("KV_OUTPUT: invalid format '" + variable + "': use text, json or raw");
   }
 
   /** Returns a variable without surrounding spaces, or an empty string if it is not set. */
@@ -314,10 +312,10 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     List<String> given = endpoints;
     if (alone != null) {
       if (given != null) {
-        throw new UsageError("--port talks to one node alone: leave out --endpoints");
+        throw new UsageError("--port cannot be combined with --endpoints");
       }
       if (discover) {
-        throw new UsageError("--port talks to one node alone: leave out --discover");
+        throw new UsageError("--port cannot be combined with --discover");
       }
       if (alone < 1 || alone > MAX_PORT) {
         throw new UsageError("--port " + alone + " is not between 1 and " + MAX_PORT);
@@ -337,6 +335,6 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     if (mine == null) {
       throw new IllegalStateException("picocli did not inject the command's spec");
     }
-    throw new CommandLine.ParameterException(mine.commandLine(), "a command is needed");
+    throw new CommandLine.ParameterException(mine.commandLine(), "missing command");
   }
 }

@@ -13,7 +13,7 @@ import raftkv.cli.common.UsageError;
 /** Runs the commands that it reads. */
 @Command(
     name = "shell",
-    description = "Read commands, one a line, and run them on one connection.",
+    description = "Run commands interactively or from stdin, over one connection.",
     footer = {
       "",
       "Quote arguments that contain spaces. A command's stdin follows its line, up to an empty"

@@ -25,10 +25,10 @@ import raftkv.proto.kv.v1.SnapshotResponse;
 /** Makes nodes take a snapshot now. */
 @Command(
     name = "snapshot",
-    description = "Take a snapshot now, on every node, or with --port on one alone.",
+    description = "Take a snapshot on every node, or on one with --port.",
     footer = {
       "",
-      "Exit codes: 0 taken by all; 3 some node did not. Default of --timeout: 60s.",
+      "Exit codes: 0 success; 3 a member did not take one. Default --timeout: 60s.",
     })
 final class SnapshotCommand implements Callable<Integer> {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);

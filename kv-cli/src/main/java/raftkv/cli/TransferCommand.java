@@ -12,11 +12,11 @@ import raftkv.cli.common.Json;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 
 /** Transfers the leadership. */
-@Command(name = "transfer", description = "Hand leadership to a node, or to the best placed one.")
+@Command(name = "transfer", description = "Transfer leadership to another node.")
 final class TransferCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
 
-  @Parameters(arity = "0..1", paramLabel = "NODE", description = "Node id. Default: the best one.")
+  @Parameters(arity = "0..1", paramLabel = "NODE", description = "Node id. Default: the most up-to-date voter.")
   private int target;
 
   @Override

@@ -28,10 +28,10 @@ import raftkv.client.session.Outcome;
 /** Performs a transaction. */
 @Command(
     name = "txn",
-    description = "Do several things at once or not at all, if conditions hold.",
+    description = "Run an atomic transaction with conditions.",
     footer = {
       "",
-      "The text has a condition or an operation a line, for example:",
+      "Write one condition or operation per line, for example:",
       "  if a = \"old value\"",
       "  if lock absent",
       "  put a \"new value\"",
@@ -39,14 +39,14 @@ import raftkv.client.session.Outcome;
       "  else",
       "  get a",
       "Conditions: = != < > with a value, exists, absent, and 'if KEY index = N', also with"
-          + " version, created, lease. Operations: put, del, get, list, count, as the commands.",
+          + " version, created, lease. Operations: put, del, get, list and count, like the" + " commands.",
       "Exit code 1 if a condition did not hold.",
     })
 final class TxnCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private WriteFlags flags = new WriteFlags();
 
-  @Parameters(arity = "0..1", paramLabel = "FILE", description = "Default: -, which is stdin.")
+  @Parameters(arity = "0..1", paramLabel = "FILE", description = "Default: - (stdin).")
   private String file = "-";
 
   @Override

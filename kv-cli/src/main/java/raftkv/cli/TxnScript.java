@@ -80,12 +80,12 @@ final class TxnScript {
     List<Word> rest = words.subList(1, words.size());
     if (first.is("if")) {
       if (!then.isEmpty() || afterElse) {
-        throw new UsageError("conditions stand before all operations");
+        throw new UsageError("conditions must come before all operations");
       }
       conditions.add(condition(rest));
     } else if (first.is("else")) {
       if (afterElse || !rest.isEmpty() || conditions.isEmpty()) {
-        throw new UsageError("'else' stands alone, once, and after an 'if'");
+        throw new UsageError("'else' must be on its own line, at most once, and after an 'if'");
       }
       afterElse = true;
     } else {
@@ -94,7 +94,7 @@ final class TxnScript {
   }
 
   private static Compare condition(List<Word> words) {
-    String form = "a condition is 'if KEY = VALUE', 'if KEY index = N' or 'if KEY absent'";
+    String form = "expected 'if KEY = VALUE', 'if KEY index = N' or 'if KEY absent'";
     int count = words.size();
     if (count < 2 || count > 4) {
       throw new UsageError(form);
@@ -120,7 +120,7 @@ final class TxnScript {
     Property property = NUMBERS.get(words.get(1).text());
     if (property == null) {
       throw new UsageError(
-          "'" + words.get(1).text() + "' is none of index, version, created, lease");
+          "unknown property '" + words.get(1).text() + "': use index, version, created or lease");
     }
     return Compare.number(KeyRange.key(key), property, relation, number(expected));
   }
@@ -143,13 +143,13 @@ final class TxnScript {
       }
       default ->
           throw new UsageError(
-              "'" + name.text() + "' is none of if, else, put, del, get, list, count");
+              "unknown keyword '" + name.text() + "': use if, else, put, del, get, list or count");
     };
   }
 
   private static TxnOperation.Put put(List<Word> words) {
     if (words.size() != 2 && words.size() != 4) {
-      throw new UsageError("put needs a key and a value; one with blanks stands in quotes");
+      throw new UsageError("put requires a key and a value; quote arguments that contain spaces");
     }
     TxnOperation.Put put = TxnOperation.put(operand(words.get(0)), operand(words.get(1)));
     if (words.size() == 2) {
@@ -160,14 +160,14 @@ final class TxnScript {
       return put.underLease(number(value));
     }
     if (!words.get(2).is("--ttl")) {
-      throw new UsageError("behind the value stands --ttl TIME or --lease ID");
+      throw new UsageError("only --ttl TIME or --lease ID may follow the value");
     }
     return put.withTtl(DurationText.parse(value));
   }
 
   private static String only(List<Word> words, String operation, String what) {
     if (words.size() != 1) {
-      throw new UsageError(operation + " needs " + what + "; one with blanks stands in quotes");
+      throw new UsageError(operation + " requires " + what + "; quote arguments that contain spaces");
     }
     return operand(words.get(0));
   }
@@ -185,7 +185,7 @@ final class TxnScript {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException notANumber) {
-      throw new UsageError("'" + text + "' is no number");
+      throw new UsageError("invalid number '" + text + "'");
     }
   }
 }

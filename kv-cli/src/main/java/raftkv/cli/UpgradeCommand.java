@@ -22,14 +22,14 @@ import raftkv.proto.kv.v1.StatusResponse;
 /** Shows how far an upgrade is, and ends it. */
 @Command(
     name = "upgrade",
-    description = "Show each node's version, and what holds the newest data format back.",
+    description = "Show each node's version, and what blocks the data format upgrade.",
     footer = {
       "",
-      "  kv-cli upgrade           only shows",
+      "  kv-cli upgrade           shows the versions",
       "  kv-cli upgrade finish    switches to the newest data format now; the",
       "                           older version cannot run afterwards",
       "",
-      "Exit codes: 0 done; 3 a node does not answer, or something holds the format back.",
+      "Exit codes: 0 success; 3 a node did not respond, or the format upgrade is blocked.",
     })
 final class UpgradeCommand implements Callable<Integer> {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
@@ -37,7 +37,7 @@ final class UpgradeCommand implements Callable<Integer> {
 
   @ParentCommand private @Nullable RootCommand root;
 
-  @Parameters(arity = "0..1", paramLabel = "finish", description = "End the upgrade now.")
+  @Parameters(arity = "0..1", paramLabel = "finish", description = "Finish the upgrade now.")
   private @Nullable Action action;
 
   /** What the command does besides showing. */

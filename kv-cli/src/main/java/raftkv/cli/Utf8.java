@@ -48,7 +48,7 @@ final class Utf8 {
     String other = otherEncoding(sample);
     if (other != null) {
       throw new UsageError(
-          name + " is " + other + ": save it as UTF-8, or 'iconv -f " + other + " -t UTF-8' it");
+          name + " is " + other + ": convert it with 'iconv -f " + other + " -t UTF-8'");
     }
     if (sample.length >= 3 && Arrays.equals(sample, 0, 3, MARK, 0, 3)) {
       in.skipNBytes(3);

@@ -21,13 +21,10 @@ import raftkv.client.WatchOptions;
 /** Prints changes as they happen, or runs a command for each. */
 @Command(
     name = "watch",
-    description = "Print the changes of keys as they happen, until it is stopped.",
+    description = "Print changes to keys as they happen, until interrupted.",
     footer = {
       "",
-      "A line each: put or del, the key, the value. It goes on at another node by itself,"
-          + " without loss. With --exec, 'sh -c COMMAND' runs for each change, one after another:"
-          + " it finds KV_EVENT (put or del), KV_KEY and KV_INDEX in its environment, and the"
-          + " value on stdin.",
+      "Each line has put or del, the key, and the value. The watch fails over without" + " losing events. With --exec, 'sh -c COMMAND' runs for each change in turn," + " with KV_EVENT (put or del), KV_KEY and KV_INDEX in its environment and the" + " value on stdin.",
     })
 final class WatchCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
@@ -35,22 +32,22 @@ final class WatchCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "INDEX",
-      description = "Begin with the changes at this index. Default: with what changes from now on.")
+      description = "Start at this index. Default: now.")
   private long fromIndex;
 
-  @Option(names = "--limit", paramLabel = "N", description = "End after N changes.")
+  @Option(names = "--limit", paramLabel = "N", description = "Exit after N changes.")
   private long limit = Long.MAX_VALUE;
 
-  @Option(names = "--exec", paramLabel = "COMMAND", description = "Run this for each change.")
+  @Option(names = "--exec", paramLabel = "COMMAND", description = "Run COMMAND for each change.")
   private @Nullable String command;
 
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys that begin so.")
+  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
   private String prefix = "";
 
   @Override
   public Integer call() throws InterruptedException, IOException {
     if (limit < 1 || fromIndex < 0) {
-      throw new UsageError("--limit is from 1, --from from 0");
+      throw new UsageError("--limit must be at least 1, and --from at least 0");
     }
     RootCommand shared = Objects.requireNonNull(root);
     ResultPrinter printer = new ResultPrinter(shared);
@@ -102,7 +99,7 @@ final class WatchCommand implements Callable<Integer> {
     }
     int code = process.waitFor();
     if (code != 0) {
-      printer.note("the command ended with " + code + " for '" + event.key() + "'");
+      printer.note("the command exited with code " + code + " for '" + event.key() + "'");
     }
   }
 }

@@ -67,7 +67,7 @@ record Word(String text, boolean isQuoted) {
       }
       text.append(one == '\\' && quote == '"' ? escaped(line, ++at) : one);
     }
-    throw new UsageError("a quote is not closed");
+    throw new UsageError("unterminated quote");
   }
 
   private static char escaped(String line, int at) {
@@ -76,7 +76,7 @@ record Word(String text, boolean isQuoted) {
       case '\\' -> '\\';
       case 'n' -> '\n';
       case 't' -> '\t';
-      default -> throw new UsageError("a backslash in quotes is followed by one of \" \\ n t");
+      default -> throw new UsageError("invalid escape in quotes: use \\\" \\\\ \\n or \\t");
     };
   }
 }

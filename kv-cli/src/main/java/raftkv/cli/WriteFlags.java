@@ -9,22 +9,22 @@ import raftkv.client.session.RequestId;
 
 /** The options that all writes share. */
 final class WriteFlags {
-  @Option(names = "--leader-only", description = "Do not forward: only the leader may take it.")
+  @Option(names = "--leader-only", description = "Fail instead of being forwarded to the leader.")
   private boolean leaderOnly;
 
   @Option(
       names = "--client-id",
       paramLabel = "ID",
-      description = "Identity of the request, with --seq: repeated, it takes effect once.")
+      description = "With --seq, identifies the request, so that retries take effect once.")
   private @Nullable String clientId;
 
-  @Option(names = "--seq", paramLabel = "N", description = "Number of the request, from 1, rising.")
+  @Option(names = "--seq", paramLabel = "N", description = "Sequence number, increasing from 1.")
   private @Nullable Long seqNum;
 
   @Option(
       names = "--session-start",
       paramLabel = "INDEX",
-      description = "Applied index that was seen when the client id was chosen.")
+      description = "An applied index seen before choosing the client id.")
   private @Nullable Long sessionStart;
 
   WriteOptions options() {
@@ -36,12 +36,12 @@ final class WriteFlags {
     Long number = seqNum;
     if (id == null && number == null) {
       if (sessionStart != null) {
-        throw new UsageError("--session-start goes with --client-id and --seq");
+        throw new UsageError("--session-start requires --client-id and --seq");
       }
       return options;
     }
     if (id == null || number == null) {
-      throw new UsageError("--client-id and --seq go together");
+      throw new UsageError("--client-id and --seq must be given together");
     }
     return options.withId(new RequestId(id, number), sessionStart);
   }
@@ -49,7 +49,7 @@ final class WriteFlags {
   /** Returns the client id for a load, which numbers its requests itself. */
   @Nullable String loadClientId() {
     if (seqNum != null || leaderOnly) {
-      throw new UsageError("a file goes neither with --seq nor with --leader-only");
+      throw new UsageError("a file cannot be combined with --seq or --leader-only");
     }
     return clientId;
   }

@@ -102,7 +102,7 @@ class ArgumentsTest {
     assertThat(put.out()).isEmpty();
     assertThat(put.err())
         .startsWith("kv-cli: unknown option '" + value + "'")
-        .contains("goes behind a '--'");
+        .contains("Put '--' before");
   }
 
   @ParameterizedTest

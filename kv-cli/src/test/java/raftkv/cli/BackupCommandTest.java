@@ -69,7 +69,7 @@ class BackupCommandTest {
     Call intoDirectory = fixture.call("backup", "--force", directory.toString());
 
     assertThat(refused.code()).isEqualTo(2);
-    assertThat(refused.err()).contains("exists: --force replaces it");
+    assertThat(refused.err()).contains("exists: use --force");
     assertThat(intoDirectory.code()).isEqualTo(2);
     assertThat(Path.of(file())).hasContent("mine");
     assertThat(fixture.call("backup", "--force", file()).code()).isZero();

@@ -38,7 +38,7 @@ class ChangedFileTest {
     Call call = fixture.watched("load", file.toString());
 
     assertThat(call.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(call.err()).contains("was changed while it was loaded");
+    assertThat(call.err()).contains("changed during the load");
     assertThat(call.out()).isEqualTo("10000 of 10000 entries stored\n");
     assertThat(fixture.cluster().store().applied()).hasSize(10_000);
   }
@@ -64,7 +64,7 @@ class ChangedFileTest {
 
     int stored = fixture.cluster().store().applied().size();
     assertThat(call.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(call.err()).contains("was changed while it was loaded");
+    assertThat(call.err()).contains("changed during the load");
     assertThat(call.out()).isEqualTo(stored + " of 10000 entries stored\n");
   }
 

@@ -121,7 +121,7 @@ class ClusterCommandsTest {
 
     assertThat(status.code()).isEqualTo(3);
     assertThat(status.out()).contains("no answer");
-    assertThat(status.err()).contains("What now");
+    assertThat(status.err()).contains("Hint");
     assertThat(fixture.call("members").code()).isEqualTo(3);
     Call hash = fixture.call("hash", "--timeout", "1s");
     assertThat(hash.code()).isEqualTo(3);

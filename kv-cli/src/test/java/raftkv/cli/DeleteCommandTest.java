@@ -36,7 +36,7 @@ class DeleteCommandTest {
     fixture.stdin("y\n".getBytes(StandardCharsets.UTF_8));
     Call done = fixture.interactive("del", "--prefix", "a");
 
-    assertThat(refused.err()).contains("remove 2 keys of 'a'? [y/N]", "nothing was removed");
+    assertThat(refused.err()).contains("delete 2 keys with prefix 'a'? [y/N]", "nothing was deleted");
     assertThat(refused.code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(done.out()).isEqualTo("2 keys deleted at index 4\n");
     assertThat(fixture.interactive("del", "--prefix", "b", "--yes").err()).isEmpty();
@@ -62,7 +62,7 @@ class DeleteCommandTest {
     fixture.cluster().node(1).next(tooMany);
     Call identified = fixture.call("del", "--prefix", "b", "--client-id", "me", "--seq", "1");
     assertThat(identified.code()).isEqualTo(ExitCode.REFUSED);
-    assertThat(identified.err()).contains("TOO_MANY_KEYS", "leave out --client-id");
+    assertThat(identified.err()).contains("TOO_MANY_KEYS", "omit --client-id");
   }
 
   @Test

@@ -137,7 +137,7 @@ class ExportTest {
     assertThat(export.code()).isZero();
     assertThat(export.err())
         .contains("1001 entries exported, read from index 1001 to 2000")
-        .contains("may be in it or not");
+        .contains("may or may not be included");
   }
 
   /** The cases lose the end, all but the first line, and the beginning. */
@@ -169,7 +169,7 @@ class ExportTest {
 
     assertThat(export.code()).isEqualTo(ExitCode.REFUSED);
     assertThat(export.out()).startsWith("\\{export}\n").endsWith("\tv\n").doesNotContain("{end}");
-    assertThat(export.err()).contains("BAD_PAGE_TOKEN", "the export is not whole");
+    assertThat(export.err()).contains("BAD_PAGE_TOKEN", "the export is incomplete");
   }
 
   /** Users may copy single lines of an export, and concatenate exports. */
@@ -195,7 +195,7 @@ class ExportTest {
 
     assertThat(list.code()).isZero();
     assertThat(list.out()).isEqualTo("k\ttwo\nlines\nl\tC:\\temp\n");
-    assertThat(list.err()).contains("with line ends: 1", "backslashes", ": 1;", "kv-cli export");
+    assertThat(list.err()).contains("with newlines: 1", "backslashes", ": 1;", "kv-cli export");
     assertThat(fixture.call("list", "-o", "json").err()).isEmpty();
     assertThat(fixture.call("list", "x").err()).isEmpty();
     assertThat(fixture.call("list", "--limit", "0").err()).isEmpty();

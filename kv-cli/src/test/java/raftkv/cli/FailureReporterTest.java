@@ -105,7 +105,7 @@ class FailureReporterTest {
     assertThat(lost.code()).isEqualTo(4);
     assertThat(lost.err())
         .startsWith("kv-cli: cancel of me/7: OUTCOME UNKNOWN")
-        .contains("What now: cancel it again");
+        .contains("Hint: repeat the command");
     assertThat(asked.code()).isEqualTo(3);
     assertThat(asked.err()).startsWith("kv-cli: outcome of me/7: not done");
   }
@@ -118,7 +118,7 @@ class FailureReporterTest {
     Call get = fixture.callAt(1, "get", "k", "--timeout", "250ms");
 
     assertThat(put.code()).isEqualTo(3);
-    assertThat(put.err()).contains("NOT_CONNECTED").contains("What now: start the nodes");
+    assertThat(put.err()).contains("NOT_CONNECTED").contains("Hint: start the nodes");
     assertThat(get.code()).isEqualTo(3);
   }
 
@@ -135,7 +135,7 @@ class FailureReporterTest {
         assertThat(call.code()).isEqualTo(ExitCode.UNAVAILABLE);
         assertThat(call.err())
             .containsPattern("not (applied|done): [A-Z_]+, .* in time\n")
-            .contains("What now: 'kv-cli status' shows which nodes answer")
+            .contains("Hint: the nodes may be overloaded")
             .doesNotContain("start the nodes", "CallOptions", "nanos", "exceeded");
       }
     }
@@ -152,12 +152,12 @@ class FailureReporterTest {
     assertThat(write.code()).isEqualTo(ExitCode.UNKNOWN);
     assertThat(write.err())
         .contains("put 'k': OUTCOME UNKNOWN, it may have been applied: ")
-        .contains("no answer came in time\n")
-        .contains("What now: 'kv-cli outcome --client-id me --seq 1' tells");
+        .contains("timed out waiting for a response\n")
+        .contains("Hint: 'kv-cli outcome --client-id me --seq 1' tells");
     assertThat(read.code()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(read.err())
-        .contains("get 'k': not done: ", "no answer came in time\n")
-        .contains("What now: 'kv-cli status' shows");
+        .contains("get 'k': failed: ", "timed out waiting for a response\n")
+        .contains("Hint: the nodes may be overloaded");
   }
 
   @Test

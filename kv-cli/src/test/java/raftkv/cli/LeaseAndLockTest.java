@@ -81,7 +81,7 @@ class LeaseAndLockTest {
       Call call = fixture.call("lock", "job", "--wait", "100ms", "--", "true");
 
       assertThat(call.code()).isEqualTo(ExitCode.NOT_MET);
-      assertThat(call.err()).contains("'job' is locked by others");
+      assertThat(call.err()).contains("'job' is held by another client");
       assertThat(held.isHeld()).isTrue();
     }
   }
@@ -184,7 +184,7 @@ class LeaseAndLockTest {
             "echo $KV_EVENT $KV_KEY $KV_INDEX $(cat) > " + seen + "; exit 3");
 
     assertThat(Files.readString(seen)).isEqualTo("put k 1 value\n");
-    assertThat(call.err()).contains("the command ended with 3 for 'k'");
+    assertThat(call.err()).contains("the command exited with code 3 for 'k'");
   }
 
   @Test
@@ -196,7 +196,7 @@ class LeaseAndLockTest {
     Call call = fixture.call("watch", "--from", "1");
 
     assertThat(call.code()).isEqualTo(ExitCode.REFUSED);
-    assertThat(call.err()).contains("the past is kept from index 2 on");
+    assertThat(call.err()).contains("the history starts at index 2");
   }
 
   @ParameterizedTest

@@ -76,7 +76,7 @@ class LoadFormatsTest {
 
         assertThat(call.code()).isEqualTo(ExitCode.USAGE);
         assertThat(call.err())
-            .contains("stdin is " + name + ": save it as UTF-8")
+            .contains("stdin is " + name + ": convert it with")
             .contains("'iconv -f " + name + " -t UTF-8'");
       }
     }
@@ -144,11 +144,11 @@ class LoadFormatsTest {
         "name,John Smith|CSV",
         "name;John Smith|CSV",
         "{\"name\": \"John\"}|JSON",
-        "name \"John Smith\"|text in quotes",
-        "\"full name\" John|text in quotes",
+        "name \"John Smith\"|quoted text",
+        "\"full name\" John|quoted text",
         "name    John|columns",
-        "'name John '|text with blanks at the end",
-        "full\u00a0name John|text with another blank",
+        "'name John '|text with trailing whitespace",
+        "full\u00a0name John|a key with non-ASCII whitespace",
         "path C:\\temp|a Windows path",
         "path \\\\server\\share|a Windows path",
       })
@@ -158,7 +158,7 @@ class LoadFormatsTest {
 
   @Test
   void oldMacLineEndsCauseAWarning() {
-    isLoadedWithAWarning("a 1\rb 2", "lines that end in CR alone");
+    isLoadedWithAWarning("a 1\rb 2", "lines that end in a bare CR");
   }
 
   private void isLoadedWithAWarning(String line, String format) {
@@ -168,7 +168,7 @@ class LoadFormatsTest {
     assertThat(call.out()).isEqualTo("3 of 3 entries stored\n");
     assertThat(call.err().lines().findFirst().orElseThrow())
         .startsWith("kv-cli: line 2 looks like " + format)
-        .endsWith("loaded as it is");
+        .endsWith("loaded unchanged");
     assertThat(call.err().lines()).hasSize(2);
     assertThat(fixture.cluster().store().applied()).hasSize(3);
   }
@@ -178,7 +178,7 @@ class LoadFormatsTest {
   void quotedValueOnTwoLinesCausesAWarning() {
     Call call = load("name \"John\nSmith the elder\"\n", StandardCharsets.UTF_8);
 
-    assertThat(call.err()).startsWith("kv-cli: line 1 looks like text in quotes");
+    assertThat(call.err()).startsWith("kv-cli: line 1 looks like quoted text");
   }
 
   @Test
@@ -186,7 +186,7 @@ class LoadFormatsTest {
     Call call = load("# a b\n# c d\n# e f\nk \"v\"\n", StandardCharsets.UTF_8);
 
     assertThat(call.err().lines().findFirst().orElseThrow())
-        .contains("line 1 and 2 more look like a comment", "; line 4 looks like text in quotes");
+        .contains("line 1 and 2 more look like a comment", "; line 4 looks like quoted text");
   }
 
   @ParameterizedTest
@@ -200,9 +200,9 @@ class LoadFormatsTest {
         "{\"name\":\"John\"}|JSON",
         "name:|YAML",
         "' indented text'|indented text",
-        "name\u00a0John|only those end the key",
-        "path C:\\dir|--raw takes lines as they are",
-        "path \\x|--raw takes lines as they are",
+        "name\u00a0John|only a space or tab ends the key",
+        "path C:\\dir|--raw to disable escapes",
+        "path \\x|--raw disables escapes",
       })
   void malformedLineIsRefusedWithAdvice(String line, String help) {
     Call call = load("k v\n" + line + "\n", StandardCharsets.UTF_8);
@@ -220,7 +220,7 @@ class LoadFormatsTest {
     Call call = load(endless, "load");
 
     assertThat(call.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(call.err()).contains("longer than any key and value");
+    assertThat(call.err()).contains("exceeds the maximum key and value size");
   }
 
   @Test
@@ -243,6 +243,6 @@ class LoadFormatsTest {
     Call call = load("a 1\rb 2\n \t\n\ufeffc 3\n".getBytes(StandardCharsets.UTF_8), command);
 
     assertThat(call.code()).isZero();
-    assertThat(call.err()).contains("line 1 looks like lines that end in CR", "byte-order mark");
+    assertThat(call.err()).contains("line 1 looks like lines that end in a bare CR", "byte-order mark");
   }
 }

@@ -131,7 +131,7 @@ class LoadTest {
 
     assertThat(first.code()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(first.out()).isEqualTo(done + " of 300 entries stored\n");
-    assertThat(first.err()).contains("line 101 of").contains("goes on from there");
+    assertThat(first.err()).contains("line 101 of").contains("to resume, repeat");
     assertThat(second.code()).isZero();
     assertThat(second.out()).isEqualTo("300 of 300 entries stored, " + done + " of them before\n");
     assertThat(fixture.cluster().store().applied()).hasSize(300).doesNotHaveDuplicates();
@@ -225,8 +225,8 @@ class LoadTest {
 
     assertThat(call.code()).isEqualTo(ExitCode.REFUSED);
     assertThat(call.err())
-        .contains("something else was loaded under mine")
-        .doesNotContain("goes on from there");
+        .contains("different data was loaded under mine")
+        .doesNotContain("to resume, repeat");
   }
 
   @Test
@@ -259,7 +259,7 @@ class LoadTest {
     Call call = fixture.call("load", file.toString());
 
     assertThat(call.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(call.err()).contains("was changed while it was loaded");
+    assertThat(call.err()).contains("changed during the load");
   }
 
   private static void truncate(Path file) {
@@ -286,7 +286,7 @@ class LoadTest {
     assertThat(call.err())
         .contains("SESSION_EXPIRED")
         .contains("--session-start 812")
-        .doesNotContain("goes on from there");
+        .doesNotContain("to resume, repeat");
     assertThat(fixture.cluster().store().applied()).isEmpty();
   }
 
@@ -307,7 +307,7 @@ class LoadTest {
             "999");
 
     assertThat(second.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(second.err()).contains("its contents differ");
+    assertThat(second.err()).contains("its contents or --raw differ");
     assertThat(third.code()).isEqualTo(ExitCode.USAGE);
     assertThat(fixture.cluster().store().applied()).hasSize(3);
   }

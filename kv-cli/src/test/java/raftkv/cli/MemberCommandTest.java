@@ -147,7 +147,7 @@ class MemberCommandTest {
     Call remove = fixture.call("member", "remove", "2", "--if-index", "0");
 
     assertThat(remove.code()).isEqualTo(1);
-    assertThat(remove.err()).contains("MEMBERS_CHANGED", "What now: check 'kv-cli member list'");
+    assertThat(remove.err()).contains("MEMBERS_CHANGED", "Hint: check 'kv-cli member list'");
     assertThat(membership.members()).hasSize(2);
   }
 
@@ -161,7 +161,7 @@ class MemberCommandTest {
     Call remove = fixture.call("member", "remove", "2");
 
     assertThat(remove.code()).isEqualTo(5);
-    assertThat(remove.err()).contains("member: not done: " + reason + ", told to answer " + reason);
+    assertThat(remove.err()).contains("member: failed: " + reason + ", told to answer " + reason);
   }
 
   @ParameterizedTest
@@ -176,7 +176,7 @@ class MemberCommandTest {
     "member remove 4 --replica, --replica applies to",
     "member remove 4 --if-index -1, invalid --if-index",
     "member list 4, takes no member",
-    "status --discover --port 1, leave out --discover"
+    "status --discover --port 1, cannot be combined with --discover"
   })
   void mistakeIsRefusedBeforeAnythingIsSent(String words, String expected) {
     Call call = fixture.call(words.split(" "));

@@ -18,7 +18,7 @@ import raftkv.proto.kv.v1.ListRequest;
 /** Output that cannot be written, and unexpected exceptions. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class OutputTest {
-  private static final String SENTENCE = "kv-cli: the output could not be written to its end\n";
+  private static final String SENTENCE = "kv-cli: could not write all of the output\n";
 
   private final CallFixture fixture = new CallFixture();
 
@@ -105,7 +105,7 @@ class OutputTest {
     Call put = fixture.callInto(broken(), "put", "k", "v");
 
     assertThat(get.code()).isEqualTo(ExitCode.REFUSED);
-    assertThat(get.err()).contains("a bug, please report it");
+    assertThat(get.err()).contains("internal error, please report it");
     assertThat(put.code()).isEqualTo(ExitCode.UNKNOWN);
   }
 

@@ -67,7 +67,7 @@ class ShellTest {
   void mistakeInALineDoesNotEndTheShell() {
     Call call = shell("put a \"1\nfrobnicate\nput a 1\n");
 
-    assertThat(call.err()).contains("a quote is not closed", "unknown command 'frobnicate'");
+    assertThat(call.err()).contains("unterminated quote", "unknown command 'frobnicate'");
     assertThat(call.out()).contains("stored");
     assertThat(call.code()).isEqualTo(ExitCode.USAGE);
   }

@@ -86,21 +86,21 @@ class TxnCommandTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "if a                  | line 2: a condition is",
-        "if a ~ 1              | line 2: a condition is",
-        "if a size = 1         | line 2: 'size' is none of index",
-        "if a index = x        | line 2: 'x' is no number",
-        "put a                 | line 2: put needs a key and a value",
+        "if a                  | line 2: expected 'if KEY",
+        "if a ~ 1              | line 2: expected 'if KEY",
+        "if a size = 1         | line 2: unknown property 'size'",
+        "if a index = x        | line 2: invalid number 'x'",
+        "put a                 | line 2: put requires a key and a value",
         "put a 1 --ttl soon    | line 2: invalid duration 'soon'",
-        "put a \"1             | line 2: a quote is not closed",
+        "put a \"1             | line 2: unterminated quote",
         "put a \"1\"2          | line 2: a space must follow the closing quote",
         "if “a” absent         | line 2: “a” has a typographic quote",
         "del --prefix=a        | line 2: unexpected option '--prefix=a'",
         "put a --ttl=5s        | line 2: unexpected option '--ttl=5s'",
-        "put a \"\\x\"         | line 2: a backslash in quotes",
-        "del a b               | line 2: del needs a key",
-        "frob a                | line 2: 'frob' is none of if",
-        "else                  | line 2: 'else' stands alone",
+        "put a \"\\x\"         | line 2: invalid escape in quotes",
+        "del a b               | line 2: del requires a key",
+        "frob a                | line 2: unknown keyword 'frob'",
+        "else                  | line 2: 'else' must be on its own line",
       })
   void mistakeIsNamedWithItsLineAndNothingIsSent(String line, String message) {
     Call call = txn("# a comment\n" + line + "\n");

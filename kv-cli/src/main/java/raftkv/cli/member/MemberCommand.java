@@ -39,9 +39,9 @@ import raftkv.proto.kv.v1.MembersResponse;
       "",
       "For add and replace, first start the node with --join. The command waits until the node"
           + " has caught up. Every change is safe to repeat.",
-      "Exit codes: 0 done; 1 the members have changed meanwhile; 3 unavailable, or the node is"
-          + " still catching up; 4 outcome unknown; 5 refused.",
-      "Default of --timeout: 5s for list, 20s for a change, and 10m for catching up.",
+      "Exit codes: 0 success; 1 the members have changed meanwhile; 3 unavailable, or the node is"
+          + " still catching up; 4 outcome unknown; 5 rejected.",
+      "Default --timeout: 5s for list, 20s for a change, and 10m for catching up.",
     })
 public final class MemberCommand implements Callable<Integer> {
   private static final Duration LIST_TIMEOUT = Duration.ofSeconds(5);
