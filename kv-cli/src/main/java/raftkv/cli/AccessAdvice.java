@@ -13,9 +13,11 @@ final class AccessAdvice {
 
   private AccessAdvice() {}
 
-  /** Whether the failure is due to who the caller is, so that every node would report it. */
-  static boolean isDenial(KvException failure) {
-    return DENIALS.contains(failure.reason());
+  /** Ends a command for all nodes if the failure is due to who the caller is, not to one node. */
+  static void throwIfDenial(KvException failure) {
+    if (DENIALS.contains(failure.reason())) {
+      throw failure;
+    }
   }
 
   /** Returns null for other failures. */

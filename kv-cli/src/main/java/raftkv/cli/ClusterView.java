@@ -32,7 +32,11 @@ record ClusterView(
   /** The conditions of a working leader. One that is out of space still serves reads. */
   private static final Set<String> LEADING = Set.of("", "store is full", "disk full");
 
-  /** Requests the status of all nodes. A node that does not answer within the timeout has none. */
+  /**
+   * Requests the status of all nodes. A node that does not answer within the timeout has none.
+   *
+   * @throws KvException if there is no status because the caller may not ask
+   */
   static ClusterView ask(ClusterCalls cluster, Duration timeout) {
     List<CompletableFuture<StatusResponse>> questions = new ArrayList<>();
     for (int i = 0; i < cluster.endpoints().size(); i++) {
@@ -48,7 +52,15 @@ record ClusterView(
         failures.add(failure);
       }
     }
+    if (failures.size() == statuses.size()) {
+      failures.forEach(AccessAdvice::throwIfDenial);
+    }
     return new ClusterView(cluster.endpoints(), statuses, failures);
+  }
+
+  /** The first failed TLS handshake, which a node's row would show only as a missing response. */
+  @Nullable KvException tlsFailure() {
+    return failures.stream().filter(each -> each.tlsProblem() != null).findFirst().orElse(null);
   }
 
   /** The view without the nodes that say they were removed. They no longer follow the cluster. */

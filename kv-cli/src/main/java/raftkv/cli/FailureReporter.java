@@ -52,6 +52,23 @@ final class FailureReporter {
     return reportOnStderr(what, failure, unknown(failure.requestId()));
   }
 
+  /** Reports why a node is missing from the view, if TLS is the cause. Returns whether it is. */
+  boolean reportTlsFailure(String what, ClusterView view) {
+    KvException failure = view.tlsFailure();
+    if (failure != null) {
+      reportOnStderr(what, failure);
+    }
+    return failure != null;
+  }
+
+  /** Reports why no node responded. */
+  int reportSilence(String what, ClusterView view) {
+    if (!reportTlsFailure(what, view)) {
+      reportOnStderr(what, view.failures().get(0));
+    }
+    return ExitCode.UNAVAILABLE;
+  }
+
   private int reportOnStderr(String what, KvException failure, String ifUnknown) {
     var err = root.terminal().err();
     boolean isWhole = UNABRIDGED.contains(what) || failure.tlsProblem() != null;

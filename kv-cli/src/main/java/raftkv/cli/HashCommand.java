@@ -63,6 +63,7 @@ final class HashCommand implements Callable<Integer> {
     Duration whole = shared.timeoutOr(DEFAULT_TIMEOUT);
     RemainingTime time = new RemainingTime(whole);
     ClusterView view = ClusterView.ask(cluster, time.atMost(whole.dividedBy(INDEX_FRACTION)));
+    new FailureReporter(shared).reportTlsFailure("hash", view);
     long at = chosen == null ? highestApplied(view.withoutRemoved()) : chosen;
     Map<Integer, CompletableFuture<StateHashResponse>> questions = new HashMap<>();
     for (int i = 0; i < cluster.endpoints().size(); i++) {
@@ -139,6 +140,7 @@ final class HashCommand implements Callable<Integer> {
               .with("index", answer.getIndex())
               .with("state_hash", answer.getStateHash()));
     } catch (KvException failure) {
+      AccessAdvice.throwIfDenial(failure);
       if (failure.reason().equals("STATE_DIVERGED")) {
         addDiverged(endpoint, failure.details());
       } else {

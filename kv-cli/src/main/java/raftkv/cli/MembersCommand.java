@@ -36,12 +36,11 @@ final class MembersCommand implements Callable<Integer> {
     Duration timeout = whole.dividedBy(2);
     ClusterView view = ClusterView.ask(cluster, time.atMost(timeout));
     MembersResponse said = view.members(cluster, time.atMost(timeout));
+    if (!view.anyAnswered()) {
+      return new FailureReporter(shared).reportSilence("members", view);
+    }
     if (said == null) {
-      shared.terminal().err().println("kv-cli: members: no node responded");
-      shared
-          .terminal()
-          .err()
-          .println("  Hint: start the nodes, or check --endpoints or --port");
+      new ResultPrinter(shared).note("members: no node sent the member list");
       return ExitCode.UNAVAILABLE;
     }
     ResultPrinter printer = new ResultPrinter(shared);

@@ -48,6 +48,7 @@ final class SnapshotCommand implements Callable<Integer> {
     RemainingTime time = new RemainingTime(timeout);
     Duration statusTimeout = new RemainingTime(timeout.dividedBy(4)).atMost(STATUS_TIMEOUT);
     ClusterView view = ClusterView.ask(cluster, statusTimeout);
+    new FailureReporter(shared).reportTlsFailure("snapshot", view);
     Map<Integer, CompletableFuture<SnapshotResponse>> requests = new HashMap<>();
     for (int i = 0; i < cluster.endpoints().size(); i++) {
       if (!ClusterView.isRemoved(view.statuses().get(i))) {
@@ -98,6 +99,7 @@ final class SnapshotCommand implements Callable<Integer> {
               .with("size_bytes", taken.getSizeBytes())
               .with("state_hash", taken.getStateHash()));
     } catch (KvException refused) {
+      AccessAdvice.throwIfDenial(refused);
       complete = false;
       table.row("-", endpoint, "-", "-", refused.reason() + ": " + refused.getMessage());
       nodes.add(new Json().with("endpoint", endpoint).with("error", refused.reason()));

@@ -76,9 +76,9 @@ final class StatusCommand implements Callable<Integer> {
     }
     print(shared, attempt);
     if (!attempt.view.anyAnswered()) {
-      new FailureReporter(shared).reportOnStderr("status", attempt.view.failures().get(0));
-      return ExitCode.UNAVAILABLE;
+      return new FailureReporter(shared).reportSilence("status", attempt.view);
     }
+    new FailureReporter(shared).reportTlsFailure("status", attempt.view);
     if (obstacle != null) {
       new ResultPrinter(shared).note("status: timed out waiting: " + obstacle);
     }

@@ -56,6 +56,7 @@ final class UpgradeCommand implements Callable<Integer> {
       LockSupport.parkNanos(PAUSE_NANOS);
       view = ClusterView.ask(cluster, time.atMost(DEFAULT_TIMEOUT));
     }
+    new FailureReporter(shared).reportTlsFailure("upgrade", view);
     return print(shared, view);
   }
 
