@@ -85,7 +85,7 @@ class BackupCommandTest {
       Call failed = fixture.call("backup", "--force", file());
 
       assertThat(failed.code()).as("%s", flaw).isEqualTo(3);
-      assertThat(failed.err()).startsWith("kv-cli: backup: not ");
+      assertThat(failed.err()).startsWith("kv-cli: backup: ");
       assertThat(names()).containsExactly("backup");
       assertThat(Path.of(file())).hasContent("the last good one");
     }

@@ -147,7 +147,7 @@ class DataCommandsTest {
     assertThat(noValue.code()).isEqualTo(2);
     assertThat(noValue.err()).contains("line 2");
     assertThat(twice.code()).isEqualTo(2);
-    assertThat(twice.err()).contains("'a' again");
+    assertThat(twice.err()).contains("duplicate key 'a'");
     assertThat(missing.code()).isEqualTo(2);
     assertThat(missing.err()).contains("no/such/file");
     assertThat(fixture.cluster().store().applied()).isEmpty();

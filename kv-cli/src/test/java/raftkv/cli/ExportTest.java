@@ -153,7 +153,7 @@ class ExportTest {
     Call load = other.call("load", part.toString());
 
     assertThat(load.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(load.err()).contains("export", "missing", "nothing was stored");
+    assertThat(load.err()).contains("export it again", "nothing was stored");
     assertThat(contents(other)).isEmpty();
   }
 

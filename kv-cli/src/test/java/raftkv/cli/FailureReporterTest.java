@@ -107,7 +107,7 @@ class FailureReporterTest {
         .startsWith("kv-cli: cancel of me/7: OUTCOME UNKNOWN")
         .contains("Hint: repeat the command");
     assertThat(asked.code()).isEqualTo(3);
-    assertThat(asked.err()).startsWith("kv-cli: outcome of me/7: not done");
+    assertThat(asked.err()).startsWith("kv-cli: outcome of me/7: failed");
   }
 
   @Test
@@ -134,7 +134,7 @@ class FailureReporterTest {
 
         assertThat(call.code()).isEqualTo(ExitCode.UNAVAILABLE);
         assertThat(call.err())
-            .containsPattern("not (applied|done): [A-Z_]+, .* in time\n")
+            .containsPattern("(not applied|failed): [A-Z_]+, timed out .*\n")
             .contains("Hint: the nodes may be overloaded")
             .doesNotContain("start the nodes", "CallOptions", "nanos", "exceeded");
       }
@@ -153,7 +153,7 @@ class FailureReporterTest {
     assertThat(write.err())
         .contains("put 'k': OUTCOME UNKNOWN, it may have been applied: ")
         .contains("timed out waiting for a response\n")
-        .contains("Hint: 'kv-cli outcome --client-id me --seq 1' tells");
+        .contains("Hint: 'kv-cli outcome --client-id me --seq 1' shows");
     assertThat(read.code()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(read.err())
         .contains("get 'k': failed: ", "timed out waiting for a response\n")

@@ -56,7 +56,7 @@ class GuardedCommandTest {
     fixture.call("del", store.entries("job/").get(0).getKey());
 
     assertThat(call.join().code()).isEqualTo(ExitCode.UNKNOWN);
-    assertThat(call.join().err()).contains("the lock is lost");
+    assertThat(call.join().err()).contains("lost the lock");
     assertThat(directory.resolve("clean")).exists();
   }
 

@@ -126,7 +126,7 @@ class LeaseAndLockTest {
     fixture.cluster().store().endLease(fixture.cluster().store().leases().get(0));
 
     assertThat(call.join().code()).isEqualTo(ExitCode.UNKNOWN);
-    assertThat(call.join().err()).contains("the lock is lost");
+    assertThat(call.join().err()).contains("lost the lock");
   }
 
   @Test

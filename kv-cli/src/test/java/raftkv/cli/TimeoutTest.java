@@ -78,8 +78,8 @@ class TimeoutTest {
     "get k --timeout s, invalid duration",
     "put k v --ttl 1h30, invalid duration",
     "put k v --ttl 3651d, too long",
-    "hash --index=-5, no index",
-    "hash --index 0, no index",
+    "hash --index=-5, indexes start at 1",
+    "hash --index 0, indexes start at 1",
   })
   void numbersOutOfRangeAreUsageErrors(String command, String why) {
     Call call = fixture.call(command.split(" "));
