@@ -69,7 +69,7 @@ final class DiagnoseCommand implements Callable<Integer> {
         } catch (KvException failure) {
           silent++;
           texts = Map.of("no-answer.txt", failure.getMessage() + "\n");
-          shared.terminal().err().println("kv-cli: diagnose: " + endpoint + " does not answer");
+          new FailureReporter(shared).reportOnStderr("diagnose " + endpoint, failure);
         }
         write(zip, endpoint.replace(':', '_'), texts);
       }
