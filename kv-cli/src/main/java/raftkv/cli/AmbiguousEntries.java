@@ -48,7 +48,8 @@ final class AmbiguousEntries {
       return "keys with newlines: " + withLineEnds + "; use '-o json' to tell them apart";
     }
     String lineEnds = withLineEnds == 0 ? "" : "with newlines: " + withLineEnds;
-    String rest = others == 0 ? "" : "with binary data, backslashes, or spaces in the key: " + others;
+    String rest =
+        others == 0 ? "" : "with binary data, backslashes, or spaces in the key: " + others;
     return "entries "
         + lineEnds
         + (withLineEnds == 0 || others == 0 ? "" : ", ")

@@ -22,7 +22,8 @@ import raftkv.cli.common.UsageError;
     name = "backup",
     description = {
       "Back up the cluster to FILE.",
-      "The backup contains every write acknowledged before it started. Restore it" + " with 'kv-server restore'.",
+      "The backup contains every write acknowledged before it started. Restore it"
+          + " with 'kv-server restore'.",
     },
     footer = {
       "",
@@ -41,7 +42,8 @@ final class BackupCommand implements Callable<Integer> {
       names = "--keep",
       paramLabel = "N",
       description =
-          "Treat FILE as a directory: write a timestamped backup there, and keep only the" + " newest N.")
+          "Treat FILE as a directory: write a timestamped backup there, and keep only the"
+              + " newest N.")
   private @Nullable Integer keep;
 
   @Parameters(paramLabel = "FILE", description = "The file to write.")

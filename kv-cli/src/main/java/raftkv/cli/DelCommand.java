@@ -29,9 +29,11 @@ import raftkv.client.session.Outcome;
     description = "Delete keys, or all keys with a prefix.",
     footer = {
       "",
-      "Several keys are deleted one by one, not atomically. Each is reported, and the" + " exit code is the highest: 1 if a key was not found.",
+      "Several keys are deleted one by one, not atomically. Each is reported, and the"
+          + " exit code is the highest: 1 if a key was not found.",
       "",
-      "A --prefix is deleted atomically up to the 'keys per delete' in 'kv-cli" + " limits', and in several steps beyond that.",
+      "A --prefix is deleted atomically up to the 'keys per delete' in 'kv-cli"
+          + " limits', and in several steps beyond that.",
     })
 final class DelCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
@@ -135,7 +137,8 @@ final class DelCommand implements Callable<Integer> {
   }
 
   private static String question(String begin, long count) {
-    String which = begin.isEmpty() ? "all " + count + " keys" : count + " keys with prefix '" + begin + "'";
+    String which =
+        begin.isEmpty() ? "all " + count + " keys" : count + " keys with prefix '" + begin + "'";
     return "delete " + which + "? [y/N] ";
   }
 

@@ -42,7 +42,11 @@ final class ElectCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the election.")
   private String name = "";
 
-  @Parameters(index = "1..*", arity = "0..*", paramLabel = "COMMAND", description = "The command to run.")
+  @Parameters(
+      index = "1..*",
+      arity = "0..*",
+      paramLabel = "COMMAND",
+      description = "The command to run.")
   private List<String> command = List.of();
 
   @Override

@@ -23,7 +23,9 @@ import raftkv.client.PageRequest;
     },
     footer = {
       "",
-      "Pages are read separately, so concurrent writes may or may not be included." + " The summary on stderr says whether the export is consistent; --at makes it" + " so.",
+      "Pages are read separately, so concurrent writes may or may not be included."
+          + " The summary on stderr says whether the export is consistent; --at makes it"
+          + " so.",
       "'load' rejects a truncated export. Default --timeout: 5s per page.",
     })
 final class ExportCommand implements Callable<Integer> {

@@ -156,13 +156,17 @@ final class FailureReporter {
     }
     boolean timedOut = !detail(failure, KvException.TIMED_OUT).isEmpty();
     if (timedOut || failure.reason().equals(KvException.DEADLINE)) {
-      return "the nodes may be overloaded, paused or behind a firewall; check 'kv-cli" + " status', or retry with a longer --timeout";
+      return "the nodes may be overloaded, paused or behind a firewall; check 'kv-cli"
+          + " status', or retry with a longer --timeout";
     }
+    return byReason(failure);
+  }
+
+  private static String byReason(KvException failure) {
     return switch (failure.reason()) {
       case CopyFailure.NOT_CONNECTED ->
           "start the nodes (bin/kv-cluster), or check --endpoints or --port";
-      case "NOT_LEADER" ->
-          "add the leader to --endpoints, use --discover, or omit --leader-only";
+      case "NOT_LEADER" -> "add the leader to --endpoints, use --discover, or omit --leader-only";
       case "NO_LEADER" -> "a quorum of the nodes must be running; see 'kv-cli status'";
       case KvException.LEVEL_TOO_LOW ->
           "upgrade all nodes, then wait a few minutes or run 'kv-cli upgrade finish'";

@@ -36,9 +36,6 @@ final class FormatWarnings {
               .append(format.title())
               .append(first.size() > 2 ? "" : " (" + format.help() + ")");
         });
-    boolean one = count.size() == 1 && count.containsValue(1L);
-    return sentence.isEmpty()
-        ? ""
-        : sentence + (one ? ": loaded unchanged" : ": loaded unchanged");
+    return sentence.isEmpty() ? "" : sentence + ": loaded unchanged";
   }
 }

@@ -28,7 +28,11 @@ import raftkv.client.LeaseInfo;
       "       kv-cli lease info ID",
       "       kv-cli lease revoke ID",
     },
-    footer = {"", "A lease's keys are deleted when it expires or is revoked. Exit code 1 if the" + " lease is not found."})
+    footer = {
+      "",
+      "A lease's keys are deleted when it expires or is revoked. Exit code 1 if the"
+          + " lease is not found."
+    })
 final class LeaseCommand implements Callable<Integer> {
   /** How often a lease is renewed in its time. */
   private static final int KEEP_ALIVES = 3;
@@ -57,7 +61,10 @@ final class LeaseCommand implements Callable<Integer> {
   @Option(names = "--once", description = "keep-alive: renew the lease once.")
   private boolean once;
 
-  @Parameters(index = "0", paramLabel = "ACTION", description = "grant, keep-alive, info or revoke.")
+  @Parameters(
+      index = "0",
+      paramLabel = "ACTION",
+      description = "grant, keep-alive, info or revoke.")
   private Action action = Action.INFO;
 
   @Parameters(index = "1", paramLabel = "TIME|ID", description = "A TTL, or a lease id.")
@@ -90,7 +97,8 @@ final class LeaseCommand implements Callable<Integer> {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException notANumber) {
-      throw new UsageError("invalid lease id '" + text + "': use the one that 'lease grant' printed");
+      throw new UsageError(
+          "invalid lease id '" + text + "': use the one that 'lease grant' printed");
     }
   }
 

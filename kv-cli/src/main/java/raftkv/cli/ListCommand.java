@@ -21,7 +21,8 @@ import raftkv.client.PageRequest;
     description = "List keys and values, sorted by key.",
     footer = {
       "",
-      "Nothing is escaped, except control characters on a terminal; use 'export' for" + " output that 'load' can read. Default --timeout: 5s per page.",
+      "Nothing is escaped, except control characters on a terminal; use 'export' for"
+          + " output that 'load' can read. Default --timeout: 5s per page.",
     })
 final class ListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;

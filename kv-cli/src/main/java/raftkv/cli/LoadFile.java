@@ -171,8 +171,7 @@ final class LoadFile implements AutoCloseable {
         }
       }
       if (insideExport) {
-        throw new UsageError(
-            name + " is a truncated export: export it again");
+        throw new UsageError(name + " is a truncated export: export it again");
       }
       return null;
     }

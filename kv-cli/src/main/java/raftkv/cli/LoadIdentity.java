@@ -54,10 +54,7 @@ record LoadIdentity(String clientId, @Nullable Long sessionStart, boolean isFres
     }
     if (!facts.digest().startsWith(generated.group(2))) {
       throw new UsageError(
-          file
-              + " is not what was loaded under "
-              + clientId
-              + ": its contents or --raw differ");
+          file + " is not what was loaded under " + clientId + ": its contents or --raw differ");
     }
     return new LoadIdentity(clientId, start, false);
   }

@@ -21,7 +21,8 @@ import raftkv.client.Turn;
     customSynopsis = "kv-cli lock [options] NAME -- COMMAND...",
     footer = {
       "",
-      "KV_LOCK_TOKEN holds the fencing token, which increases with each holder. The" + " lock is released when the command exits, and its exit code is returned.",
+      "KV_LOCK_TOKEN holds the fencing token, which increases with each holder. The"
+          + " lock is released when the command exits, and its exit code is returned.",
       "If the lock is lost or about to expire, the command and its descendants get SIGTERM,"
           + " then SIGKILL after at most 2s, and the exit code is 4. If kv-cli itself gets"
           + " SIGKILL, the command keeps running without the lock.",
@@ -33,7 +34,11 @@ final class LockCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the lock.")
   private String name = "";
 
-  @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND", description = "The command to run.")
+  @Parameters(
+      index = "1..*",
+      arity = "1..*",
+      paramLabel = "COMMAND",
+      description = "The command to run.")
   private List<String> command = List.of();
 
   @Override

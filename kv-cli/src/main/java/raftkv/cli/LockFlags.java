@@ -18,7 +18,8 @@ final class LockFlags {
       names = "--ttl",
       paramLabel = "TIME",
       converter = DurationText.class,
-      description = "The TTL, after which it expires if this process cannot renew it. Default: 10s.")
+      description =
+          "The TTL, after which it expires if this process cannot renew it. Default: 10s.")
   private Duration ttl = LockOptions.DEFAULT.ttl();
 
   LockOptions options() {

@@ -40,7 +40,9 @@ enum OtherFormat {
       "only a space or tab ends the key",
       "[^ \\t\\\\]*[\u00a0\u2000-\u200a\u202f\u3000]"),
   BLANK_END(
-      "text with trailing whitespace", "it becomes part of the value", "[^ \\t]+[ \\t].*[^ \\t][ \\t]+$"),
+      "text with trailing whitespace",
+      "it becomes part of the value",
+      "[^ \\t]+[ \\t].*[^ \\t][ \\t]+$"),
   OLD_LINE_ENDS("lines that end in a bare CR", "lines must end in LF or CRLF", "[^\\r]*\\r");
 
   /** The number of characters that are checked. */

@@ -18,7 +18,8 @@ import raftkv.client.session.RequestId;
     description = "Show whether an earlier write was applied.",
     footer = {
       "",
-      "Exit codes: 0 applied; 1 not applied, or not yet; 3 unavailable; 4 no longer" + " remembered, or the outcome of --cancel is unknown.",
+      "Exit codes: 0 applied; 1 not applied, or not yet; 3 unavailable; 4 no longer"
+          + " remembered, or the outcome of --cancel is unknown.",
     })
 final class OutcomeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
@@ -53,8 +54,7 @@ final class OutcomeCommand implements Callable<Integer> {
       result = cancel ? shared.client().cancel(id) : shared.client().fateOf(id);
     } catch (KvException failure) {
       String what = cancel ? "cancel of " + id : "outcome of " + id;
-      return new FailureReporter(shared)
-          .report(what, failure, "repeat the command, which is safe");
+      return new FailureReporter(shared).report(what, failure, "repeat the command, which is safe");
     }
     Json json = new Json().with("outcome", result.fate().name()).with("index", result.index());
     ResultPrinter printer = new ResultPrinter(shared);

@@ -41,7 +41,8 @@ import raftkv.client.session.Outcome;
     },
     footer = {
       "",
-      "With --from, --timeout applies to each line. A timeout or unknown outcome" + " stops the command; a rejected line is reported and skipped.",
+      "With --from, --timeout applies to each line. A timeout or unknown outcome"
+          + " stops the command; a rejected line is reported and skipped.",
     })
 final class PutCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;

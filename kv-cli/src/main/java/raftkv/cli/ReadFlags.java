@@ -21,7 +21,9 @@ final class ReadFlags {
   @Option(
       names = "--at",
       paramLabel = "INDEX",
-      description = "Read the state as of this index, unless it was compacted. Default: the current" + " state.")
+      description =
+          "Read the state as of this index, unless it was compacted. Default: the current"
+              + " state.")
   private long atIndex;
 
   ReadMode mode() {

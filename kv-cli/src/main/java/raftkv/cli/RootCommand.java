@@ -33,7 +33,8 @@ import raftkv.client.KvClient;
     versionProvider = Version.class,
     footer = {
       "",
-      "Exit codes: 0 success; 1 key not found or condition not met; 2 usage error; 3" + " unavailable, not applied; 4 outcome unknown; 5 rejected.",
+      "Exit codes: 0 success; 1 key not found or condition not met; 2 usage error; 3"
+          + " unavailable, not applied; 4 outcome unknown; 5 rejected.",
     })
 final class RootCommand implements Callable<Integer>, CommandContext {
   private static final String DEFAULT_ENDPOINTS = "localhost:9001,localhost:9002,localhost:9003";
@@ -64,7 +65,8 @@ final class RootCommand implements Callable<Integer>, CommandContext {
   @Option(
       names = "--discover",
       scope = ScopeType.INHERIT,
-      description = "Also use the other members, at their advertised addresses. Default: KV_DISCOVER.")
+      description =
+          "Also use the other members, at their advertised addresses. Default: KV_DISCOVER.")
   private boolean discover;
 
   @Option(
@@ -80,7 +82,8 @@ final class RootCommand implements Callable<Integer>, CommandContext {
       scope = ScopeType.INHERIT,
       converter = DurationText.Timeout.class,
       description =
-          "Timeout for the command, or for each entry of a file: 5s, 500ms, 1m. Default:" + " KV_TIMEOUT, else 5s unless the command's help says otherwise.")
+          "Timeout for the command, or for each entry of a file: 5s, 500ms, 1m. Default:"
+              + " KV_TIMEOUT, else 5s unless the command's help says otherwise.")
   private @Nullable Duration timeout;
 
   @Mixin private AccessOptions access = new AccessOptions();
@@ -214,7 +217,8 @@ final class RootCommand implements Callable<Integer>, CommandContext {
   /** Returns the given timeout, or the other one if there is none, which TLS or a login extends. */
   @Override
   public Duration timeoutOr(Duration other) {
-    Duration ofCommand = access.usesTls() || access.user() != null ? other.plus(FIRST_HANDSHAKE) : other;
+    Duration ofCommand =
+        access.usesTls() || access.user() != null ? other.plus(FIRST_HANDSHAKE) : other;
     return timeout == null ? ofCommand : timeout;
   }
 

@@ -16,7 +16,10 @@ import raftkv.proto.kv.v1.TransferLeadershipResponse;
 final class TransferCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
 
-  @Parameters(arity = "0..1", paramLabel = "NODE", description = "Node id. Default: the most up-to-date voter.")
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "NODE",
+      description = "Node id. Default: the most up-to-date voter.")
   private int target;
 
   @Override

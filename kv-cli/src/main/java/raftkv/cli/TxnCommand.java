@@ -39,7 +39,8 @@ import raftkv.client.session.Outcome;
       "  else",
       "  get a",
       "Conditions: = != < > with a value, exists, absent, and 'if KEY index = N', also with"
-          + " version, created, lease. Operations: put, del, get, list and count, like the" + " commands.",
+          + " version, created, lease. Operations: put, del, get, list and count, like the"
+          + " commands.",
       "Exit code 1 if a condition did not hold.",
     })
 final class TxnCommand implements Callable<Integer> {

@@ -167,7 +167,8 @@ final class TxnScript {
 
   private static String only(List<Word> words, String operation, String what) {
     if (words.size() != 1) {
-      throw new UsageError(operation + " requires " + what + "; quote arguments that contain spaces");
+      throw new UsageError(
+          operation + " requires " + what + "; quote arguments that contain spaces");
     }
     return operand(words.get(0));
   }

@@ -24,7 +24,10 @@ import raftkv.client.WatchOptions;
     description = "Print changes to keys as they happen, until interrupted.",
     footer = {
       "",
-      "Each line has put or del, the key, and the value. The watch fails over without" + " losing events. With --exec, 'sh -c COMMAND' runs for each change in turn," + " with KV_EVENT (put or del), KV_KEY and KV_INDEX in its environment and the" + " value on stdin.",
+      "Each line has put or del, the key, and the value. The watch fails over without"
+          + " losing events. With --exec, 'sh -c COMMAND' runs for each change in turn,"
+          + " with KV_EVENT (put or del), KV_KEY and KV_INDEX in its environment and the"
+          + " value on stdin.",
     })
 final class WatchCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;

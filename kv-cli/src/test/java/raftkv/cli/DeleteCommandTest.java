@@ -36,7 +36,8 @@ class DeleteCommandTest {
     fixture.stdin("y\n".getBytes(StandardCharsets.UTF_8));
     Call done = fixture.interactive("del", "--prefix", "a");
 
-    assertThat(refused.err()).contains("delete 2 keys with prefix 'a'? [y/N]", "nothing was deleted");
+    assertThat(refused.err())
+        .contains("delete 2 keys with prefix 'a'? [y/N]", "nothing was deleted");
     assertThat(refused.code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(done.out()).isEqualTo("2 keys deleted at index 4\n");
     assertThat(fixture.interactive("del", "--prefix", "b", "--yes").err()).isEmpty();

@@ -243,6 +243,7 @@ class LoadFormatsTest {
     Call call = load("a 1\rb 2\n \t\n\ufeffc 3\n".getBytes(StandardCharsets.UTF_8), command);
 
     assertThat(call.code()).isZero();
-    assertThat(call.err()).contains("line 1 looks like lines that end in a bare CR", "byte-order mark");
+    assertThat(call.err())
+        .contains("line 1 looks like lines that end in a bare CR", "byte-order mark");
   }
 }

@@ -10,7 +10,8 @@ import raftkv.address.NodeAddress;
  */
 public record Address(String host, int port) {
   /**
-   * Parses {@code host:port}, {@code [IPv6]:port}, or just a port, which means localhost. Surrounding whitespace is ignored, as is a scheme, as in {@code http://a:1}.
+   * Parses {@code host:port}, {@code [IPv6]:port}, or just a port, which means localhost.
+   * Surrounding whitespace is ignored, as is a scheme, as in {@code http://a:1}.
    *
    * @throws IllegalArgumentException if the text is malformed
    */

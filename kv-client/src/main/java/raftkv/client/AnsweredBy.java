@@ -13,7 +13,8 @@ import raftkv.proto.kv.v1.ResponseHeader;
  * @param leaderId the leader that it knows; 0 if none
  * @param leaderEndpoint the address of that leader, as the nodes reach it; empty if none
  * @param deduplicated whether this is the stored response to an earlier attempt of the same write
- * @param retried whether this call retried the write and an earlier attempt may have taken effect, which would explain {@code deduplicated}
+ * @param retried whether this call retried the write and an earlier attempt may have taken effect,
+ *     which would explain {@code deduplicated}
  */
 public record AnsweredBy(
     String clusterId,
@@ -49,7 +50,8 @@ public record AnsweredBy(
   }
 
   /**
-   * Whether an earlier call had sent the same write. Only possible for a write with a caller-supplied id; see {@link WriteOptions#withId}.
+   * Whether an earlier call had sent the same write. Only possible for a write with a
+   * caller-supplied id; see {@link WriteOptions#withId}.
    */
   public boolean isRepeated() {
     return deduplicated && !retried;

@@ -7,15 +7,15 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestId;
 
 /**
- * The asynchronous form of {@link KvClient}, for many concurrent requests. Thread-safe. By
- * default all requests to one node share a stream, see {@link ClientConfig#asyncStyle}.
+ * The asynchronous form of {@link KvClient}, for many concurrent requests. Thread-safe. By default
+ * all requests to one node share a stream, see {@link ClientConfig#asyncStyle}.
  *
  * <p>A future completes with the result or with a {@link KvException}, on the client's own thread.
  * A callback must not block that thread: use the {@code Async} methods of {@link CompletableFuture}
  * for slow ones. Cancelling a future does not cancel the request; {@link #cancel} does that.
  *
- * <p>Requests are independent: two writes to one key that are in flight together may be applied in any
- * order. To order them, wait for the first result.
+ * <p>Requests are independent: two writes to one key that are in flight together may be applied in
+ * any order. To order them, wait for the first result.
  */
 public final class AsyncKv {
   private final Engine engine;
@@ -103,8 +103,8 @@ public final class AsyncKv {
   }
 
   /**
-   * Publishes the changes of keys. Each subscriber has its own {@link Watch}, which starts with the subscription. Subscribers are called on the client's own thread,
-   * and must not block it.
+   * Publishes the changes of keys. Each subscriber has its own {@link Watch}, which starts with the
+   * subscription. Subscribers are called on the client's own thread, and must not block it.
    */
   public Flow.Publisher<WatchBatch> watch(KeyRange keys, WatchOptions options) {
     return new WatchPublisher(engine, keys, options);
@@ -115,16 +115,12 @@ public final class AsyncKv {
     return Lease.open(engine, ttl);
   }
 
-  /**
-   * Waits for a lock, see {@link KvClient#tryLock}. Cancelling the future stops waiting.
-   */
+  /** Waits for a lock, see {@link KvClient#tryLock}. Cancelling the future stops waiting. */
   public Turn<Lock> lock(String name, LockOptions options) {
     return new LockAttempt<>(engine, this, name, options, Lock::new).start(KvValue.of(""));
   }
 
-  /**
-   * Waits to be elected, see {@link KvClient#tryElect}. Cancelling the future stops waiting.
-   */
+  /** Waits to be elected, see {@link KvClient#tryElect}. Cancelling the future stops waiting. */
   public Turn<Election> elect(String name, KvValue value, LockOptions options) {
     return new LockAttempt<>(engine, this, name, options, place -> new Election(this, place))
         .start(value);

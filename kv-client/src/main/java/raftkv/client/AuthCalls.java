@@ -24,7 +24,6 @@ import raftkv.proto.etcd.AuthUserGetRequest;
 import raftkv.proto.etcd.AuthUserGrantRoleRequest;
 import raftkv.proto.etcd.AuthUserListRequest;
 import raftkv.proto.etcd.AuthUserRevokeRoleRequest;
-import raftkv.proto.etcd.Permission.Type;
 import raftkv.proto.etcd.UserAddOptions;
 import raftkv.proto.kv.v1.ResponseHeader;
 
@@ -60,9 +59,7 @@ public final class AuthCalls {
 
   /** Turns authentication off. Users and roles are kept. */
   public CompletableFuture<Void> disable() {
-    return change(
-        AuthGrpc.getAuthDisableMethod(),
-        AuthDisableRequest.getDefaultInstance());
+    return change(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
   }
 
   /** Returns whether authentication is on. */
@@ -91,8 +88,7 @@ public final class AuthCalls {
   /** Deletes a user, which invalidates the user's tokens. */
   public CompletableFuture<Void> deleteUser(String user) {
     return change(
-        AuthGrpc.getUserDeleteMethod(),
-        AuthUserDeleteRequest.newBuilder().setName(user).build());
+        AuthGrpc.getUserDeleteMethod(), AuthUserDeleteRequest.newBuilder().setName(user).build());
   }
 
   /** Sets a new password, which invalidates the user's tokens. */
@@ -135,15 +131,13 @@ public final class AuthCalls {
   /** Creates a role without permissions. */
   public CompletableFuture<Void> addRole(String role) {
     return change(
-        AuthGrpc.getRoleAddMethod(),
-        AuthRoleAddRequest.newBuilder().setName(role).build());
+        AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName(role).build());
   }
 
   /** Deletes a role and takes it from all users. */
   public CompletableFuture<Void> deleteRole(String role) {
     return change(
-        AuthGrpc.getRoleDeleteMethod(),
-        AuthRoleDeleteRequest.newBuilder().setRole(role).build());
+        AuthGrpc.getRoleDeleteMethod(), AuthRoleDeleteRequest.newBuilder().setRole(role).build());
   }
 
   /** Adds a permission to a role, replacing any for exactly the same keys. */
@@ -152,7 +146,7 @@ public final class AuthCalls {
         AuthRoleGrantPermissionRequest.newBuilder().setName(role);
     request
         .getPermBuilder()
-        .setPermType(Type.valueOf(permission.access().name()))
+        .setPermType(raftkv.proto.etcd.Permission.Type.valueOf(permission.access().name()))
         .setKey(permission.key())
         .setRangeEnd(permission.rangeEnd());
     return change(AuthGrpc.getRoleGrantPermissionMethod(), request.build());

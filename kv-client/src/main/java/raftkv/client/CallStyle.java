@@ -5,7 +5,8 @@ public enum CallStyle {
   /** Each request is a separate gRPC call. Fastest for one request at a time. */
   UNARY,
   /**
-   * All requests to a node share one stream. Fastest for many concurrent requests. If a node does not support pipelining, it falls back to {@link #UNARY}.
+   * All requests to a node share one stream. Fastest for many concurrent requests. If a node does
+   * not support pipelining, it falls back to {@link #UNARY}.
    */
   PIPELINE
 }

@@ -16,17 +16,19 @@ import raftkv.client.session.RetryPolicy;
  *         .withTimeout(Duration.ofSeconds(3));
  * }</pre>
  *
- * @param endpoints addresses of the nodes, at least one, as {@code host:port}. Without
- *     {@linkplain KvClient#connectWithDiscovery discovery} the client connects to no other address,
- *     so list all members. An item may hold several, separated by commas
+ * @param endpoints addresses of the nodes, at least one, as {@code host:port}. Without {@linkplain
+ *     KvClient#connectWithDiscovery discovery} the client connects to no other address, so list all
+ *     members. An item may hold several, separated by commas
  * @param timeout for each request, including its retries
  * @param maxInFlight the maximum number of writes in flight. Above 128, the default window of a
  *     session, the client opens several sessions
- * @param maxWaiting the maximum number of writes queued in the client; further ones fail with {@link KvException#CLIENT_BUSY}
+ * @param maxWaiting the maximum number of writes queued in the client; further ones fail with
+ *     {@link KvException#CLIENT_BUSY}
  * @param policy retry timing and limits
- * @param asyncStyle how {@link KvClient#async} sends requests; the blocking methods always use unary calls
- * @param trace receives a line for each attempt and its result. Called on
- *     the client's own thread, so it must not block
+ * @param asyncStyle how {@link KvClient#async} sends requests; the blocking methods always use
+ *     unary calls
+ * @param trace receives a line for each attempt and its result. Called on the client's own thread,
+ *     so it must not block
  * @param tls the TLS files; null for plaintext
  */
 public record ClientConfig(

@@ -35,7 +35,10 @@ import raftkv.proto.kv.v1.TransferLeadershipResponse;
  * Administrative calls. Thread-safe. The results are the messages of the gRPC API, which {@code
  * cluster.proto} describes.
  *
- * <p>Most calls query one node and are not retried; its {@code endpoint} is an index into {@link #endpoints}. {@link #transferLeadership}, {@link #finishUpgrade} and the calls for limits find the leader. A future fails with a {@link KvException} if the node rejects the call or it times out.
+ * <p>Most calls query one node and are not retried; its {@code endpoint} is an index into {@link
+ * #endpoints}. {@link #transferLeadership}, {@link #finishUpgrade} and the calls for limits find
+ * the leader. A future fails with a {@link KvException} if the node rejects the call or it times
+ * out.
  *
  * <pre>{@code
  * ClusterCalls cluster = client.cluster();
@@ -66,7 +69,8 @@ public final class ClusterCalls {
   }
 
   /**
-   * The role, indexes, limits and condition of one node. It responds immediately, even without a leader.
+   * The role, indexes, limits and condition of one node. It responds immediately, even without a
+   * leader.
    */
   public CompletableFuture<StatusResponse> status(int endpoint, Duration timeout) {
     return once(
@@ -135,10 +139,12 @@ public final class ClusterCalls {
   }
 
   /**
-   * Streams a backup for {@code kv-server restore}. Any member can serve it; it contains every write that was acknowledged before.
+   * Streams a backup for {@code kv-server restore}. Any member can serve it; it contains every
+   * write that was acknowledged before.
    *
    * @param timeout for the whole transfer
-   * @param messages receives the messages in order, on the client's thread. A slow consumer slows the node's sending
+   * @param messages receives the messages in order, on the client's thread. A slow consumer slows
+   *     the node's sending
    * @return the last message, with the checksum of all data. Without it, the backup is incomplete
    */
   public CompletableFuture<BackupResponse> backup(
@@ -147,7 +153,8 @@ public final class ClusterCalls {
   }
 
   /**
-   * Transfers leadership, within the client's timeout. If the response is lost, the outcome is unknown and the request is not retried: a second transfer could move leadership back.
+   * Transfers leadership, within the client's timeout. If the response is lost, the outcome is
+   * unknown and the request is not retried: a second transfer could move leadership back.
    *
    * @param targetId the new leader; 0 for the most up-to-date voter
    */
@@ -166,7 +173,8 @@ public final class ClusterCalls {
   }
 
   /**
-   * Upgrades to the newest data format now, rather than some minutes after the last node was upgraded. After that, a rollback to an older version is impossible.
+   * Upgrades to the newest data format now, rather than some minutes after the last node was
+   * upgraded. After that, a rollback to an older version is impossible.
    */
   public CompletableFuture<FinishUpgradeResponse> finishUpgrade() {
     return engine.submit(
@@ -194,7 +202,8 @@ public final class ClusterCalls {
   }
 
   /**
-   * Changes the limits that are set in {@code change}, on all nodes. Requires an operator's certificate or the role root, if either is in use.
+   * Changes the limits that are set in {@code change}, on all nodes. Requires an operator's
+   * certificate or the role root, if either is in use.
    */
   public CompletableFuture<SetLimitsResponse> setLimits(AdjustableLimits change) {
     return engine.submit(

@@ -3,7 +3,9 @@ package raftkv.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A condition of a {@link Txn}. It is evaluated on the state before the transaction, and on a range must hold for every key. For a missing key, all numbers are 0 and any condition on the value is false.
+ * A condition of a {@link Txn}. It is evaluated on the state before the transaction, and on a range
+ * must hold for every key. For a missing key, all numbers are 0 and any condition on the value is
+ * false.
  *
  * @param value what the value is compared with, byte by byte; null for the other properties
  * @param number what a number is compared with; 0 for the value
@@ -39,7 +41,8 @@ public record Compare(
   /** Checks that a value is given if and only if the property is {@code VALUE}. */
   public Compare {
     if ((property == Property.VALUE) != (value != null)) {
-      throw new IllegalArgumentException("a value is required for Property.VALUE, and not allowed otherwise");
+      throw new IllegalArgumentException(
+          "a value is required for Property.VALUE, and not allowed otherwise");
     }
   }
 

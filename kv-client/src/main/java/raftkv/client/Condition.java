@@ -5,7 +5,8 @@ public sealed interface Condition {
   /**
    * The key has this value. A text value never equals a binary one; see {@link KvValue}.
    *
-   * <p>Use {@link ModIndexIs} to detect a value that changed and then changed back (the ABA problem).
+   * <p>Use {@link ModIndexIs} to detect a value that changed and then changed back (the ABA
+   * problem).
    */
   record ValueIs(KvValue value) implements Condition {}
 

@@ -4,7 +4,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An election that this client has won. It leads until it resigns, dies, or cannot reach the cluster for one TTL. The other candidates wait, and see the leader's value with {@link
+ * An election that this client has won. It leads until it resigns, dies, or cannot reach the
+ * cluster for one TTL. The other candidates wait, and see the leader's value with {@link
  * KvClient#leaderOf}.
  *
  * <pre>{@code
@@ -47,7 +48,10 @@ public final class Election implements AutoCloseable {
     return place.lease().isAlive();
   }
 
-  /** The minimum time until the leadership expires, as in {@link Lease#remaining}; zero once it has ended. */
+  /**
+   * The minimum time until the leadership expires, as in {@link Lease#remaining}; zero once it has
+   * ended.
+   */
   public Duration remaining() {
     return place.lease().remaining();
   }

@@ -12,8 +12,8 @@ import raftkv.proto.kv.v1.RequestOutcome;
  * @param index log index at which the write was applied; 0 if it was not
  * @param answer the stored result of the write: a {@link PutResult}, {@link DeleteResult}, {@link
  *     CompareAndSetResult}, {@link TxnResult}, {@link LeaseGrant} or {@link DeletedKeys}; a {@link
- *     Refused}, if the write was rejected when it was applied; null if none is stored. A put with a lifetime
- *     and the deletion of a range are transactions
+ *     Refused}, if the write was rejected when it was applied; null if none is stored. A put with a
+ *     lifetime and the deletion of a range are transactions
  */
 public record FateResult(Fate fate, long index, @Nullable Record answer, AnsweredBy by) {
   /** What the cluster knows of a write. */
@@ -25,7 +25,8 @@ public record FateResult(Fate fate, long index, @Nullable Record answer, Answere
     /** It was cancelled, or rejected: it was not applied and never will be. */
     NOT_APPLIED,
     /**
-     * Unknown: the cluster no longer remembers the session or sequence number, or the query lacks the session start.
+     * Unknown: the cluster no longer remembers the session or sequence number, or the query lacks
+     * the session start.
      */
     EXPIRED
   }

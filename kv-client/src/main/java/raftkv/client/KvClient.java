@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestId;
 
 /**
- * A blocking client for one cluster. It is thread-safe, so share one instance per process. Connections are opened on first use.
+ * A blocking client for one cluster. It is thread-safe, so share one instance per process.
+ * Connections are opened on first use.
  *
  * <pre>{@code
  * try (KvClient client = KvClient.connect("localhost:9001", "localhost:9002")) {
@@ -19,9 +20,13 @@ import raftkv.client.session.RequestId;
  * }
  * }</pre>
  *
- * <p>The client finds the leader, and retries each request, at other nodes too, until it succeeds, is permanently rejected, or times out. A write takes effect at most once, however often it is retried.
+ * <p>The client finds the leader, and retries each request, at other nodes too, until it succeeds,
+ * is permanently rejected, or times out. A write takes effect at most once, however often it is
+ * retried.
  *
- * <p>Requests throw {@link KvException} if they fail. A write whose response is lost may have been applied, in which case {@link KvException#outcome} is {@code UNKNOWN}. Calling the method again would be a new write, so resolve the old one first:
+ * <p>Requests throw {@link KvException} if they fail. A write whose response is lost may have been
+ * applied, in which case {@link KvException#outcome} is {@code UNKNOWN}. Calling the method again
+ * would be a new write, so resolve the old one first:
  *
  * <pre>{@code
  * try {
@@ -38,7 +43,8 @@ import raftkv.client.session.RequestId;
  * }
  * }</pre>
  *
- * <p>Blocking methods throw {@link IllegalStateException} if they are called from a callback of {@link #async}, which runs on the client's thread.
+ * <p>Blocking methods throw {@link IllegalStateException} if they are called from a callback of
+ * {@link #async}, which runs on the client's thread.
  */
 public final class KvClient implements AutoCloseable {
   private final Engine engine;
@@ -172,7 +178,8 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Stores a value under a key, replacing any existing value. On return, the write is durable on a quorum.
+   * Stores a value under a key, replacing any existing value. On return, the write is durable on a
+   * quorum.
    *
    * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
@@ -217,7 +224,9 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Deletes a key unless it was modified after {@code modIndex}. To release a lock, pass the {@code index} of the {@link #compareAndSet(String, Condition, KvValue)} that acquired it, so that another client's lock is left alone.
+   * Deletes a key unless it was modified after {@code modIndex}. To release a lock, pass the {@code
+   * index} of the {@link #compareAndSet(String, Condition, KvValue)} that acquired it, so that
+   * another client's lock is left alone.
    *
    * @param modIndex the expected {@link KvEntry#modIndex}
    * @throws KvException if the write was not confirmed; its outcome may be unknown
@@ -252,7 +261,8 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Reads one page of entries. Each page is read separately; use {@link ReadMode#at} to read all of them from the same state.
+   * Reads one page of entries. Each page is read separately; use {@link ReadMode#at} to read all of
+   * them from the same state.
    *
    * <pre>{@code
    * PageRequest request = PageRequest.of("user/");
@@ -332,7 +342,8 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Watches keys. With {@link WatchOptions#NOW}, this returns once the watch is established, so that no later change is missed.
+   * Watches keys. With {@link WatchOptions#NOW}, this returns once the watch is established, so
+   * that no later change is missed.
    *
    * @throws KvException if the request failed
    */
@@ -391,7 +402,8 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Campaigns in an election. Returns null if this client is not elected within {@link LockOptions#patience}.
+   * Campaigns in an election. Returns null if this client is not elected within {@link
+   * LockOptions#patience}.
    *
    * @throws KvException if the request failed
    */
@@ -409,7 +421,8 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Returns the outcome of an earlier write. {@code NOT_YET_APPLIED} is not final, because the write may still be in flight; use {@link #cancel} for a final result.
+   * Returns the outcome of an earlier write. {@code NOT_YET_APPLIED} is not final, because the
+   * write may still be in flight; use {@link #cancel} for a final result.
    *
    * @param id from {@link KvException#requestId}, or the caller's own
    * @throws KvException if the request failed
@@ -419,7 +432,9 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Prevents a write from being applied, unless it already was, and returns its final outcome: {@code APPLIED}, {@code NOT_APPLIED}, or {@code EXPIRED} if the cluster no longer remembers it. This call is idempotent.
+   * Prevents a write from being applied, unless it already was, and returns its final outcome:
+   * {@code APPLIED}, {@code NOT_APPLIED}, or {@code EXPIRED} if the cluster no longer remembers it.
+   * This call is idempotent.
    *
    * @param id from {@link KvException#requestId}, or the caller's own
    * @throws KvException if the write was not confirmed

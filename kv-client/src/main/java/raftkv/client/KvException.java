@@ -8,7 +8,8 @@ import raftkv.client.session.Recovery;
 import raftkv.client.session.RequestId;
 
 /**
- * A request was rejected or got no response. The message is for people, {@link #reason} for programs.
+ * A request was rejected or got no response. The message is for people, {@link #reason} for
+ * programs.
  *
  * <p>{@link #outcome} says what is known of a write; for a read it is always {@code NOT_APPLIED}:
  *
@@ -16,8 +17,8 @@ import raftkv.client.session.RequestId;
  *   <li>{@code NOT_APPLIED}: the write did not take effect. It is safe to call the method again.
  *   <li>{@code UNKNOWN}: the write may have taken effect, or may still do so. {@link
  *       KvClient#cancel} resolves it, given the {@link #requestId}.
- *   <li>{@code APPLIED}: the write was applied before, but its stored response was discarded. Whether
- *       its condition held, if it had one, is no longer known.
+ *   <li>{@code APPLIED}: the write was applied before, but its stored response was discarded.
+ *       Whether its condition held, if it had one, is no longer known.
  * </ul>
  */
 public final class KvException extends RuntimeException {
@@ -35,9 +36,7 @@ public final class KvException extends RuntimeException {
   /** Reason: the request is larger than any node accepts. It was not sent. */
   public static final String REQUEST_TOO_LARGE = "REQUEST_TOO_LARGE";
 
-  /**
-   * Reason: the requested index has been compacted; see {@link #oldestIndex}.
-   */
+  /** Reason: the requested index has been compacted; see {@link #oldestIndex}. */
   public static final String COMPACTED = "COMPACTED";
 
   /** Reason: a node runs an older version, so the cluster does not support this yet. */
@@ -97,8 +96,8 @@ public final class KvException extends RuntimeException {
   }
 
   /**
-   * Returns the node's reason, such as {@code NO_LEADER}, or a constant of this class or of
-   * {@link raftkv.client.session.CopyFailure}.
+   * Returns the node's reason, such as {@code NO_LEADER}, or a constant of this class or of {@link
+   * raftkv.client.session.CopyFailure}.
    */
   public String reason() {
     return reason;
@@ -134,7 +133,8 @@ public final class KvException extends RuntimeException {
   }
 
   /**
-   * For {@link #COMPACTED}, returns the oldest index that can still be read or watched; otherwise 0. To recover, list the keys and watch from {@link ListPage#index} + 1.
+   * For {@link #COMPACTED}, returns the oldest index that can still be read or watched; otherwise
+   * 0. To recover, list the keys and watch from {@link ListPage#index} + 1.
    */
   public long oldestIndex() {
     String index = details.get("oldest_index");

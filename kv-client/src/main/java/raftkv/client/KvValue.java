@@ -5,7 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
 /**
- * A value: text or bytes. The store preserves the type, so a text value never equals a binary one, even if their bytes are the same.
+ * A value: text or bytes. The store preserves the type, so a text value never equals a binary one,
+ * even if their bytes are the same.
  */
 public sealed interface KvValue {
   /** A text value. */

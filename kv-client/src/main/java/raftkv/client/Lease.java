@@ -6,7 +6,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lease that the client keeps alive in the background, until it is closed. Its keys are deleted when it is closed or expires, which happens if this process dies or cannot reach the cluster for one TTL.
+ * A lease that the client keeps alive in the background, until it is closed. Its keys are deleted
+ * when it is closed or expires, which happens if this process dies or cannot reach the cluster for
+ * one TTL.
  *
  * <pre>{@code
  * try (Lease lease = client.openLease(Duration.ofSeconds(10))) {
@@ -15,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>The client measures the TTL from when it sends a keep-alive, so it never considers a lease alive for longer than the cluster does. Thread-safe.
+ * <p>The client measures the TTL from when it sends a keep-alive, so it never considers a lease
+ * alive for longer than the cluster does. Thread-safe.
  */
 public final class Lease implements AutoCloseable {
   /** How often a keep-alive is sent in the lease's time. Two of them may fail. */
@@ -71,7 +74,8 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Whether the lease is certainly alive. Check this before each step that depends on it: after a process pause, {@link #end} may complete later than this turns false.
+   * Whether the lease is certainly alive. Check this before each step that depends on it: after a
+   * process pause, {@link #end} may complete later than this turns false.
    */
   public boolean isAlive() {
     return !end.isDone() && engine.loop().nowNanos() - aliveUntilNanos < 0;
@@ -96,7 +100,8 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Completes when the lease is no longer kept alive, with the reason. Callbacks run on the client's thread and must not block.
+   * Completes when the lease is no longer kept alive, with the reason. Callbacks run on the
+   * client's thread and must not block.
    */
   public CompletableFuture<End> end() {
     return end.copy();
@@ -155,8 +160,8 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Revokes the lease asynchronously. The future completes when its keys are deleted or the attempt has failed, in which case they expire with the lease. Repeated calls wait
-   * for the same request.
+   * Revokes the lease asynchronously. The future completes when its keys are deleted or the attempt
+   * has failed, in which case they expire with the lease. Repeated calls wait for the same request.
    */
   public CompletableFuture<Void> release() {
     if (isReleasing.compareAndSet(false, true)) {

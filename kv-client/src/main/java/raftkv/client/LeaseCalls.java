@@ -17,10 +17,10 @@ import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 
 /**
- * The individual lease calls, for programs that send their own keep-alives. Most use {@link KvClient#openLease} instead. Thread-safe; futures as in {@link AsyncKv}.
+ * The individual lease calls, for programs that send their own keep-alives. Most use {@link
+ * KvClient#openLease} instead. Thread-safe; futures as in {@link AsyncKv}.
  *
- * <p>Calls on an expired or unknown lease fail with {@link
- * KvException#LEASE_NOT_FOUND}.
+ * <p>Calls on an expired or unknown lease fail with {@link KvException#LEASE_NOT_FOUND}.
  */
 public final class LeaseCalls {
   private final Engine engine;
@@ -32,7 +32,8 @@ public final class LeaseCalls {
   /**
    * Creates a lease.
    *
-   * @param ttl the time without a keep-alive after which the lease expires, and its keys are deleted
+   * @param ttl the time without a keep-alive after which the lease expires, and its keys are
+   *     deleted
    */
   public CompletableFuture<LeaseGrant> grant(Duration ttl) {
     return engine.submit(grantRequest(ttl), CallStyle.UNARY);
@@ -43,9 +44,7 @@ public final class LeaseCalls {
     return engine.submit(revokeRequest(leaseId), CallStyle.UNARY);
   }
 
-  /**
-   * Renews a lease. Returns its TTL, which counts from this call rather than from the response.
-   */
+  /** Renews a lease. Returns its TTL, which counts from this call rather than from the response. */
   public CompletableFuture<Duration> keepAlive(long leaseId) {
     return engine.submit(keepAliveRequest(leaseId), CallStyle.UNARY);
   }

@@ -10,10 +10,7 @@ public sealed interface Lifetime {
   /** The key never expires. */
   record Unlimited() implements Lifetime {}
 
-  /**
-   * The key expires after this time. It gets its own lease, which {@link LeaseCalls} can
-   * renew.
-   */
+  /** The key expires after this time. It gets its own lease, which {@link LeaseCalls} can renew. */
   record Ttl(Duration time) implements Lifetime {}
 
   /** The key is deleted when the lease expires or is revoked. */

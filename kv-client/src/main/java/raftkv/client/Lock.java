@@ -4,7 +4,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A lock that this client holds. If the client cannot reach the cluster for one TTL, the lock expires and passes to the next waiter.
+ * A lock that this client holds. If the client cannot reach the cluster for one TTL, the lock
+ * expires and passes to the next waiter.
  *
  * <pre>{@code
  * try (Lock lock = client.lock("jobs/cleanup")) {
@@ -12,7 +13,8 @@ import java.util.concurrent.CompletableFuture;
  * }
  * }</pre>
  *
- * <p>A paused process may not notice in time that it has lost the lock. The protected resource should therefore remember the highest fencing {@link #token} it has seen, and reject lower ones.
+ * <p>A paused process may not notice in time that it has lost the lock. The protected resource
+ * should therefore remember the highest fencing {@link #token} it has seen, and reject lower ones.
  */
 public final class Lock implements AutoCloseable {
   private final LockAttempt.Place place;
@@ -44,7 +46,9 @@ public final class Lock implements AutoCloseable {
     return place.lease().isAlive();
   }
 
-  /** The minimum time until the lock expires, as in {@link Lease#remaining}; zero once it has ended. */
+  /**
+   * The minimum time until the lock expires, as in {@link Lease#remaining}; zero once it has ended.
+   */
   public Duration remaining() {
     return place.lease().remaining();
   }
@@ -62,7 +66,9 @@ public final class Lock implements AutoCloseable {
     return place.lease().release();
   }
 
-  /** Releases the lock. Never throws: if the cluster is unreachable, the lock expires after its TTL. */
+  /**
+   * Releases the lock. Never throws: if the cluster is unreachable, the lock expires after its TTL.
+   */
   @Override
   public void close() {
     place.lease().close();

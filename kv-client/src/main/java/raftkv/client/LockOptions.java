@@ -5,7 +5,8 @@ import java.time.Duration;
 /**
  * Options of {@link KvClient#tryLock} and {@link KvClient#tryElect}.
  *
- * @param ttl how long the lock survives without a keep-alive. It should exceed a leader election, which can take a few seconds
+ * @param ttl how long the lock survives without a keep-alive. It should exceed a leader election,
+ *     which can take a few seconds
  * @param patience how long to wait for the lock; zero not to wait
  */
 public record LockOptions(Duration ttl, Duration patience) {

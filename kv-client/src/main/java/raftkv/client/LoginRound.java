@@ -67,7 +67,10 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
     try {
       String password = Objects.requireNonNull(credentials.password().get(), "it is null");
       request =
-          AuthenticateRequest.newBuilder().setName(credentials.user()).setPassword(password).build();
+          AuthenticateRequest.newBuilder()
+              .setName(credentials.user())
+              .setPassword(password)
+              .build();
     } catch (RuntimeException unavailable) {
       failed.accept(loginFailed("cannot get the password: " + unavailable.getMessage()));
       return;

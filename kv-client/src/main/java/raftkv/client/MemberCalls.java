@@ -21,7 +21,8 @@ import raftkv.proto.kv.v1.ResponseHeader;
 
 /**
  * Lists and changes the members of the cluster. Thread-safe. Any member accepts these requests, so
- * the leader need not be among the endpoints. Changes require an operator's certificate or the role root, if either is in use.
+ * the leader need not be among the endpoints. Changes require an operator's certificate or the role
+ * root, if either is in use.
  *
  * <pre>{@code
  * MemberCalls members = client.cluster().membership();

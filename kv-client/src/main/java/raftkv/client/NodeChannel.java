@@ -73,7 +73,11 @@ final class NodeChannel {
 
   /** Sends one message, once. Never throws. */
   <Q, A> void call(
-      MethodDescriptor<Q, A> method, Q message, Token token, long timeoutNanos, ResponseCallback<A> callback) {
+      MethodDescriptor<Q, A> method,
+      Q message,
+      Token token,
+      long timeoutNanos,
+      ResponseCallback<A> callback) {
     ConnectionTracer tracer = new ConnectionTracer();
     ClientCall<Q, A> call =
         newCall(

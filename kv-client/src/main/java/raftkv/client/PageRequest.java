@@ -4,11 +4,12 @@ package raftkv.client;
  * Selects one page of a list. For the next page, see {@link #after}.
  *
  * @param prefix lists the keys that begin with it; empty for all keys
- * @param size the maximum number of entries, up to 1,000; 0 for the nodes' default of 100. A page also
- *     ends at about 1 MiB
+ * @param size the maximum number of entries, up to 1,000; 0 for the nodes' default of 100. A page
+ *     also ends at about 1 MiB
  * @param token {@link ListPage#nextPageToken} of the previous page; empty for the first page
  * @param part whether to include the values
- * @param from the first key; empty for no bound. Like {@code to}, it cannot be combined with a prefix
+ * @param from the first key; empty for no bound. Like {@code to}, it cannot be combined with a
+ *     prefix
  * @param to the exclusive upper bound; empty for no bound
  * @param order the sort order
  */

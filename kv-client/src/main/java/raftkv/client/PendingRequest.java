@@ -320,7 +320,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
           id,
           details);
     }
-    if (tlsError != null && ErrorReader.isTransportError(last) && finish.outcome() != Outcome.UNKNOWN) {
+    if (tlsError != null
+        && ErrorReader.isTransportError(last)
+        && finish.outcome() != Outcome.UNKNOWN) {
       return tlsError.asException().of(finish.outcome(), id);
     }
     boolean wasLast = finish.deadlinePassed() && !details.containsKey(KvException.TIMED_OUT);

@@ -183,8 +183,7 @@ final class Pipeline {
    * @param error what its end says of the requests that were sent and got no answer
    * @param unknownMethod whether the node does not know pipelines
    */
-  private void onStreamEnd(
-      Stream ended, ErrorReader.ParsedError error, boolean unknownMethod) {
+  private void onStreamEnd(Stream ended, ErrorReader.ParsedError error, boolean unknownMethod) {
     List<QueuedCall<?, ?>> unanswered = ended.sent.takeAll();
     List<QueuedCall<?, ?>> unsent = List.of();
     if (stream == ended) {

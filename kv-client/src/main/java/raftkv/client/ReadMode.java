@@ -5,8 +5,8 @@ package raftkv.client;
  *
  * @param consistency what the read guarantees
  * @param minIndex for stale reads: the node waits until it has applied this log index
- * @param maxStalenessMillis for stale reads: the node rejects the read if its state may be older than this; 0 for no
- *     limit
+ * @param maxStalenessMillis for stale reads: the node rejects the read if its state may be older
+ *     than this; 0 for no limit
  * @param atIndex the log index to read at; 0 for the current state
  */
 public record ReadMode(
@@ -44,8 +44,8 @@ public record ReadMode(
   }
 
   /**
-   * Returns a copy that reads the state as of a log index. If that index has been compacted, the read
-   * fails with {@link KvException#COMPACTED}.
+   * Returns a copy that reads the state as of a log index. If that index has been compacted, the
+   * read fails with {@link KvException#COMPACTED}.
    */
   public ReadMode at(long index) {
     return new ReadMode(consistency, minIndex, maxStalenessMillis, index);

@@ -1,11 +1,12 @@
 package raftkv.client;
 
 import java.nio.file.Path;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The PEM files for TLS, from {@code kv-server cert client NAME} or an existing PKI. The key may be PKCS #8, PKCS #1 or SEC1, must not be encrypted, and may share a file with the certificate. Nodes are verified by CA and host name.
+ * The PEM files for TLS, from {@code kv-server cert client NAME} or an existing PKI. The key may be
+ * PKCS #8, PKCS #1 or SEC1, must not be encrypted, and may share a file with the certificate. Nodes
+ * are verified by CA and host name.
  *
  * <pre>{@code
  * ClientConfig config =

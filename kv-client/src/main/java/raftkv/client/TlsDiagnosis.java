@@ -38,7 +38,8 @@ record TlsDiagnosis(TlsProblem problem, String text) {
       }
       if (tls == null && ALERT_RECORD.matcher(message).find()) {
         return new TlsDiagnosis(
-            TlsProblem.SERVER_REQUIRES_TLS, "the node requires TLS, but the client does not use it");
+            TlsProblem.SERVER_REQUIRES_TLS,
+            "the node requires TLS, but the client does not use it");
       }
       if (tls != null && CERTIFICATE_ALERT.matcher(message).find()) {
         return ofOwnCertificate(tls.chain());

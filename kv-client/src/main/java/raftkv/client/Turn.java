@@ -5,7 +5,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of waiting for a lock or an election: null if {@link LockOptions#patience} ran out. Cancelling it stops waiting.
+ * The result of waiting for a lock or an election: null if {@link LockOptions#patience} ran out.
+ * Cancelling it stops waiting.
  *
  * @param <T> {@link Lock} or {@link Election}
  */
@@ -20,7 +21,9 @@ public final class Turn<T> extends CompletableFuture<@Nullable T> {
   }
 
   /**
-   * Completes when a client that stopped waiting no longer blocks others. If the cluster is unreachable, that takes at most one TTL. After a successful wait, use {@link Lock#release} or {@link Election#release}.
+   * Completes when a client that stopped waiting no longer blocks others. If the cluster is
+   * unreachable, that takes at most one TTL. After a successful wait, use {@link Lock#release} or
+   * {@link Election#release}.
    */
   public CompletableFuture<Void> left() {
     return left.copy();

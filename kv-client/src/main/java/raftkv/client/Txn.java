@@ -4,7 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An atomic transaction: if all conditions hold, the operations are executed, otherwise the alternatives. Immutable.
+ * An atomic transaction: if all conditions hold, the operations are executed, otherwise the
+ * alternatives. Immutable.
  *
  * <pre>{@code
  * TxnResult result =
@@ -14,7 +15,8 @@ import java.util.List;
  *             .otherwise(TxnOperation.get("a")));
  * }</pre>
  *
- * <p>A branch may modify each key only once. Conditions, operations and alternatives are limited to 128 each.
+ * <p>A branch may modify each key only once. Conditions, operations and alternatives are limited to
+ * 128 each.
  */
 public record Txn(
     List<Compare> conditions, List<TxnOperation> operations, List<TxnOperation> alternatives) {

@@ -3,7 +3,8 @@ package raftkv.client;
 /**
  * Options of a watch.
  *
- * @param fromIndex the first log index to deliver; 0 to start after the writes that were acknowledged before the watch began
+ * @param fromIndex the first log index to deliver; 0 to start after the writes that were
+ *     acknowledged before the watch began
  * @param previous whether events include the previous entries
  */
 public record WatchOptions(long fromIndex, Previous previous) {

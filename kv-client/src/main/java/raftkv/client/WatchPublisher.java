@@ -55,7 +55,8 @@ final class WatchPublisher implements Flow.Publisher<WatchBatch> {
       watch.request(batches);
     } else if (watch.isUnderWay()) {
       watch.cancel();
-      subscriber.onError(new IllegalArgumentException("the demand must be positive, but is " + batches));
+      subscriber.onError(
+          new IllegalArgumentException("the demand must be positive, but is " + batches));
     }
   }
 }

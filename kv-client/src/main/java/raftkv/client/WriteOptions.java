@@ -6,7 +6,9 @@ import raftkv.client.session.RequestId;
 /**
  * Options of a write. Most programs need only {@link #DEFAULT}.
  *
- * <p>Each write has an id, so that retries take effect only once. By default the client assigns it. To retry a write after your program restarts, supply your own id and persist it before the first attempt:
+ * <p>Each write has an id, so that retries take effect only once. By default the client assigns it.
+ * To retry a write after your program restarts, supply your own id and persist it before the first
+ * attempt:
  *
  * <pre>{@code
  * RequestId id = new RequestId("billing-7", orderNumber);
@@ -34,7 +36,9 @@ public record WriteOptions(
   }
 
   /**
-   * Returns a copy with a caller-supplied id. If a write with this id was already applied, its stored response is returned and nothing is written. Send one request at a time per client id, with increasing sequence numbers.
+   * Returns a copy with a caller-supplied id. If a write with this id was already applied, its
+   * stored response is returned and nothing is written. Send one request at a time per client id,
+   * with increasing sequence numbers.
    *
    * @param start an applied index that the caller saw before it chose the client id; null to use
    *     {@link RequestId#sessionStart}
@@ -44,7 +48,8 @@ public record WriteOptions(
   }
 
   /**
-   * Like {@link #withId}, for a client id with several requests in flight. {@link raftkv.client.session.SessionWindow} allocates the numbers and the floor.
+   * Like {@link #withId}, for a client id with several requests in flight. {@link
+   * raftkv.client.session.SessionWindow} allocates the numbers and the floor.
    *
    * @param start as in {@link #withId}
    * @param floor the stored responses up to this sequence number may be discarded

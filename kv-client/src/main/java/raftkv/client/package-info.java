@@ -1,6 +1,7 @@
 /**
  * The client library. Start with {@link raftkv.client.KvClient}: the blocking API. {@link
- * raftkv.client.AsyncKv} is its asynchronous form, {@link raftkv.client.ClusterCalls} has the administrative calls, and {@link raftkv.client.AuthCalls} manages users.
+ * raftkv.client.AsyncKv} is its asynchronous form, {@link raftkv.client.ClusterCalls} has the
+ * administrative calls, and {@link raftkv.client.AuthCalls} manages users.
  *
  * <pre>
  *   KvClient --&gt; AsyncKv --&gt; Engine           owns all state, on one thread: the event loop

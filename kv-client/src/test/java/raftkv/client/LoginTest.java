@@ -166,7 +166,9 @@ class LoginTest {
 
   @Test
   void deniedRequestIsNotRetried() {
-    cluster.node(1).next(Fixture.refuse(Code.PERMISSION_DENIED, "PERMISSION_DENIED", "NOT_APPLIED"));
+    cluster
+        .node(1)
+        .next(Fixture.refuse(Code.PERMISSION_DENIED, "PERMISSION_DENIED", "NOT_APPLIED"));
 
     KvException failure = failureOf(() -> connect(CallStyle.UNARY).put("k", "v"));
 
@@ -244,8 +246,7 @@ class LoginTest {
   void writeThatTimesOutDuringALoginWasNotApplied() {
     IntStream.rangeClosed(1, 3).forEach(id -> cluster.node(id).hang());
     ClientConfig hurried = cluster.config().withTimeout(Duration.ofMillis(100));
-    WriteOptions own =
-        WriteOptions.DEFAULT.withId(new RequestId("me", 1), null);
+    WriteOptions own = WriteOptions.DEFAULT.withId(new RequestId("me", 1), null);
 
     KvException failure =
         failureOf(() -> connect(hurried, CallStyle.UNARY).put("k", KvValue.of("v"), own));

@@ -26,7 +26,9 @@ record OpenSsl(Path directory) {
     run("req -x509 -key %1$s.key -subj /CN=%1$s -days 2 -out %1$s.crt".formatted(name));
   }
 
-  /** Issues NAME.crt for the key NAME.key and the host localhost. With 0 days it expires at once. */
+  /**
+   * Issues NAME.crt for the key NAME.key and the host localhost. With 0 days it expires at once.
+   */
   void issue(String name, String issuer, int days) {
     sign(name, issuer, days, "subjectAltName=DNS:localhost");
   }

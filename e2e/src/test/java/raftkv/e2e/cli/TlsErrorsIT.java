@@ -186,8 +186,7 @@ class TlsErrorsIT {
 
   @Test
   void pipelinedRequestReportsTheProblem() {
-    ClientConfig config =
-        ClientConfig.of(betweenClosedPorts()).withTimeout(Duration.ofSeconds(1));
+    ClientConfig config = ClientConfig.of(betweenClosedPorts()).withTimeout(Duration.ofSeconds(1));
     try (KvClient client = KvClient.connect(config)) {
       Throwable failure = client.async().get("k", ReadMode.STALE).handle((r, e) -> e).join();
 

@@ -7,9 +7,12 @@ package raftkv.client.session;
  * @param questionGapNanos the minimum interval between such queries
  * @param minBackoffNanos the initial backoff, after all endpoints were tried
  * @param maxBackoffNanos the maximum backoff
- * @param graceNanos how long to wait after the deadline for an attempt to report whether it was sent at all
- * @param lastWordNanos after a permanent rejection, how long to wait for the other attempts, all of which must fail for the write to count as not applied
- * @param distrustNanos how long an endpoint that timed out silently is not used as the leader; long enough to detect a dead connection
+ * @param graceNanos how long to wait after the deadline for an attempt to report whether it was
+ *     sent at all
+ * @param lastWordNanos after a permanent rejection, how long to wait for the other attempts, all of
+ *     which must fail for the write to count as not applied
+ * @param distrustNanos how long an endpoint that timed out silently is not used as the leader; long
+ *     enough to detect a dead connection
  * @param maxOutstandingCopies the maximum number of attempts of one request in flight
  */
 public record RetryPolicy(
@@ -24,7 +27,8 @@ public record RetryPolicy(
   private static final long MILLI = 1_000_000;
 
   /**
-   * Asks for the leader after 150 ms, at most 5 times a second; backs off for 8 to 250 ms; 20 ms of grace; waits 1 s for other attempts; avoids a silent endpoint for 15 s; 8 attempts in flight.
+   * Asks for the leader after 150 ms, at most 5 times a second; backs off for 8 to 250 ms; 20 ms of
+   * grace; waits 1 s for other attempts; avoids a silent endpoint for 15 s; 8 attempts in flight.
    */
   public static final RetryPolicy DEFAULT =
       new RetryPolicy(

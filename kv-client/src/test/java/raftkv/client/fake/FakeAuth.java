@@ -112,11 +112,13 @@ public final class FakeAuth implements ServerInterceptor {
     }
     if (password == null) {
       throw Refusal.of(Code.FAILED_PRECONDITION, "AUTH_CHANGE_REFUSED")
-.saying("etcdserver: authentication is not enabled").exception();
+          .saying("etcdserver: authentication is not enabled")
+          .exception();
     }
     if (!request.getName().equals(USER) || !request.getPassword().equals(password)) {
       throw Refusal.of(Code.INVALID_ARGUMENT, "UNAUTHENTICATED")
-.saying("etcdserver: authentication failed, invalid user ID or password").exception();
+          .saying("etcdserver: authentication failed, invalid user ID or password")
+          .exception();
     }
     tokens.add("token" + logins);
     return AuthenticateResponse.newBuilder().setToken("token" + logins).build();
