@@ -32,6 +32,8 @@ final class PeerAuthenticationTest {
   private static final String REFUSED = "refused: not authenticated";
   private static final ExternalCa CA = ExternalCa.root("root").intermediate("intermediate");
 
+  private static final LogQuestion QUESTION = new LogQuestion(new LogPosition(5, 1), 1, false);
+
   private final Hosts hosts = new Hosts();
   private final Map<Integer, Integer> ports =
       Map.of(1, TestLink.freePort(), 2, TestLink.freePort());
@@ -48,9 +50,26 @@ final class PeerAuthenticationTest {
     TestLink two = member(2, required("a")).start();
 
     assertLinked(one, two);
-    assertThat(one.fetchLog(2, new LogQuestion(new LogPosition(5, 1), 1, false)))
-        .isInstanceOf(LogPage.NoAnchor.class);
+    assertThat(one.fetchLog(2, QUESTION)).isInstanceOf(LogPage.NoAnchor.class);
     assertThat(authEnableRefusal(one)).isNull();
+  }
+
+  @Test
+  void proofDoesNotCoverTheNextProcessAtTheSameAddress() throws Exception {
+    TestLink one = member(1, required("a")).start();
+    TestLink two = member(2, required("a")).start();
+    assertLinked(one, two);
+    two.stopListening();
+    until(() -> one.fetchLog(2, QUESTION) instanceof LogPage.Unanswered);
+
+    member(2, Secrets.NONE).start();
+
+    until(
+        () -> {
+          LogPage page = one.fetchLog(2, QUESTION);
+          assertThat(page).isInstanceOf(LogPage.Unanswered.class);
+          return page.toString().contains("has reconnected");
+        });
   }
 
   @Test

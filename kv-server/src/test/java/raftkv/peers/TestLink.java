@@ -227,6 +227,11 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
     notices.add("formed cluster of " + from);
   }
 
+  /** Frees the port, and tells peers to make new calls on another connection. Streams go on. */
+  void stopListening() {
+    server.shutdown();
+  }
+
   /** Closes everything at once, like a killed process. */
   @Override
   public void close() {
