@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import raftkv.net.Causes;
+import raftkv.raft.NodeId;
 
 /** Describes in a word or two why a link failed, for the operator. */
 final class LinkFailure {
@@ -24,6 +25,12 @@ final class LinkFailure {
       case PERMISSION_DENIED -> "refused: not authenticated";
       default -> null;
     };
+  }
+
+  /** The subject of the warning about a refusal. Either side may have denied permission. */
+  static String subject(Status refusal, NodeId peer) {
+    boolean isByPeer = refusal.getCode() == Status.Code.FAILED_PRECONDITION;
+    return (isByPeer ? "refused by node " : "no link to node ") + peer;
   }
 
   static String words(Status status) {

@@ -304,7 +304,7 @@ final class PeerLink {
   private void onClosed(Status status) {
     String refusal = LinkFailure.refusal(status);
     if (refusal != null) {
-      warnings.warn("refused by node " + peer, String.valueOf(status.getDescription()));
+      warnings.warn(LinkFailure.subject(status, peer), String.valueOf(status.getDescription()));
     }
     fail(refusal == null ? LinkFailure.words(status) : refusal);
   }
