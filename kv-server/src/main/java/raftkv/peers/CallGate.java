@@ -112,7 +112,9 @@ final class CallGate implements ClientInterceptor {
         isSame(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, call)
             && isSame(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, call)
             && isSame(Grpc.TRANSPORT_ATTR_SSL_SESSION, call);
-    return isSameConnection ? null : Status.UNAVAILABLE.withDescription("the channel has reconnected");
+    return isSameConnection
+        ? null
+        : Status.UNAVAILABLE.withDescription("the channel has reconnected");
   }
 
   private boolean isSame(Attributes.Key<?> key, HeldCall call) {
