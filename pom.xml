@@ -35,6 +35,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <log4j.version>2.26.1</log4j.version>
     <jline.version>4.6.0</jline.version>
+    <spring-security.version>7.2.0</spring-security.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- Of the module bench alone, for its results. -->

@@ -1,56 +1,166 @@
 package raftkv.api;
 
 import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import java.util.function.Supplier;
+import io.grpc.StatusRuntimeException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.ReadRequest;
 import raftkv.ports.CallerIdentity;
-import raftkv.raft.Membership;
+import raftkv.ports.Refusal;
+import raftkv.raft.Check;
+import raftkv.service.Callbacks;
+import raftkv.service.KvService;
+import raftkv.service.auth.Authenticator;
+import raftkv.service.auth.Credentials;
+import raftkv.state.KvStateMachine;
 
-/** Refuses calls that the caller may not make by its certificate ({@link AccessRules}). */
+/**
+ * Gives each call its {@link CurrentCredentials}, and refuses methods that its caller may not call
+ * ({@link AccessRules}). Rights on keys are checked later, in the state that serves the request.
+ */
 final class AccessGuard implements ServerInterceptor {
-  private final CallerIdentity.Lookup callers;
-  private final Supplier<@Nullable Membership> committed;
-  private final Errors errors;
+  private final ApiServer.Node node;
+  private final KvStateMachine machine;
+  private final ApiServer.Shared shared;
+  private final Authenticator authenticator;
   private final RefusalLog log;
 
+  /** How the API of each service words a refusal. */
+  private final Map<String, Function<Refusal, StatusRuntimeException>> wordings = new HashMap<>();
+
+  private volatile boolean auditing;
+
   AccessGuard(
-      CallerIdentity.Lookup callers,
-      Supplier<@Nullable Membership> committed,
-      Errors errors,
+      ApiServer.Node node,
+      ApiServer.Shared shared,
+      List<ApiServer.Api> apis,
+      Authenticator authenticator,
       RefusalLog log) {
-    this.callers = callers;
-    this.committed = committed;
-    this.errors = errors;
+    this.node = node;
+    this.machine = node.machine();
+    this.shared = shared;
+    this.authenticator = authenticator;
     this.log = log;
+    for (ApiServer.Api api : apis) {
+      api.services()
+          .forEach(each -> wordings.put(each.getServiceDescriptor().getName(), api.refusals()));
+    }
+  }
+
+  /** Called after the warm-up, whose own anonymous calls do not belong in the audit log. */
+  void startAuditing() {
+    auditing = true;
   }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    Attributes ends = call.getAttributes();
-    CallerIdentity caller =
-        callers.callerOf(
-            ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-    MethodDescriptor<Q, A> method = call.getMethodDescriptor();
     // Unknown methods have an error of their own.
-    boolean free = !caller.isSecured() || method.getType() == MethodDescriptor.MethodType.UNKNOWN;
-    String refusal = free ? null : refusal(method, caller);
-    if (refusal == null) {
+    if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNKNOWN) {
       return next.startCall(call, headers);
     }
-    log.refused(
-        method.getFullMethodName() + " of " + ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), refusal);
-    return Errors.refuse(call, errors.notPermitted(refusal));
+    Verdict verdict = new Verdict(call, headers);
+    ServerCallHandler<Q, A> handler = next;
+    if (verdict.needsCurrentState()) {
+      handler = (held, metadata) -> new HeldCall<>(held, verdict).start(metadata, next);
+    } else {
+      StatusRuntimeException error = verdict.error();
+      if (error != null) {
+        return Errors.refuse(call, error);
+      }
+    }
+    Context context = Context.current().withValue(CurrentCredentials.KEY, verdict.credentials);
+    return Contexts.interceptCall(context, call, headers, handler);
   }
 
-  private @Nullable String refusal(MethodDescriptor<?, ?> method, CallerIdentity caller) {
-    String refusal = AccessRules.refusal(method, caller);
-    return refusal == null ? AccessRules.removalRefusal(method, caller, committed.get()) : refusal;
+  /** Applies the rule of its method to one call. */
+  private final class Verdict implements HeldCall.Gate {
+    private final MethodDescriptor<?, ?> method;
+    private final AccessRules rule;
+    private final Attributes ends;
+    private final CallerIdentity caller;
+    private final boolean hasToken;
+    private final Credentials credentials;
+
+    Verdict(ServerCall<?, ?> call, Metadata headers) {
+      this.method = call.getMethodDescriptor();
+      this.rule = AccessRules.of(method);
+      this.ends = call.getAttributes();
+      this.caller =
+          node.callers()
+              .callerOf(
+                  ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
+                  ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+      Authenticator.Call presented = CredentialsReader.read(call, headers, caller);
+      this.hasToken = !presented.token().isEmpty();
+      this.credentials = authenticator.credentialsOf(presented);
+    }
+
+    /** Whether this node's own state, which may be old, is not enough for the verdict. */
+    boolean needsCurrentState() {
+      if (rule == AccessRules.OPERATOR_WITH_QUORUM) {
+        return caller.isAdmitted() && (hasToken || !caller.isNamedOperator());
+      }
+      return credentials.isAheadOf(machine) && denial() != null;
+    }
+
+    @Override
+    public void whenCurrent(Runnable action, Consumer<StatusRuntimeException> failure) {
+      long now = node.requests().nowNanos();
+      long deadline =
+          rule == AccessRules.OPERATOR_WITH_QUORUM
+              ? Call.answerBy(now)
+              : Math.min(Call.answerBy(now), now + KvService.CATCH_UP_NANOS);
+      shared
+          .service()
+          .whenReadable(
+              new ReadRequest(new ReadRequest.Linearizable(), deadline),
+              KvService.ANY_LEVEL,
+              new Callbacks<>(
+                  none -> {},
+                  refusal -> failure.accept(worded(refusal)),
+                  thrown -> failure.accept(shared.errors().ofFailure(thrown))),
+              action);
+    }
+
+    @Override
+    public @Nullable StatusRuntimeException error() {
+      String sentence = rule.connectionRefusal(method, caller, machine.isAuthEnabled());
+      if (sentence == null) {
+        sentence = rule.removalRefusal(caller, machine.membership());
+      }
+      if (sentence != null) {
+        log.refused(
+            method.getFullMethodName() + " of " + ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+            sentence);
+        return shared.errors().notPermitted(sentence);
+      }
+      Refusal denial = denial();
+      if (denial != null && auditing) {
+        credentials.audit(denial);
+      }
+      return denial == null ? null : worded(denial);
+    }
+
+    private @Nullable Refusal denial() {
+      return rule.permitFor(caller).refusalOf(credentials, machine);
+    }
+
+    private StatusRuntimeException worded(Refusal refusal) {
+      var wording = wordings.get(String.valueOf(method.getServiceName()));
+      return Check.present(wording, "only the APIs need users").apply(refusal);
+    }
   }
 }

@@ -23,33 +23,37 @@ import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.raft.v1.RaftPeerGrpc;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.service.auth.Permit;
 
 /**
- * Who may call which method, if connections use TLS. Each method has a row; one without a row is
- * refused, so that a new method is not open by accident.
+ * Who may call which method. While authentication is off, the connection decides. While it is on,
+ * the user does, who is named second below. A method without a row is refused, so that a new one is
+ * not open by accident.
  */
+// gRPC's descriptors and the permits are immutable, but not marked as such.
+@SuppressWarnings("ImmutableEnumChecker")
 enum AccessRules {
   /** Only nodes: these calls write any command and read everything. */
   MEMBER(
+      Permit.PUBLIC,
       List.of(
+          RaftPeerGrpc.getProveMethod(),
           RaftPeerGrpc.getExchangeMethod(),
           RaftPeerGrpc.getForwardMethod(),
           RaftPeerGrpc.getInstallSnapshotMethod(),
           RaftPeerGrpc.getFetchLogMethod(),
           RaftPeerGrpc.getProbeMethod(),
           RaftPeerGrpc.getJoinMethod(),
-          RaftPeerGrpc.getProveMethod(),
           RaftPeerGrpc.getForwardMemberMethod())),
 
-  /** Only operators: these calls change the cluster, copy all its data, or show logs. */
-  OPERATOR(
+  /**
+   * Operators, or root. These calls act on the whole cluster or copy its data. A node that lags may
+   * not know yet that authentication is on, so it decides after a linearizable read.
+   */
+  OPERATOR_WITH_QUORUM(
+      Permit.ROOT,
       List.of(
-          ClusterServiceGrpc.getTransferLeadershipMethod(),
-          ClusterServiceGrpc.getSnapshotMethod(),
           ClusterServiceGrpc.getBackupMethod(),
-          ClusterServiceGrpc.getFinishUpgradeMethod(),
-          ClusterServiceGrpc.getSetLimitsMethod(),
-          ClusterServiceGrpc.getDiagnoseMethod(),
           ClusterServiceGrpc.getAddMemberMethod(),
           ClusterServiceGrpc.getRemoveMemberMethod(),
           ClusterServiceGrpc.getReplaceMemberMethod(),
@@ -58,13 +62,54 @@ enum AccessRules {
           ClusterGrpc.getMemberRemoveMethod(),
           ClusterGrpc.getMemberUpdateMethod(),
           ClusterGrpc.getMemberPromoteMethod(),
-          MaintenanceGrpc.getDefragmentMethod(),
           MaintenanceGrpc.getSnapshotMethod(),
+          AuthGrpc.getAuthEnableMethod(),
+          AuthGrpc.getAuthDisableMethod(),
+          AuthGrpc.getUserAddMethod(),
+          AuthGrpc.getUserListMethod(),
+          AuthGrpc.getUserDeleteMethod(),
+          AuthGrpc.getUserChangePasswordMethod(),
+          AuthGrpc.getUserGrantRoleMethod(),
+          AuthGrpc.getUserRevokeRoleMethod(),
+          AuthGrpc.getRoleAddMethod(),
+          AuthGrpc.getRoleListMethod(),
+          AuthGrpc.getRoleDeleteMethod(),
+          AuthGrpc.getRoleGrantPermissionMethod(),
+          AuthGrpc.getRoleRevokePermissionMethod())),
+
+  /** Operators, or root. These calls must work without a quorum, or are checked again at apply. */
+  OPERATOR(
+      Permit.ROOT,
+      List.of(
+          ClusterServiceGrpc.getTransferLeadershipMethod(),
+          ClusterServiceGrpc.getSnapshotMethod(),
+          ClusterServiceGrpc.getFinishUpgradeMethod(),
+          ClusterServiceGrpc.getSetLimitsMethod(),
+          ClusterServiceGrpc.getDiagnoseMethod(),
+          MaintenanceGrpc.getDefragmentMethod(),
           MaintenanceGrpc.getMoveLeaderMethod(),
           MaintenanceGrpc.getDowngradeMethod())),
 
-  /** Everybody whom the port lets in. */
-  CLIENT(
+  /** Operators, or the user whom the handler finds to be concerned. */
+  OWN_ACCOUNT(Permit.PUBLIC, List.of(AuthGrpc.getUserGetMethod(), AuthGrpc.getRoleGetMethod())),
+
+  /** Every client, or root. */
+  ROOT(Permit.ROOT, List.of(ClusterServiceGrpc.getStateHashMethod())),
+
+  /** Every client, or every user. Members too, which poll each other. */
+  STATUS(
+      Permit.USER,
+      List.of(
+          ClusterServiceGrpc.getStatusMethod(),
+          ClusterServiceGrpc.getHealthMethod(),
+          ClusterServiceGrpc.getMembersMethod(),
+          ClusterServiceGrpc.getGetLimitsMethod(),
+          MaintenanceGrpc.getStatusMethod(),
+          MaintenanceGrpc.getAlarmMethod())),
+
+  /** Every client. The service layer checks each request against the rights of its user. */
+  DATA(
+      Permit.PUBLIC,
       List.of(
           KvServiceGrpc.getPutMethod(),
           KvServiceGrpc.getGetMethod(),
@@ -81,15 +126,6 @@ enum AccessRules {
           KvServiceGrpc.getLeaseInfoMethod(),
           KvServiceGrpc.getGetRequestOutcomeMethod(),
           KvServiceGrpc.getPipelineMethod(),
-          ClusterServiceGrpc.getStatusMethod(),
-          ClusterServiceGrpc.getHealthMethod(),
-          ClusterServiceGrpc.getMembersMethod(),
-          ClusterServiceGrpc.getGetLimitsMethod(),
-          ClusterServiceGrpc.getStateHashMethod(),
-          HealthGrpc.getCheckMethod(),
-          HealthGrpc.getWatchMethod(),
-          ServerReflectionGrpc.getServerReflectionInfoMethod(),
-          OldReflection.METHOD,
           KVGrpc.getRangeMethod(),
           KVGrpc.getRangeStreamMethod(),
           KVGrpc.getPutMethod(),
@@ -102,20 +138,30 @@ enum AccessRules {
           LeaseGrpc.getLeaseKeepAliveMethod(),
           LeaseGrpc.getLeaseTimeToLiveMethod(),
           LeaseGrpc.getLeaseLeasesMethod(),
-          ClusterGrpc.getMemberListMethod(),
-          MaintenanceGrpc.getAlarmMethod(),
-          MaintenanceGrpc.getStatusMethod(),
           MaintenanceGrpc.getHashMethod(),
           MaintenanceGrpc.getHashKVMethod(),
           AuthGrpc.getAuthStatusMethod(),
-          AuthGrpc.getAuthenticateMethod(),
           LockGrpc.getLockMethod(),
           LockGrpc.getUnlockMethod(),
           ElectionGrpc.getCampaignMethod(),
           ElectionGrpc.getProclaimMethod(),
           ElectionGrpc.getLeaderMethod(),
           ElectionGrpc.getObserveMethod(),
-          ElectionGrpc.getResignMethod()));
+          ElectionGrpc.getResignMethod())),
+
+  /** Every client, even before it logs in. Patroni needs the member list for that. */
+  PUBLIC(
+      Permit.PUBLIC,
+      List.of(
+          AuthGrpc.getAuthenticateMethod(),
+          ClusterGrpc.getMemberListMethod(),
+          HealthGrpc.getCheckMethod(),
+          HealthGrpc.getWatchMethod(),
+          ServerReflectionGrpc.getServerReflectionInfoMethod(),
+          OldReflection.METHOD)),
+
+  /** All other methods. */
+  NOBODY(Permit.PUBLIC, List.of());
 
   private static final Map<String, AccessRules> BY_METHOD = new HashMap<>();
 
@@ -125,25 +171,37 @@ enum AccessRules {
     }
   }
 
-  // gRPC's descriptors are immutable, but not marked as such.
-  @SuppressWarnings("ImmutableEnumChecker")
+  private final Permit permit;
   private final List<MethodDescriptor<?, ?>> methods;
 
-  AccessRules(List<MethodDescriptor<?, ?>> methods) {
+  AccessRules(Permit permit, List<MethodDescriptor<?, ?>> methods) {
+    this.permit = permit;
     this.methods = methods;
   }
 
-  /** Why the caller may not call the method, or null if it may. */
-  static @Nullable String refusal(MethodDescriptor<?, ?> method, CallerIdentity caller) {
-    AccessRules rule = BY_METHOD.get(method.getFullMethodName());
-    if (rule == null) {
-      return method.getFullMethodName() + " is open to nobody";
+  static AccessRules of(MethodDescriptor<?, ?> method) {
+    return BY_METHOD.getOrDefault(method.getFullMethodName(), NOBODY);
+  }
+
+  /** What the caller needs while authentication is on, before the handler runs. */
+  Permit permitFor(CallerIdentity caller) {
+    return this == STATUS && caller.isProvenMember() ? Permit.PUBLIC : permit;
+  }
+
+  /** Why the connection does not allow the method, whoever the user is; null if it does. */
+  @Nullable String connectionRefusal(
+      MethodDescriptor<?, ?> method, CallerIdentity caller, boolean authEnabled) {
+    if (this != MEMBER && !caller.isAdmitted()) {
+      return caller + " is not in --tls-allowed-names";
     }
-    return switch (rule) {
-      case CLIENT -> caller.isAdmitted() ? null : needs(method, caller, "an allowed");
+    return switch (this) {
+      case NOBODY -> method.getFullMethodName() + " is open to nobody";
       case MEMBER -> caller.mayBeMember() ? null : needs(method, caller, "a node's");
-      case OPERATOR ->
-          caller.isOperatorWithoutAuth() ? null : needs(method, caller, "an operator's");
+      case OPERATOR_WITH_QUORUM, OPERATOR, OWN_ACCOUNT ->
+          authEnabled || caller.isOperatorWithoutAuth()
+              ? null
+              : needs(method, caller, "an operator's");
+      case ROOT, STATUS, DATA, PUBLIC -> null;
     };
   }
 
@@ -152,13 +210,9 @@ enum AccessRules {
    * not apply. Calls between nodes are left to the transport, since the id may be added again
    * (safety rule 13.16).
    */
-  static @Nullable String removalRefusal(
-      MethodDescriptor<?, ?> method, CallerIdentity caller, @Nullable Membership committed) {
+  @Nullable String removalRefusal(CallerIdentity caller, @Nullable Membership committed) {
     Identity identity = caller.identity();
-    if (identity == null
-        || identity.role() != Role.NODE
-        || committed == null
-        || BY_METHOD.get(method.getFullMethodName()) == MEMBER) {
+    if (identity == null || identity.role() != Role.NODE || committed == null || this == MEMBER) {
       return null;
     }
     long index = committed.removedAt(new NodeId(Integer.parseInt(identity.name())));

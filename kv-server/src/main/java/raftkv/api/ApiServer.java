@@ -5,10 +5,12 @@ import io.grpc.Server;
 import io.grpc.ServerBuilder;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import raftkv.health.HealthMonitor;
@@ -16,7 +18,10 @@ import raftkv.node.contract.Requests;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.EventLoop;
+import raftkv.ports.Refusal;
 import raftkv.service.KvService;
+import raftkv.service.UserService;
+import raftkv.service.auth.Authenticator;
 import raftkv.service.watch.WatchLimits;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
@@ -30,6 +35,7 @@ public final class ApiServer {
   private final HealthReporter health;
   private final Shared shared;
   private final List<Api> apis;
+  private final AccessGuard access;
   private final GuardedMethods methods;
 
   /**
@@ -61,14 +67,26 @@ public final class ApiServer {
       HealthMonitor health) {}
 
   /** What all APIs of a node have in common. */
-  public record Shared(KvService service, Errors errors, WatchRegistry watches) {}
+  public record Shared(
+      KvService service, Errors errors, WatchRegistry watches, UserService users) {}
+
+  /**
+   * What serves the requests of all APIs.
+   *
+   * @param authenticator has the node's tokens and audit log
+   */
+  public record Services(KvService data, UserService users, Authenticator authenticator) {}
 
   /**
    * One API of the node.
    *
    * @param stop ends its long-lived calls. Runs on the loop, possibly twice
+   * @param refusals words the refusal of a call that has not reached its handler
    */
-  public record Api(List<ServerServiceDefinition> services, Runnable stop) {}
+  public record Api(
+      List<ServerServiceDefinition> services,
+      Runnable stop,
+      Function<Refusal, StatusRuntimeException> refusals) {}
 
   /** Creates an API. */
   public interface ApiFactory {
@@ -81,30 +99,25 @@ public final class ApiServer {
    *
    * @param builder makes the builder, which has the port and the transport's limits
    * @param peers makes the service for the other members
-   * @param service serves the requests of all APIs
    */
   public ApiServer(
       Supplier<? extends ServerBuilder<?>> builder,
       Supplier<ServerServiceDefinition> peers,
       Node node,
-      KvService service,
+      Services services,
       List<ApiFactory> factories) {
     RefusalLog log = new RefusalLog(node.loop());
     Errors errors = new Errors(node.endpoints(), node.electionNanos(), log);
     this.loop = node.loop();
     this.health = new HealthReporter(node.loop(), node.requests());
-    WatchLimits watchLimits = WatchLimits.forHeap(Runtime.getRuntime().maxMemory());
-    this.shared =
-        new Shared(
-            service,
-            errors,
-            new WatchRegistry(service, node.requests(), node.machine(), loop, watchLimits));
+    this.shared = shared(node, services, errors);
     this.apis = factories.stream().map(factory -> factory.create(node, shared)).toList();
+    this.access = new AccessGuard(node, shared, apis, services.authenticator(), log);
     MessageGuard guard = new MessageGuard(errors, log);
-    OutboundGuard outbound = new OutboundGuard(service.budget(), node.connections(), loop);
+    OutboundGuard outbound = new OutboundGuard(services.data().budget(), node.connections(), loop);
     List<ServerInterceptor> guards =
         List.of(
-            new AccessGuard(node.callers(), node.machine()::membership, errors, log),
+            access,
             new ConnectionGuard(node.connections(), errors),
             // Added last, so it runs first: it must see a call while its stream is the newest.
             outbound);
@@ -112,7 +125,7 @@ public final class ApiServer {
         apis.stream().flatMap(api -> api.services().stream()).map(guard::before).toList();
     UnknownMethods unknown = new UnknownMethods(errors);
     this.methods = new GuardedMethods(clientServices, guards, outbound, unknown);
-    ServerBuilder<?> services =
+    ServerBuilder<?> grpc =
         builder
             .get()
             .addTransportFilter(outbound)
@@ -122,8 +135,15 @@ public final class ApiServer {
             .addService(guard.before(health.service().bindService()))
             .addService(guard.before(ProtoReflectionServiceV1.newInstance().bindService()))
             .addService(guard.before(OldReflection.service().bindService()));
-    guards.forEach(services::intercept);
-    this.server = services.addServices(clientServices).build();
+    guards.forEach(grpc::intercept);
+    this.server = grpc.addServices(clientServices).build();
+  }
+
+  private static Shared shared(Node node, Services services, Errors errors) {
+    WatchLimits limits = WatchLimits.forHeap(Runtime.getRuntime().maxMemory());
+    WatchRegistry watches =
+        new WatchRegistry(services.data(), node.requests(), node.machine(), node.loop(), limits);
+    return new Shared(services.data(), errors, watches, services.users());
   }
 
   /** The methods of all APIs, for HTTP/1.1. */
@@ -140,6 +160,7 @@ public final class ApiServer {
   public void start(Supplier<ManagedChannel> self) throws IOException {
     server.start();
     new WarmUp(self.get()).run();
+    access.startAuditing();
     health.start();
   }
 

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.Worker;
 import raftkv.service.Allowance;
+import raftkv.service.auth.Credentials;
 
 /** One unary call. It gets exactly one response, even if the client has gone. Owned by the loop. */
 public final class Call<T> implements Caller<T> {
@@ -19,6 +20,7 @@ public final class Call<T> implements Caller<T> {
   private final ToLongFunction<T> size;
   private final @Nullable MessageLite request;
   private final OutboundCall<?, ?> outbound = OutboundCall.current();
+  private final Credentials credentials = CurrentCredentials.get();
   private boolean responded;
 
   /**
@@ -76,6 +78,11 @@ public final class Call<T> implements Caller<T> {
       responded = true;
       observer.onError(status);
     }
+  }
+
+  @Override
+  public Credentials credentials() {
+    return credentials;
   }
 
   @Override

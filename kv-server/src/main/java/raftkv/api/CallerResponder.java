@@ -7,6 +7,7 @@ import raftkv.ports.Refusal;
 import raftkv.ports.Worker;
 import raftkv.service.Allowance;
 import raftkv.service.Responder;
+import raftkv.service.auth.Credentials;
 
 /**
  * Passes the service's outcome to a caller, with errors in the words of the caller's API.
@@ -34,6 +35,11 @@ public record CallerResponder<A>(
   @Override
   public void succeedOn(Worker worker, A response, Runnable done) {
     caller.succeedOn(worker, response, done);
+  }
+
+  @Override
+  public Credentials credentials() {
+    return caller.credentials();
   }
 
   @Override

@@ -13,6 +13,8 @@ import java.util.Map;
 
 /** The methods of the client APIs behind the same guards as in gRPC, for another transport. */
 public final class GuardedMethods {
+  /** Marks the calls that do not come from gRPC's transport. */
+  static final Attributes.Key<Boolean> HTTP1 = Attributes.Key.create("raftkv.http1");
 
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
   private final List<ServerInterceptor> guards;
@@ -47,6 +49,7 @@ public final class GuardedMethods {
         Attributes.newBuilder()
             .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, local)
             .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, remote)
+            .set(HTTP1, true)
             .build());
   }
 

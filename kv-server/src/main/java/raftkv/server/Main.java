@@ -9,6 +9,7 @@ import raftkv.admin.Tools;
 import raftkv.node.contract.NodeFailure;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
+import raftkv.server.runtime.MachineClock;
 import raftkv.server.runtime.ProcessEnd;
 import raftkv.tls.CertTool;
 
@@ -68,7 +69,8 @@ public final class Main {
     Thread.setDefaultUncaughtExceptionHandler(Main::threadFailed);
     ProcessEnd.whenAsked("kv-" + config.self() + "-stop", Main::stop);
     Server.Dependencies dependencies =
-        new Server.Dependencies(version(), new SecureRandom().nextLong(), Main::fail);
+        new Server.Dependencies(
+            version(), new SecureRandom().nextLong(), Main::fail, MachineClock::wallMillis);
     try {
       RUNNING.set(
           Server.start(config, dependencies, () -> logs.toDirectory(config.dataDirectory())));

@@ -22,9 +22,13 @@ import raftkv.ports.ValueStore;
 import raftkv.raft.Incarnation;
 import raftkv.server.runtime.ExecutorEventLoop;
 import raftkv.server.runtime.MachineClock;
+import raftkv.server.runtime.MachineRandom;
 import raftkv.server.runtime.ThreadWorker;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
+import raftkv.service.UserService;
+import raftkv.service.auth.AuthMonitor;
+import raftkv.service.auth.Authenticator;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.StoredSnapshot;
@@ -50,6 +54,7 @@ final class NodeHost implements AutoCloseable {
   private final ThreadWorker snapshotWorker;
   private final ThreadWorker readWorker;
   private final ThreadWorker loadWorker;
+  private final ThreadWorker authWorker;
 
   /**
    * Starts the threads, but does not open the port.
@@ -68,6 +73,7 @@ final class NodeHost implements AutoCloseable {
     this.snapshotWorker = dependencies.startWorker(config, "snapshot");
     this.readWorker = dependencies.startWorker(config, "read");
     this.loadWorker = dependencies.startWorker(config, "load");
+    this.authWorker = dependencies.startWorker(config, "auth");
     this.values = new FileValueStore(startup.directory().values(), loadWorker);
     this.transport =
         new GrpcTransport(
@@ -127,7 +133,7 @@ final class NodeHost implements AutoCloseable {
             monitoring.isOpen() ? monitoring.calls.counting(builder) : builder,
             transport.service(),
             node(requests),
-            service(requests),
+            services(requests),
             List.of(KvServices::of, EtcdServices::of));
     netty.serveHttp(
         new Gateway(
@@ -161,6 +167,22 @@ final class NodeHost implements AutoCloseable {
   /** Polls the members' status over the links to them. */
   Observation.Source statusPoller(Requests requests) {
     return new StatusPoller(node(requests), transport.channels(), startup.monitoring().calls.peers);
+  }
+
+  private ApiServer.Services services(Requests requests) {
+    KvService data = service(requests);
+    Authenticator authenticator =
+        new Authenticator(
+            machine,
+            loop,
+            authWorker,
+            new AuditFile(config.dataDirectory(), AuditFile.MAX_BYTES, LOG::warn),
+            startup.dependencies().wallMillis(),
+            MachineRandom.secure());
+    boolean requiresTls = NodeSettings.endpoints(config).requireTls();
+    requests.onChange(new AuthMonitor(machine, requiresTls)::onChange);
+    UserService users = new UserService(data, machine, authenticator, transport::authEnableRefusal);
+    return new ApiServer.Services(data, users, authenticator);
   }
 
   /** Responses get half of the direct memory. Requests, peers and the log share the rest. */
@@ -213,6 +235,7 @@ final class NodeHost implements AutoCloseable {
     snapshotWorker.close();
     readWorker.close();
     loadWorker.close();
+    authWorker.close();
     netty.close();
   }
 }

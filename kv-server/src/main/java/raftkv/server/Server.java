@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
@@ -72,8 +73,10 @@ public final class Server {
    * @param version the program's version, for logs and status
    * @param seed of the random numbers
    * @param failures called when the node cannot go on
+   * @param wallMillis dates tokens and the audit log
    */
-  record Dependencies(String version, long seed, Consumer<NodeFailure> failures) {
+  record Dependencies(
+      String version, long seed, Consumer<NodeFailure> failures, LongSupplier wallMillis) {
     ThreadWorker startWorker(ServerConfig config, String job) {
       return ThreadWorker.start("kv-" + config.self() + "-" + job, fatalListener());
     }

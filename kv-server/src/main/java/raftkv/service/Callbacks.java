@@ -2,11 +2,21 @@ package raftkv.service;
 
 import java.util.function.Consumer;
 import raftkv.ports.Refusal;
+import raftkv.service.auth.Credentials;
 
 /** The responder of a request that is one step of a longer call. */
 public record Callbacks<A>(
-    Consumer<A> onSuccess, Consumer<Refusal> onRefusal, Consumer<RuntimeException> onFailure)
+    Credentials credentials,
+    Consumer<A> onSuccess,
+    Consumer<Refusal> onRefusal,
+    Consumer<RuntimeException> onFailure)
     implements Responder<A> {
+  /** The responder of a step that has no caller. */
+  public Callbacks(
+      Consumer<A> onSuccess, Consumer<Refusal> onRefusal, Consumer<RuntimeException> onFailure) {
+    this(Credentials.NONE, onSuccess, onRefusal, onFailure);
+  }
+
   @Override
   public void succeed(A response) {
     onSuccess.accept(response);

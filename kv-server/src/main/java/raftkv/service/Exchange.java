@@ -3,6 +3,8 @@ package raftkv.service;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
+import raftkv.service.auth.Permit;
+import raftkv.state.KvStateMachine;
 import raftkv.state.model.Rejection;
 
 /** One request in flight: contains its failures and reserves the memory of its response. */
@@ -41,6 +43,15 @@ final class Exchange<A> {
     } catch (Rejection rejection) {
       responder.refuse(rejection.answer(0).refusal());
     }
+  }
+
+  /** Whether the caller qualifies in the present state. Otherwise the request is refused. */
+  boolean permits(Permit permit, KvStateMachine machine) {
+    Refusal refusal = permit.enforce(responder.credentials(), machine);
+    if (refusal != null) {
+      responder.refuse(refusal);
+    }
+    return refusal == null;
   }
 
   /** Passes on the node's refusal, or else runs the next step. */

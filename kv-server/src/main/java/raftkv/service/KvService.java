@@ -13,11 +13,16 @@ import raftkv.ports.Refusal;
 import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
+import raftkv.raft.Bytes;
+import raftkv.service.auth.Credentials;
+import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.ReadView;
+import raftkv.state.model.Access;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
+import raftkv.state.model.Principal;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
@@ -32,6 +37,9 @@ public final class KvService {
 
   /** The units of {@link ReadView} work per turn in production: a millisecond or two. */
   public static final long READ_WORK_PER_TURN = 4_096;
+
+  /** How long a request waits for the state that can verify its caller. */
+  public static final long CATCH_UP_NANOS = 2_000_000_000L;
 
   /** When a write is acknowledged. */
   public enum Acknowledge {
@@ -154,29 +162,93 @@ public final class KvService {
       long deadlineNanos,
       Exchange<A> exchange,
       Function<KvAnswer, Draft<A>> response) {
-    WriteRequest request =
-        new WriteRequest(
-            CommandCodec.encode(command), command.identity() != null, routing, deadlineNanos);
+    boolean identified = command.identity() != null;
     long ticket = command instanceof Txn txn ? txn.ticket() : Txn.NO_TICKET;
-    new PendingWrite<>(scheduler, machine, request, acknowledge, ticket, exchange, response)
-        .start(Math.min(machine.expectedResultBytes(command), budget.limits().maxResponseBytes()));
+    Runnable propose =
+        () -> {
+          Bytes encoded = CommandCodec.encode(command, principalOf(exchange));
+          WriteRequest request = new WriteRequest(encoded, identified, routing, deadlineNanos);
+          long expected = machine.expectedResultBytes(command);
+          new PendingWrite<>(scheduler, machine, request, acknowledge, ticket, exchange, response)
+              .start(Math.min(expected, budget.limits().maxResponseBytes()));
+        };
+    // Rights are checked at apply. An earlier copy may have been applied (safety rule 14.4).
+    Refusal.Fate fate = identified ? Refusal.Fate.UNKNOWN : Refusal.Fate.NOT_APPLIED;
+    whenPermitted(Permit.USER, fate, deadlineNanos, exchange, propose);
   }
 
-  /** Looks something up once the state has the requested consistency and at least this level. */
-  public <A> void read(ReadRequest request, int level, Responder<A> responder, Lookup<A> lookup) {
-    read(request, level, exchange(responder), lookup);
+  private Principal principalOf(Exchange<?> exchange) {
+    return machine.level() < CommandCodec.CALLER_LEVEL
+        ? Principal.ANONYMOUS
+        : exchange.responder.credentials().principal(machine);
   }
 
-  private <A> void read(ReadRequest request, int level, Exchange<A> exchange, Lookup<A> lookup) {
+  /**
+   * Runs the action if the caller qualifies, usually at once. This node may lag, so it refuses only
+   * after a linearizable read. The responder gets only a refusal or failure.
+   */
+  public void whenPermitted(
+      Permit permit, long deadlineNanos, Responder<?> responder, Runnable action) {
+    whenPermitted(permit, Refusal.Fate.NOT_APPLIED, deadlineNanos, exchange(responder), action);
+  }
+
+  private void whenPermitted(
+      Permit permit, Refusal.Fate fate, long deadlineNanos, Exchange<?> exchange, Runnable action) {
+    Credentials caller = exchange.responder.credentials();
+    if (!caller.isAheadOf(machine) && permit.refusalOf(caller, machine) == null) {
+      action.run();
+      return;
+    }
+    catchUp(
+        deadlineNanos,
+        exchange,
+        () -> {
+          Refusal refusal = permit.enforce(caller, machine);
+          if (refusal == null) {
+            action.run();
+          } else {
+            exchange.responder.refuse(refusal.withFate(fate));
+          }
+        });
+  }
+
+  /** Waits briefly for a linearizable state. The request's memory is accounted for meanwhile. */
+  private void catchUp(long deadlineNanos, Exchange<?> exchange, Exchange.Step step) {
+    if (exchange.park()) {
+      requests.read(
+          linearizable(Math.min(deadlineNanos, requests.nowNanos() + CATCH_UP_NANOS)),
+          outcome -> {
+            exchange.release();
+            exchange.proceed(outcome, step);
+          });
+    }
+  }
+
+  /**
+   * Looks something up once the state has the requested consistency and at least this level. Like
+   * all reads, it checks the permit in the state that answers.
+   */
+  public <A> void read(
+      ReadRequest request, int level, Permit permit, Responder<A> responder, Lookup<A> lookup) {
+    read(request, level, permit, exchange(responder), lookup);
+  }
+
+  private <A> void read(
+      ReadRequest request, int level, Permit permit, Exchange<A> exchange, Lookup<A> lookup) {
     whenReadable(
         request,
         level,
         exchange,
         () -> {
+          if (!exchange.permits(permit, machine)) {
+            return;
+          }
           A response = lookup.read(machine);
           long bytes = exchange.responder.sizeOf(response);
           if (exchange.reserve(
-              bytes, () -> read(repeated(request, requests.nowNanos()), level, exchange, lookup))) {
+              bytes,
+              () ->
+                  read(repeated(request, requests.nowNanos()), level, permit, exchange, lookup))) {
             exchange.responder.succeed(response);
           }
         });
@@ -188,20 +260,26 @@ public final class KvService {
    * @param header called on the loop at the moment of which the view shows the state
    */
   public <H, A> void scan(
-      ReadRequest request, int level, Responder<A> responder, Supplier<H> header, Scan<H, A> scan) {
-    fetch(request, level, responder, header, (view, at) -> Draft.of(scan.read(view, at)));
+      ReadRequest request,
+      int level,
+      Permit permit,
+      Responder<A> responder,
+      Supplier<H> header,
+      Scan<H, A> scan) {
+    fetch(request, level, permit, responder, header, (view, at) -> Draft.of(scan.read(view, at)));
   }
 
   /** As {@link #scan}, for a response that contains values. */
   public <H, A> void fetch(
       ReadRequest request,
       int level,
+      Permit permit,
       Responder<A> responder,
       Supplier<H> header,
       Scan<H, Draft<A>> scan) {
     Exchange<A> exchange = exchange(responder);
     PendingScan<H, A> pending =
-        new PendingScan<>(scheduler, machine, request, exchange, header, scan, 0);
+        new PendingScan<>(scheduler, machine, request, permit, exchange, header, scan, 0);
     whenReadable(request, level, exchange, pending::tryOnLoop);
   }
 
@@ -213,6 +291,15 @@ public final class KvService {
 
   private void whenReadable(
       ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step) {
+    if (request.consistency() instanceof ReadRequest.Stale
+        && exchange.responder.credentials().isAheadOf(machine)) {
+      catchUp(request.deadlineNanos(), exchange, () -> askNode(request, level, exchange, step));
+    } else {
+      askNode(request, level, exchange, step);
+    }
+  }
+
+  private void askNode(ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step) {
     requests.read(
         request,
         outcome -> exchange.proceed(outcome, () -> requireLevel(request, level, exchange, step)));
@@ -243,6 +330,13 @@ public final class KvService {
    * As {@link #lease}, for a request that continues. The responder gets only a refusal or failure.
    */
   public void whenLeaseKnown(
+      LeaseRequest request, Responder<?> responder, Consumer<LeaseRequest.LeaseTime> action) {
+    Permit permit = request.renew() ? Permit.lease(request.lease(), Access.WRITE) : Permit.USER;
+    whenPermitted(
+        permit, request.deadlineNanos(), responder, () -> askLeader(request, responder, action));
+  }
+
+  private void askLeader(
       LeaseRequest request, Responder<?> responder, Consumer<LeaseRequest.LeaseTime> action) {
     Exchange<?> exchange = exchange(responder);
     requests.lease(

@@ -7,6 +7,7 @@ import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.ValueUnavailable;
 import raftkv.ports.ValuesNotLoaded;
+import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.ReadView;
 import raftkv.state.model.Rejection;
@@ -32,6 +33,7 @@ record PendingScan<H, A>(
     ReadScheduler scheduler,
     KvStateMachine machine,
     ReadRequest request,
+    Permit permit,
     Exchange<A> exchange,
     Supplier<H> header,
     KvService.Scan<H, Draft<A>> scan,
@@ -44,6 +46,9 @@ record PendingScan<H, A>(
 
   /** Runs the read if this turn has enough work left for it. The state must be readable. */
   void tryOnLoop() throws Rejection {
+    if (!isPermitted()) {
+      return;
+    }
     ReadView view = machine.view(scheduler.availableWork());
     try {
       Draft<A> draft = scan.read(view, header.get());
@@ -64,6 +69,11 @@ record PendingScan<H, A>(
     } finally {
       scheduler.charge(view.workDone());
     }
+  }
+
+  /** Checked whenever the read takes a new view. Otherwise the read was refused. */
+  boolean isPermitted() {
+    return exchange.permits(permit, machine);
   }
 
   private void load(Draft<A> draft) {
@@ -103,7 +113,7 @@ record PendingScan<H, A>(
   void retry(ValueUnavailable failure) {
     exchange.release();
     PendingScan<H, A> next =
-        new PendingScan<>(scheduler, machine, request, exchange, header, scan, attempt + 1);
+        new PendingScan<>(scheduler, machine, request, permit, exchange, header, scan, attempt + 1);
     if (!scheduler.loader.retry(attempt, next::startOver)) {
       exchange.responder.refuse(failure.refusal());
     }

@@ -5,6 +5,8 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.Written;
+import raftkv.service.auth.AuthRefusals;
+import raftkv.service.auth.Credentials;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.KvAnswer;
@@ -43,13 +45,40 @@ record PendingWrite<A>(
   }
 
   void onOutcome(Outcome<Written> outcome) {
-    exchange.proceed(outcome, () -> onWritten(outcome.get()));
+    Refusal refusal = outcome.refusal();
+    exchange.run(
+        refusal == null ? () -> onWritten(outcome.get()) : () -> refuse(denialInsteadOf(refusal)));
+  }
+
+  /** These refusals precede the check at apply. A caller without rights must not learn of them. */
+  private Refusal denialInsteadOf(Refusal refusal) {
+    Refusal.Reason reason = refusal.reason();
+    boolean precedesCheck =
+        reason == Refusal.Reason.STORE_FULL
+            || reason == Refusal.Reason.DISK_FULL
+            || reason == Refusal.Reason.VALUE_DAMAGED;
+    Refusal denial =
+        precedesCheck && refusal.fate() == Refusal.Fate.NOT_APPLIED && machine.isAuthEnabled()
+            ? machine.denialOf(request.command())
+            : null;
+    return denial == null ? refusal : denial;
+  }
+
+  private void refuse(Refusal refusal) {
+    Credentials caller = exchange.responder.credentials();
+    if (AuthRefusals.lacksCredentials(refusal) && !caller.principal(machine).isAnonymous()) {
+      // This node lags so far that its level did not allow the command to name its caller.
+      exchange.responder.refuse(Refusal.notReady("catching up").withFate(refusal.fate()));
+      return;
+    }
+    caller.audit(refusal);
+    exchange.responder.refuse(refusal);
   }
 
   private void onWritten(Written written) {
     KvAnswer answer = AnswerCodec.decode(written.answer());
     if (answer instanceof KvAnswer.Refused refused) {
-      exchange.responder.refuse(refused.refusal(written.otherCopyUndecided()));
+      refuse(refused.refusal(written.otherCopyUndecided()));
       return;
     }
     if (acknowledge == KvService.Acknowledge.COMMITTED

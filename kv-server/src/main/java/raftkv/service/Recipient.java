@@ -2,12 +2,13 @@ package raftkv.service;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Worker;
+import raftkv.service.auth.Requester;
 
 /**
  * Where the response to one request goes. The defaults suit a recipient inside the process, which
  * needs no outbound memory. Called on the loop unless noted.
  */
-public interface Recipient<A> {
+public interface Recipient<A> extends Requester {
   /** Delivers the response. Its memory is reserved. */
   void succeed(A response);
 

@@ -47,6 +47,9 @@ final class WorkerScan<H, A> {
             responder.refuse(refusal);
             return false;
           }
+          if (!read.isPermitted()) {
+            return false;
+          }
           ReadView view = read.machine().captureView();
           H header = read.header().get();
           return continueOnWorker(() -> scan(view, header));

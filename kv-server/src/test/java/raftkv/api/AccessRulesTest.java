@@ -49,7 +49,22 @@ final class AccessRulesTest {
           "etcdserverpb.Maintenance/Defragment",
           "etcdserverpb.Maintenance/Snapshot",
           "etcdserverpb.Maintenance/MoveLeader",
-          "etcdserverpb.Maintenance/Downgrade");
+          "etcdserverpb.Maintenance/Downgrade",
+          "etcdserverpb.Auth/AuthEnable",
+          "etcdserverpb.Auth/AuthDisable",
+          "etcdserverpb.Auth/UserAdd",
+          "etcdserverpb.Auth/UserGet",
+          "etcdserverpb.Auth/UserList",
+          "etcdserverpb.Auth/UserDelete",
+          "etcdserverpb.Auth/UserChangePassword",
+          "etcdserverpb.Auth/UserGrantRole",
+          "etcdserverpb.Auth/UserRevokeRole",
+          "etcdserverpb.Auth/RoleAdd",
+          "etcdserverpb.Auth/RoleGet",
+          "etcdserverpb.Auth/RoleList",
+          "etcdserverpb.Auth/RoleDelete",
+          "etcdserverpb.Auth/RoleGrantPermission",
+          "etcdserverpb.Auth/RoleRevokePermission");
 
   @Test
   void clientsAndCallersWithoutCertificateMakeNoCallsOfMembersAndOperators() {
@@ -82,11 +97,11 @@ final class AccessRulesTest {
     CallerIdentity removed = with(Role.NODE, "4");
     MethodDescriptor<?, ?> get = KvServiceGrpc.getGetMethod();
 
-    assertThat(AccessRules.removalRefusal(get, removed, committed)).endsWith("at index 812");
-    assertThat(AccessRules.removalRefusal(RaftPeerGrpc.getExchangeMethod(), removed, committed))
+    assertThat(AccessRules.of(get).removalRefusal(removed, committed)).endsWith("at index 812");
+    assertThat(AccessRules.of(RaftPeerGrpc.getExchangeMethod()).removalRefusal(removed, committed))
         .isNull();
-    assertThat(AccessRules.removalRefusal(get, with(Role.NODE, "1"), committed)).isNull();
-    assertThat(AccessRules.removalRefusal(get, with(Role.CLIENT, "4"), committed)).isNull();
+    assertThat(AccessRules.of(get).removalRefusal(with(Role.NODE, "1"), committed)).isNull();
+    assertThat(AccessRules.of(get).removalRefusal(with(Role.CLIENT, "4"), committed)).isNull();
   }
 
   @Test
@@ -94,7 +109,8 @@ final class AccessRulesTest {
     MethodDescriptor<?, ?> added =
         KvServiceGrpc.getPutMethod().toBuilder().setFullMethodName("kv.v1.KvService/New").build();
 
-    assertThat(AccessRules.refusal(added, with(Role.OPERATOR, "alice"))).contains("open to nobody");
+    assertThat(AccessRules.of(added).connectionRefusal(added, with(Role.OPERATOR, "alice"), true))
+        .contains("open to nobody");
   }
 
   private static CallerIdentity with(Role role, String name) {

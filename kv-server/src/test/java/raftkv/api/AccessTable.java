@@ -47,8 +47,8 @@ public final class AccessTable {
     return all;
   }
 
-  /** Whether the rules refuse a call. */
+  /** Whether the rules refuse a call while authentication is off. */
   public static boolean refuses(MethodDescriptor<?, ?> method, CallerIdentity caller) {
-    return AccessRules.refusal(method, caller) != null;
+    return AccessRules.of(method).connectionRefusal(method, caller, false) != null;
   }
 }

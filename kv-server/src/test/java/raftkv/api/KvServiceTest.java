@@ -20,6 +20,7 @@ import raftkv.service.Allowance;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.service.Responder;
+import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvValue;
@@ -62,7 +63,7 @@ class KvServiceTest {
     }
 
     Client scan(KvService.Scan<String, Long> scan) {
-      service.scan(READ, KvService.HISTORY_LEVEL, this, () -> "header", scan);
+      service.scan(READ, KvService.HISTORY_LEVEL, Permit.PUBLIC, this, () -> "header", scan);
       return this;
     }
 

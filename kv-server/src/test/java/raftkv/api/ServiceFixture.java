@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.etcd.EtcdServices;
@@ -35,6 +36,8 @@ import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
+import raftkv.service.UserService;
+import raftkv.service.auth.Authenticator;
 import raftkv.service.watch.WatchLimits;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
@@ -93,7 +96,7 @@ final class ServiceFixture implements AutoCloseable {
             new KvService.Reads(values, this::runOnWorker, KvService.READ_WORK_PER_TURN));
     ApiServer.Node node = node(endpoints);
     watches = new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(64 << 20));
-    ApiServer.Shared shared = new ApiServer.Shared(service, errors, watches);
+    ApiServer.Shared shared = new ApiServer.Shared(service, errors, watches, users(service));
     api = KvServices.of(node, shared);
     MessageGuard guard = new MessageGuard(errors, log);
     OutboundGuard outbound = new OutboundGuard(budget, node.connections(), loop);
@@ -116,6 +119,12 @@ final class ServiceFixture implements AutoCloseable {
     KvServiceGrpc.KvServiceBlockingStub stub = KvServiceGrpc.newBlockingStub(channel);
     kv = mode == CallMode.UNARY ? stub : stub.withInterceptors(new PipelineInterceptor());
     cluster = ClusterServiceGrpc.newBlockingStub(channel);
+  }
+
+  private UserService users(KvService service) {
+    Authenticator authenticator =
+        new Authenticator(machine, loop, Runnable::run, line -> {}, () -> 0, new Random(1));
+    return new UserService(service, machine, authenticator, () -> null);
   }
 
   private void runOnWorker(Runnable task) {

@@ -53,6 +53,17 @@ final class DocumentedErrors {
           Map.entry("lease already exists", FAILED_PRECONDITION),
           Map.entry("too large lease TTL", OUT_OF_RANGE),
           Map.entry("authentication is not enabled", FAILED_PRECONDITION),
+          Map.entry("user name is empty", INVALID_ARGUMENT),
+          Map.entry("role name is empty", INVALID_ARGUMENT),
+          Map.entry("permission not given", INVALID_ARGUMENT),
+          Map.entry("invalid auth management", INVALID_ARGUMENT),
+          Map.entry("user name already exists", FAILED_PRECONDITION),
+          Map.entry("role name already exists", FAILED_PRECONDITION),
+          Map.entry("user name not found", FAILED_PRECONDITION),
+          Map.entry("role name not found", FAILED_PRECONDITION),
+          Map.entry("role is not granted to the user", FAILED_PRECONDITION),
+          Map.entry("permission is not granted to the role", FAILED_PRECONDITION),
+          Map.entry("root user does not exist", FAILED_PRECONDITION),
           Map.entry("too many requests", RESOURCE_EXHAUSTED),
           Map.entry("no leader", UNAVAILABLE),
           Map.entry("leader changed", UNAVAILABLE),
@@ -77,6 +88,10 @@ final class DocumentedErrors {
           "\"leader\" field must be provided",
           "etcdserver: requested lease not found",
           "etcdserver: key is not provided");
+
+  /** What docs/users.md and docs/limits.md do not allow, although etcd does. */
+  private static final Pattern LIMITS_OF_USERS =
+      Pattern.compile("; the limit |^hashedPassword must|^the new password|--cluster-secret");
 
   /** Methods of etcd that are not offered. */
   private static final Set<String> NOT_OFFERED = Set.of("Downgrade");
@@ -130,6 +145,9 @@ final class DocumentedErrors {
       return null;
     }
     if (code == UNIMPLEMENTED && text.startsWith("RangeStream sorts only by key")) {
+      return null;
+    }
+    if (service.endsWith("Auth") && LIMITS_OF_USERS.matcher(text).find()) {
       return null;
     }
     boolean ofLocks =

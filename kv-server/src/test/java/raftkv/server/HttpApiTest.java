@@ -104,7 +104,7 @@ class HttpApiTest {
           """
           POST /v3beta/cluster/member/list  |                 | 200 | "clientURLs":["http://
           POST /v3alpha/maintenance/status  |                 | 200 | "version":"3.5.21"
-          POST /v3/auth/user/add            | {"name":"a"}    | 501 | "code":12
+          POST /v3/auth/user/get            | {"name":"a"}    | 400 | "code":9
           POST /v3/kv/put                   | {key:1}         | 400 | "code":3
           POST /v3/watch                    | {}{             | 400 | "code":3
           POST /v3/election/observe         | []              | 400 | "code":3

@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
@@ -31,6 +32,9 @@ import raftkv.state.model.RaiseLevel;
 final class LocalCluster implements AutoCloseable {
   final BlockingQueue<NodeFailure> failures = new LinkedBlockingQueue<>();
   final List<Integer> ports;
+
+  /** The clock of tokens and the audit log. It stands still unless a test moves it. */
+  final AtomicLong wallMillis = new AtomicLong(1_800_000_000_000L);
 
   private final Path directory;
   private final TreeMap<Integer, Server> running = new TreeMap<>();
@@ -98,7 +102,7 @@ final class LocalCluster implements AutoCloseable {
   }
 
   Server.Dependencies dependencies() {
-    return new Server.Dependencies("test", seed++, failures::add);
+    return new Server.Dependencies("test", seed++, failures::add, wallMillis::get);
   }
 
   /** Raises the state to level 2, as a leader does once all members know it. */

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
@@ -31,10 +30,6 @@ import raftkv.state.model.Rejection;
  * </pre>
  */
 final class ImportedUsers {
-  /** A higher cost would let one login occupy the hashing thread for seconds. */
-  private static final Pattern BCRYPT =
-      Pattern.compile("\\$2[aby]\\$(0[4-9]|1[0-4])\\$[./A-Za-z0-9]{53}");
-
   private static final Bytes FIRST_KEY = Bytes.wrap(new byte[1]);
 
   private final List<User> users = new ArrayList<>();
@@ -85,7 +80,7 @@ final class ImportedUsers {
       exceeds("user " + user.name(), beyond.refusal().sentence());
       return;
     }
-    if (hash.length > 0 && !BCRYPT.matcher(new String(hash, StandardCharsets.US_ASCII)).matches()) {
+    if (hash.length > 0 && !AuthLimits.isUsableHash(Bytes.wrap(hash))) {
       exceeds("user " + user.name(), "the password hash is not bcrypt with a cost up to 14");
     }
     users.add(user);

@@ -13,6 +13,7 @@ import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
+import raftkv.service.auth.Credentials;
 import raftkv.service.lock.LockService;
 import raftkv.service.lock.Place;
 import raftkv.state.model.GrantLease;
@@ -66,8 +67,13 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
         WriteRequest.Routing.ANY,
         KvService.Acknowledge.COMMITTED,
         deadline,
-        new Callbacks<>(granted -> acquire.run(), this::refuse, this::fail),
+        new Callbacks<>(credentials(), granted -> acquire.run(), this::refuse, this::fail),
         granted -> granted);
+  }
+
+  @Override
+  public Credentials credentials() {
+    return caller.credentials();
   }
 
   @Override
@@ -82,8 +88,7 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
 
   @Override
   public void refuse(Refusal refusal) {
-    boolean noLease = refusal.reason() == Refusal.Reason.LEASE_NOT_FOUND;
-    caller.fail(noLease ? LockCalls.error(EtcdErrors.LEASE_NOT_FOUND) : EtcdErrors.of(refusal));
+    caller.fail(LockCalls.error(refusal));
   }
 
   @Override

@@ -26,6 +26,8 @@ import raftkv.raft.Bytes;
 import raftkv.service.Allowance;
 import raftkv.service.Draft;
 import raftkv.service.Responder;
+import raftkv.service.auth.Credentials;
+import raftkv.service.auth.Permit;
 import raftkv.service.lock.LockCommands;
 import raftkv.service.lock.LockService;
 import raftkv.service.lock.Place;
@@ -104,19 +106,21 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
       caller.fail(LockCalls.error(EtcdErrors.EMPTY_KEY));
     } else {
       Txn txn = command.apply(new Place(bytes(leader.getKey()), leader.getRev()));
-      node.write(txn, Call.answerBy(node.requests.nowNanos()), caller, response);
+      node.write(
+          txn, Call.answerBy(node.requests.nowNanos()), node.lockResponder(caller), response);
     }
   }
 
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> observer) {
+    Bytes name = bytes(request.getName());
     node.scan(
         false,
         Call.answerBy(node.requests.nowNanos()),
-        Call.of(request, observer),
+        Permit.read(LockCommands.line(name)),
+        node.lockResponder(Call.of(request, observer)),
         (view, header) -> {
-          List<KvEntry> first =
-              view.range(LockCommands.holder(bytes(request.getName())), 0).entries();
+          List<KvEntry> first = view.range(LockCommands.holder(name), 0).entries();
           if (first.isEmpty()) {
             throw NO_LEADER.asRuntimeException();
           }
@@ -155,7 +159,12 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
 
     LeaderStream(StreamObserver<LeaderResponse> observer) {
       this.observer = observer;
-      this.errors = node.responder(node.caller(observer));
+      this.errors = node.lockResponder(node.caller(observer));
+    }
+
+    @Override
+    public Credentials credentials() {
+      return errors.credentials();
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import raftkv.api.ErrorStatus;
 import raftkv.node.contract.NodeStatus;
 import raftkv.ports.Refusal;
+import raftkv.service.auth.AuthRefusals;
 
 /** Errors in etcd's words. Programs compare code and text, so neither may differ. */
 enum EtcdErrors {
@@ -30,6 +31,21 @@ enum EtcdErrors {
   CORRUPT(Code.DATA_LOSS, "corrupt cluster"),
   NOT_CAPABLE(Code.UNAVAILABLE, "not capable"),
   AUTH_NOT_ENABLED(Code.FAILED_PRECONDITION, "authentication is not enabled"),
+  AUTH_FAILED(Code.INVALID_ARGUMENT, "authentication failed, invalid user ID or password"),
+  INVALID_TOKEN(Code.UNAUTHENTICATED, "invalid auth token"),
+  PERMISSION_DENIED(Code.PERMISSION_DENIED, "permission denied"),
+  PERMISSION_NOT_GIVEN(Code.INVALID_ARGUMENT, "permission not given"),
+  INVALID_AUTH_MANAGEMENT(Code.INVALID_ARGUMENT, "invalid auth management"),
+  USER_EMPTY(Code.INVALID_ARGUMENT, "user name is empty"),
+  ROLE_EMPTY(Code.INVALID_ARGUMENT, "role name is empty"),
+  USER_EXISTS(Code.FAILED_PRECONDITION, "user name already exists"),
+  ROLE_EXISTS(Code.FAILED_PRECONDITION, "role name already exists"),
+  USER_NOT_FOUND(Code.FAILED_PRECONDITION, "user name not found"),
+  ROLE_NOT_FOUND(Code.FAILED_PRECONDITION, "role name not found"),
+  ROLE_NOT_GRANTED(Code.FAILED_PRECONDITION, "role is not granted to the user"),
+  PERMISSION_NOT_GRANTED(Code.FAILED_PRECONDITION, "permission is not granted to the role"),
+  ROOT_USER_MISSING(Code.FAILED_PRECONDITION, "root user does not exist"),
+  ROOT_ROLE_MISSING(Code.FAILED_PRECONDITION, "root user does not have root role"),
   NOT_LEADER(Code.FAILED_PRECONDITION, "not leader"),
   BAD_LEADER_TRANSFEREE(Code.FAILED_PRECONDITION, "bad leader transferee"),
   MEMBER_EXISTS(Code.FAILED_PRECONDITION, "member ID already exist"),
@@ -98,9 +114,8 @@ enum EtcdErrors {
       case QUORUM_AT_RISK, CHANGE_IN_PROGRESS -> UNHEALTHY.status(refusal);
       case MEMBERS_CHANGED, MEMBER_UNREACHABLE, MEMBER_UNFIT ->
           inOurWords(Code.FAILED_PRECONDITION, refusal);
-      case UNAUTHENTICATED -> inOurWords(Code.UNAUTHENTICATED, refusal);
-      case PERMISSION_DENIED -> inOurWords(Code.PERMISSION_DENIED, refusal);
-      case AUTH_CHANGE_REFUSED -> inOurWords(Code.FAILED_PRECONDITION, refusal);
+      case PERMISSION_DENIED -> PERMISSION_DENIED.status(refusal);
+      case UNAUTHENTICATED, AUTH_CHANGE_REFUSED -> ofUsers(refusal);
       case VALUE_DAMAGED -> inOurWords(Code.DATA_LOSS, refusal);
       case RESPONSE_TOO_LARGE -> inOurWords(Code.RESOURCE_EXHAUSTED, refusal);
       case INVALID_REQUEST,
@@ -113,6 +128,28 @@ enum EtcdErrors {
           WRONG_SESSION_KIND ->
           inOurWords(Code.INVALID_ARGUMENT, refusal);
     };
+  }
+
+  private static StatusRuntimeException ofUsers(Refusal refusal) {
+    EtcdErrors error =
+        switch (AuthRefusals.causeOf(refusal)) {
+          case AuthRefusals.LOGIN_FAILED -> AUTH_FAILED;
+          case AuthRefusals.NOT_ENABLED -> AUTH_NOT_ENABLED;
+          case "NO_CREDENTIALS", "USER_NAME_EMPTY" -> USER_EMPTY;
+          case "STALE_CREDENTIALS" -> INVALID_TOKEN;
+          case "ROLE_NAME_EMPTY" -> ROLE_EMPTY;
+          case "USER_EXISTS" -> USER_EXISTS;
+          case "ROLE_EXISTS" -> ROLE_EXISTS;
+          case "USER_NOT_FOUND" -> USER_NOT_FOUND;
+          case "ROLE_NOT_FOUND" -> ROLE_NOT_FOUND;
+          case "ROLE_NOT_GRANTED" -> ROLE_NOT_GRANTED;
+          case "PERMISSION_NOT_GRANTED" -> PERMISSION_NOT_GRANTED;
+          case "INVALID_RANGE", "ROOT_MUST_STAY" -> INVALID_AUTH_MANAGEMENT;
+          case "ROOT_USER_MISSING" -> ROOT_USER_MISSING;
+          case "ROOT_ROLE_MISSING" -> ROOT_ROLE_MISSING;
+          default -> null;
+        };
+    return error == null ? inOurWords(Code.FAILED_PRECONDITION, refusal) : error.status(refusal);
   }
 
   /**

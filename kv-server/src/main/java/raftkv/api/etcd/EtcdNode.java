@@ -19,6 +19,7 @@ import raftkv.raft.ClusterId;
 import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.service.Responder;
+import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
@@ -46,6 +47,11 @@ final class EtcdNode {
     return new CallerResponder<>(caller, EtcdErrors::of, errors);
   }
 
+  /** The responder of a call of the Lock or Election service. */
+  <A> Responder<A> lockResponder(Caller<A> caller) {
+    return new CallerResponder<>(caller, LockCalls::error, errors);
+  }
+
   /** Responds with something about this node. */
   <A extends MessageLite> void status(
       StreamObserver<A> observer, Function<NodeStatus, A> response) {
@@ -60,12 +66,20 @@ final class EtcdNode {
   /** Replicates a command and responds with its result. */
   <A> void write(
       KvCommand command, long answerBy, Caller<A> caller, Function<KvAnswer.Result, A> response) {
+    write(command, answerBy, responder(caller), response);
+  }
+
+  <A> void write(
+      KvCommand command,
+      long answerBy,
+      Responder<A> responder,
+      Function<KvAnswer.Result, A> response) {
     service.write(
         command,
         WriteRequest.Routing.ANY,
         KvService.Acknowledge.APPLIED_HERE,
         answerBy,
-        responder(caller),
+        responder,
         result -> response.apply((KvAnswer.Result) result));
   }
 
@@ -74,9 +88,18 @@ final class EtcdNode {
    *
    * @param serializable whether this node's own state, which may be old, is enough
    */
-  <A> void read(boolean serializable, long answerBy, Caller<A> caller, KvService.Lookup<A> lookup) {
+  <A> void read(
+      boolean serializable,
+      long answerBy,
+      Permit permit,
+      Caller<A> caller,
+      KvService.Lookup<A> lookup) {
     service.read(
-        request(serializable, answerBy), KvService.HISTORY_LEVEL, responder(caller), lookup);
+        request(serializable, answerBy),
+        KvService.HISTORY_LEVEL,
+        permit,
+        responder(caller),
+        lookup);
   }
 
   /** Runs an action once the state machine may be read. */
@@ -89,12 +112,23 @@ final class EtcdNode {
   <A> void scan(
       boolean serializable,
       long answerBy,
+      Permit permit,
       Caller<A> caller,
+      KvService.Scan<ResponseHeader, Draft<A>> scan) {
+    scan(serializable, answerBy, permit, responder(caller), scan);
+  }
+
+  <A> void scan(
+      boolean serializable,
+      long answerBy,
+      Permit permit,
+      Responder<A> responder,
       KvService.Scan<ResponseHeader, Draft<A>> scan) {
     service.fetch(
         request(serializable, answerBy),
         KvService.HISTORY_LEVEL,
-        responder(caller),
+        permit,
+        responder,
         this::header,
         scan);
   }

@@ -33,10 +33,10 @@ public final class EtcdServices {
             new ClusterCalls(node, server.endpoints().requireTls()).bindService(),
             new MaintenanceCalls(node, server.loop(), server.health().local()::backupSent)
                 .bindService(),
-            new AuthCalls(node).bindService(),
+            new AuthCalls(node, shared.users()).bindService(),
             new LockCalls(node, locks).bindService(),
             new ElectionCalls(node, locks).bindService());
-    return new ApiServer.Api(services, () -> {});
+    return new ApiServer.Api(services, () -> {}, EtcdErrors::of);
   }
 
   private static List<ServerServiceDefinition> guarded(

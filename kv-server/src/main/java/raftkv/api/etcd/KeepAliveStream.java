@@ -15,6 +15,7 @@ import raftkv.proto.etcd.LeaseKeepAliveRequest;
 import raftkv.proto.etcd.LeaseKeepAliveResponse;
 import raftkv.service.Allowance;
 import raftkv.service.Responder;
+import raftkv.service.auth.Credentials;
 
 /**
  * One client's stream of keep-alives. They are renewed concurrently and answered in order. The
@@ -146,6 +147,11 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     Renewal(long lease) {
       this.lease = lease;
+    }
+
+    @Override
+    public Credentials credentials() {
+      return failures.credentials();
     }
 
     @Override

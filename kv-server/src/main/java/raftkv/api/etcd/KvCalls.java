@@ -23,6 +23,7 @@ import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.TxnRequest;
+import raftkv.service.auth.Permit;
 import raftkv.state.model.Compact;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.RangeQuery;
@@ -71,6 +72,7 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
           node.scan(
               request.getSerializable(),
               Call.answerBy(node.requests.nowNanos()),
+              Permit.read(query.range()),
               caller,
               (view, header) -> {
                 view.requireReached(revision);
@@ -129,6 +131,7 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
             node.scan(
                 isSerializable(request),
                 Call.answerBy(node.requests.nowNanos()),
+                Permit.read(branches),
                 caller,
                 (view, header) -> {
                   TxnResult.Branch result = view.transaction(branches);

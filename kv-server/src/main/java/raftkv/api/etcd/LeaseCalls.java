@@ -32,8 +32,10 @@ import raftkv.proto.etcd.LeaseTimeToLiveRequest;
 import raftkv.proto.etcd.LeaseTimeToLiveResponse;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.service.KvService;
+import raftkv.service.auth.Permit;
 import raftkv.state.lease.Lease;
 import raftkv.state.lease.LeaseTable;
+import raftkv.state.model.Access;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.RevokeLease;
 import raftkv.state.store.CapturedTable;
@@ -116,6 +118,12 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
     Caller<LeaseTimeToLiveResponse> caller = node.caller(observer);
     long answerBy = Call.answerBy(node.requests.nowNanos());
+    node.service.whenPermitted(
+        Permit.USER, answerBy, node.responder(caller), () -> askLeader(request, answerBy, caller));
+  }
+
+  private void askLeader(
+      LeaseTimeToLiveRequest request, long answerBy, Caller<LeaseTimeToLiveResponse> caller) {
     node.requests.lease(
         new LeaseRequest(request.getID(), false, answerBy),
         node.service.contain(
@@ -149,6 +157,7 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
     node.service.scan(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
         KvService.HISTORY_LEVEL,
+        Permit.lease(id, Access.READ),
         node.responder(caller),
         () -> {
           LeaseTable leases = node.machine.leases();
@@ -168,6 +177,7 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
     node.service.scan(
         new ReadRequest(new ReadRequest.Linearizable(), Call.answerBy(node.requests.nowNanos())),
         KvService.HISTORY_LEVEL,
+        Permit.ROOT,
         node.responder(new Call<>(request, observer, WireMessage::size)),
         () -> new Captured(node.header(), node.machine.leases().capture()),
         (view, captured) -> {

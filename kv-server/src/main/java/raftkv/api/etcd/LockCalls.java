@@ -6,12 +6,14 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import raftkv.api.Call;
 import raftkv.api.Caller;
+import raftkv.ports.Refusal;
 import raftkv.proto.etcd.lock.LockGrpc;
 import raftkv.proto.etcd.lock.LockRequest;
 import raftkv.proto.etcd.lock.LockResponse;
 import raftkv.proto.etcd.lock.UnlockRequest;
 import raftkv.proto.etcd.lock.UnlockResponse;
 import raftkv.raft.Bytes;
+import raftkv.service.auth.AuthRefusals;
 import raftkv.service.lock.LockCommands;
 import raftkv.service.lock.LockService;
 import raftkv.service.lock.Place;
@@ -29,6 +31,14 @@ final class LockCalls extends LockGrpc.LockImplBase {
   /** etcd's Lock and Election services report an error of the store with the code UNKNOWN. */
   static StatusRuntimeException error(EtcdErrors error) {
     return Status.UNKNOWN.withDescription(error.text()).asRuntimeException();
+  }
+
+  /** Translates a refusal. */
+  static StatusRuntimeException error(Refusal refusal) {
+    StatusRuntimeException usual = EtcdErrors.of(refusal);
+    return AuthRefusals.isDenial(refusal) || refusal.reason() == Refusal.Reason.LEASE_NOT_FOUND
+        ? Status.UNKNOWN.withDescription(usual.getStatus().getDescription()).asRuntimeException()
+        : usual;
   }
 
   @Override
@@ -54,7 +64,7 @@ final class LockCalls extends LockGrpc.LockImplBase {
     node.write(
         LockCommands.unlock(Bytes.wrap(request.getKey().toByteArray())),
         Call.answerBy(node.requests.nowNanos()),
-        caller,
+        node.lockResponder(caller),
         done -> UnlockResponse.newBuilder().setHeader(node.header()).build());
   }
 }

@@ -28,6 +28,7 @@ import raftkv.proto.etcd.StatusResponse;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
 import raftkv.service.Draft;
+import raftkv.service.auth.Permit;
 import raftkv.state.ReadView;
 import raftkv.state.model.Rejection;
 import raftkv.state.store.KvView;
@@ -90,8 +91,17 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
    */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
+    Caller<AlarmResponse> caller = node.caller(observer);
+    node.service.whenPermitted(
+        request.getAction() == AlarmRequest.AlarmAction.GET ? Permit.PUBLIC : Permit.ROOT,
+        Call.answerBy(node.requests.nowNanos()),
+        node.responder(caller),
+        () -> listAlarms(caller));
+  }
+
+  private void listAlarms(Caller<AlarmResponse> caller) {
     node.status(
-        observer,
+        caller,
         status -> {
           AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(node.header());
           AlarmType alarm =
@@ -119,6 +129,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
     node.read(
         true,
         Call.answerBy(node.requests.nowNanos()),
+        Permit.ROOT,
         node.caller(observer),
         machine -> {
           StateHash hash = machine.hash();
@@ -135,6 +146,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
     node.scan(
         true,
         Call.answerBy(node.requests.nowNanos()),
+        Permit.ROOT,
         caller,
         (view, header) -> {
           long revision = request.getRevision() == 0 ? header.getRevision() : request.getRevision();

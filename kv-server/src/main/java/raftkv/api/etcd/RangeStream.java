@@ -8,6 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
 import raftkv.api.Caller;
+import raftkv.api.CurrentCredentials;
 import raftkv.api.ErrorStatus;
 import raftkv.api.OutboundCall;
 import raftkv.node.contract.RequestDeadline;
@@ -16,6 +17,8 @@ import raftkv.proto.etcd.RangeStreamResponse;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.service.Allowance;
 import raftkv.service.Draft;
+import raftkv.service.auth.Credentials;
+import raftkv.service.auth.Permit;
 import raftkv.state.ReadView;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.RangeQuery;
@@ -49,6 +52,7 @@ final class RangeStream implements Caller<RangeStream.Page> {
   private final RangeRequest request;
   private final ServerCallStreamObserver<WireMessage> client;
   private final Allowance allowance = OutboundCall.current().allowance();
+  private final Credentials credentials = CurrentCredentials.get();
   private @Nullable Position paused;
 
   RangeStream(EtcdNode node, RangeRequest request, StreamObserver<WireMessage> client) {
@@ -73,6 +77,7 @@ final class RangeStream implements Caller<RangeStream.Page> {
     node.scan(
         request.getSerializable(),
         Call.answerBy(node.requests.nowNanos()),
+        Permit.read(query.range()),
         this,
         (view, header) -> page(view, new Position(query, 0, header)));
   }
@@ -84,6 +89,7 @@ final class RangeStream implements Caller<RangeStream.Page> {
       node.scan(
           true,
           node.requests.nowNanos() + RequestDeadline.DEFAULT_NANOS,
+          Permit.read(position.rest.range()),
           this,
           (view, header) -> page(view, position));
     }
@@ -127,6 +133,11 @@ final class RangeStream implements Caller<RangeStream.Page> {
   @Override
   public void fail(StatusRuntimeException status) {
     client.onError(status);
+  }
+
+  @Override
+  public Credentials credentials() {
+    return credentials;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package raftkv.api.etcd;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
+import raftkv.api.CurrentCredentials;
 import raftkv.api.Errors;
 import raftkv.api.OutboundCall;
 import raftkv.node.contract.RequestDeadline;
@@ -18,6 +20,8 @@ import raftkv.proto.etcd.WatchCreateRequest.FilterType;
 import raftkv.proto.etcd.WatchRequest;
 import raftkv.proto.etcd.WatchResponse;
 import raftkv.service.ValueLoader;
+import raftkv.service.auth.AuthRefusals;
+import raftkv.service.auth.Credentials;
 import raftkv.service.watch.ClientWatch;
 import raftkv.service.watch.Subscription;
 import raftkv.state.watch.Batch;
@@ -32,6 +36,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   private static final int MAX_UNANSWERED = 128;
 
   private final OutboundCall<?, ?> outbound = OutboundCall.current();
+  private final Credentials credentials = CurrentCredentials.get();
   private final EtcdNode node;
   private final Errors errors;
   private final WatchEvents events;
@@ -104,8 +109,26 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   }
 
   private void refuse(String reason) {
-    subscription.respondInOrder(
-        () -> answer(response(NO_ID).setCreated(true).setCanceled(true).setCancelReason(reason)));
+    subscription.respondInOrder(() -> answerRefused(reason));
+  }
+
+  private void answerRefused(String reason) {
+    answer(response(NO_ID).setCreated(true).setCanceled(true).setCancelReason(reason));
+  }
+
+  /** Go's client compares the reason with this form of the error, to decide whether to log in. */
+  private static String reasonOf(Refusal refusal) {
+    if (!AuthRefusals.isDenial(refusal)) {
+      return refusal.sentence();
+    }
+    Status error = EtcdErrors.of(refusal).getStatus();
+    String code =
+        switch (error.getCode()) {
+          case INVALID_ARGUMENT -> "InvalidArgument";
+          case UNAUTHENTICATED -> "Unauthenticated";
+          default -> "PermissionDenied";
+        };
+    return "rpc error: code = " + code + " desc = " + error.getDescription();
   }
 
   private void cancel(long id) {
@@ -146,6 +169,11 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     subscription.close();
   }
 
+  @Override
+  public Credentials credentials() {
+    return credentials;
+  }
+
   /** A client that wants to move on when there is no leader says so: {@link LeaderGuard}. */
   @Override
   public boolean waitsForNode() {
@@ -155,7 +183,8 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   /** After "no leader", the Go client would not resume the stream. */
   @Override
   public void ended(Refusal refusal) {
-    call.onError(EtcdErrors.STOPPED.status());
+    call.onError(
+        AuthRefusals.isDenial(refusal) ? EtcdErrors.of(refusal) : EtcdErrors.STOPPED.status());
   }
 
   @Override
@@ -198,6 +227,15 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
       answer(response(id).setCreated(true));
     }
 
+    /** As in etcd, a refused watch uses up no id, unless a later one has taken the next. */
+    @Override
+    public void refused(Refusal denial) {
+      if (watchers.remove(id, this) && nextId == id + 1) {
+        nextId = id;
+      }
+      answerRefused(reasonOf(denial));
+    }
+
     @Override
     public void events(Batch batch) {
       WireMessage head = WireMessage.of(response(id).setFragment(batch.more()).build());
@@ -226,7 +264,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
     @Override
     public void undeliverable(Refusal refusal) {
-      end(response(id).setCancelReason(refusal.sentence()));
+      end(response(id).setCancelReason(reasonOf(refusal)));
     }
 
     private void end(WatchResponse.Builder response) {

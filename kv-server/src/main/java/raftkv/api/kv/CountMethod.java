@@ -23,6 +23,7 @@ final class CountMethod extends DataMethod<CountRequest, CountResponse> {
     long atIndex = request.getAtIndex();
     boolean isNew = atIndex != 0 || !request.getFrom().isEmpty() || !request.getTo().isEmpty();
     data.scanAt(
+        keys,
         atIndex,
         request.getRead(),
         answerBy,

@@ -19,7 +19,10 @@ import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.service.Responder;
+import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
+import raftkv.state.model.Access;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 
@@ -94,11 +97,12 @@ final class DataRequests {
     return answer.deduplicated() ? header.toBuilder().setDeduplicated(true).build() : header;
   }
 
-  /** Looks something up in a linearizable state. */
+  /** Looks something up in a linearizable state, for any user. */
   <A> void read(long answerBy, Caller<A> caller, KvService.Lookup<A> lookup) {
     service.read(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
         KvService.ANY_LEVEL,
+        Permit.USER,
         responder(caller),
         lookup);
   }
@@ -110,6 +114,7 @@ final class DataRequests {
    * @param atIndex 0 for the present
    */
   <A> void scanAt(
+      KeyRange keys,
       long atIndex,
       ReadOptions options,
       long answerBy,
@@ -117,23 +122,25 @@ final class DataRequests {
       KvService.Scan<ResponseHeader, Draft<A>> scan) {
     InvalidRequest.unlessNumber(atIndex, "at_index");
     ReadRequest.Consistency consistency = RequestFields.consistency(options);
+    Permit permit = Permit.read(keys);
     if (atIndex == 0) {
-      scan(new ReadRequest(consistency, answerBy), KvService.ANY_LEVEL, caller, scan);
+      scan(new ReadRequest(consistency, answerBy), KvService.ANY_LEVEL, permit, caller, scan);
       return;
     }
     ReadRequest.Stale past =
         consistency instanceof ReadRequest.Stale stale
             ? new ReadRequest.Stale(Math.max(atIndex, stale.minIndex()), stale.maxStalenessNanos())
             : new ReadRequest.Stale(atIndex, 0);
-    scan(new ReadRequest(past, answerBy), KvService.HISTORY_LEVEL, caller, scan);
+    scan(new ReadRequest(past, answerBy), KvService.HISTORY_LEVEL, permit, caller, scan);
   }
 
   <A> void scan(
       ReadRequest request,
       int level,
+      Permit permit,
       Caller<A> caller,
       KvService.Scan<ResponseHeader, Draft<A>> scan) {
-    service.fetch(request, level, responder(caller), this::header, scan);
+    service.fetch(request, level, permit, responder(caller), this::header, scan);
   }
 
   /** The keys of a lease in the state that the header names. */
@@ -145,6 +152,7 @@ final class DataRequests {
     service.scan(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
         KvService.HISTORY_LEVEL,
+        Permit.lease(lease, Access.READ),
         responder(caller),
         () -> new LeaseKeys(header(), machine.leases().keysOf(lease)),
         scan);

@@ -10,6 +10,7 @@ import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.service.Draft;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 
@@ -21,14 +22,15 @@ final class GetMethod extends DataMethod<GetRequest, GetResponse> {
 
   @Override
   void begin(GetRequest request, DataRequests data, long answerBy, Caller<GetResponse> caller) {
-    byte[] key = KvEntry.exact(data.fields().key(request.getKey()));
+    KeyRange only = KeyRange.only(data.fields().key(request.getKey()));
     long atIndex = request.getAtIndex();
     data.scanAt(
+        only,
         atIndex,
         request.getRead(),
         answerBy,
         caller,
-        (view, header) -> draft(view.get(key, atIndex), atIndex, header));
+        (view, header) -> draft(view.get(only.from(), atIndex), atIndex, header));
   }
 
   private static Draft<GetResponse> draft(

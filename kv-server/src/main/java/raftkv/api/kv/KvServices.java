@@ -16,6 +16,7 @@ public final class KvServices {
         List.of(
             new KvCalls(node.requests(), data, pipelines, watches).bindService(),
             new ClusterCalls(node, data).bindService()),
-        pipelines::stop);
+        pipelines::stop,
+        refusal -> shared.errors().ofWrite(refusal, node.requests()::header));
   }
 }

@@ -34,6 +34,7 @@ final class ListMethod extends DataMethod<ListRequest, ListResponse> {
     RangeQuery query = token == null ? first : first.after(token.lastKey());
     long atIndex = token == null ? request.getAtIndex() : token.atIndex();
     data.scanAt(
+        keys,
         atIndex,
         request.getRead(),
         answerBy,

@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
 import raftkv.api.Caller;
+import raftkv.api.CurrentCredentials;
 import raftkv.api.InvalidRequest;
 import raftkv.api.OutboundCall;
 import raftkv.node.contract.RequestDeadline;
@@ -27,6 +28,7 @@ import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.PipelineResponse;
 import raftkv.service.Allowance;
+import raftkv.service.auth.Credentials;
 
 /**
  * One pipeline. At the end of a turn it sends the responses of that turn together. Owned by the
@@ -62,6 +64,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
 
   private final OutboundCall<?, ?> outbound = OutboundCall.current();
   private final @Nullable CallMetrics metrics = CallMetrics.current();
+  private final Credentials credentials = CurrentCredentials.get();
   private final Allowance streamAllowance = outbound.allowance();
 
   /** The allowances of single calls that are open. */
@@ -236,6 +239,11 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
       if (metrics != null && method != null) {
         metrics.countPipelined(method, code, startNanos);
       }
+    }
+
+    @Override
+    public Credentials credentials() {
+      return credentials;
     }
 
     @Override

@@ -11,7 +11,6 @@ import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.OutcomeQuery;
-import raftkv.state.model.Principal;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.RequestOutcome;
 
@@ -43,12 +42,11 @@ final class RequestOutcomeMethod
     data.read(
         answerBy,
         caller,
-        machine ->
-            response(
-                    machine.requestOutcome(query, machine.auth().rightsOf(Principal.ANONYMOUS)),
-                    data)
-                .setHeader(data.header())
-                .build());
+        machine -> {
+          RequestOutcome outcome =
+              machine.requestOutcome(query, caller.credentials().rights(machine));
+          return response(outcome, data).setHeader(data.header()).build();
+        });
   }
 
   private static RequestIdentity identity(GetRequestOutcomeRequest request) {

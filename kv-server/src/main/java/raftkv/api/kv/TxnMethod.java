@@ -13,6 +13,7 @@ import raftkv.proto.kv.v1.TxnRequest;
 import raftkv.proto.kv.v1.TxnResponse;
 import raftkv.service.Draft;
 import raftkv.service.KvService;
+import raftkv.service.auth.Permit;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
@@ -43,6 +44,7 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
     data.scan(
         new ReadRequest(RequestFields.consistency(request.getRead()), answerBy),
         KvService.HISTORY_LEVEL,
+        Permit.read(txn.branches()),
         caller,
         (view, header) -> {
           TxnResult.Branch result = withinLimits(view.transaction(txn.branches()));

@@ -2,6 +2,7 @@ package raftkv.api.kv;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import raftkv.api.Call;
+import raftkv.api.CurrentCredentials;
 import raftkv.api.InvalidRequest;
 import raftkv.api.OutboundCall;
 import raftkv.node.contract.Requests;
@@ -11,6 +12,7 @@ import raftkv.proto.kv.v1.WatchEvent;
 import raftkv.proto.kv.v1.WatchRequest;
 import raftkv.proto.kv.v1.WatchResponse;
 import raftkv.raft.Bytes;
+import raftkv.service.auth.Credentials;
 import raftkv.service.watch.ClientWatch;
 import raftkv.service.watch.EventCache;
 import raftkv.service.watch.Subscription;
@@ -85,6 +87,7 @@ final class WatchStreams {
     private final String clusterId;
     private final boolean withPrevious;
     private final ServerCallStreamObserver<WatchResponse> responses;
+    private final Credentials credentials = CurrentCredentials.get();
     private long sentThrough;
     private boolean closed;
 
@@ -92,6 +95,11 @@ final class WatchStreams {
       this.clusterId = request.getClusterId();
       this.withPrevious = request.getWithPrevious();
       this.responses = responses;
+    }
+
+    @Override
+    public Credentials credentials() {
+      return credentials;
     }
 
     @Override

@@ -7,6 +7,7 @@ import raftkv.ports.Refusal;
 import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.service.ValueLoader;
+import raftkv.service.auth.Permit;
 import raftkv.service.lock.WaitingLine.Tenure;
 import raftkv.service.watch.ChangeFeed;
 import raftkv.state.model.KeyRange;
@@ -22,6 +23,7 @@ final class LeaderObserver implements Lines.Task, ChangeFeed.Listener {
   private final Lines lines;
   private final WaitingLine line;
   private final LockService.LeaderSink sink;
+  private final Permit permit;
 
   /** The index whose leader is reported next; 0 for the present. */
   private long position;
@@ -37,6 +39,7 @@ final class LeaderObserver implements Lines.Task, ChangeFeed.Listener {
     this.lines = lines;
     this.line = lines.open(name);
     this.sink = sink;
+    this.permit = Permit.read(LockCommands.line(name));
   }
 
   void start() {
@@ -46,13 +49,17 @@ final class LeaderObserver implements Lines.Task, ChangeFeed.Listener {
 
   @Override
   public void advance() {
-    if (closed || line.dismiss(this) || readInFlight || feed != null) {
+    if (closed || line.dismiss(this) || dismissIfDenied() || readInFlight || feed != null) {
       return;
     }
     readInFlight = true;
     ReadRequest.Consistency consistency =
         position == 0 ? new ReadRequest.Linearizable() : new ReadRequest.Stale(position, 0);
     lines.read(this, consistency, this::findLeader, this::retry);
+  }
+
+  private boolean dismissIfDenied() {
+    return lines.dismissIfDenied(this, permit, sink.credentials());
   }
 
   private void retry() {
@@ -132,7 +139,7 @@ final class LeaderObserver implements Lines.Task, ChangeFeed.Listener {
   }
 
   private boolean offer(KvEntry entry) {
-    if (closed || !sink.offer(entry, this::resume)) {
+    if (closed || dismissIfDenied() || !sink.offer(entry, this::resume)) {
       return false;
     }
     sentLeader = Place.of(entry);

@@ -15,6 +15,8 @@ import raftkv.raft.Bytes;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
 import raftkv.service.Responder;
+import raftkv.service.auth.Credentials;
+import raftkv.service.auth.Permit;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
 
@@ -105,6 +107,15 @@ final class Lines {
     if (scheduled) {
       loop.schedule(this::advanceDue, 0);
     }
+  }
+
+  /** If the task's caller does not qualify any more, ends the task and returns true. */
+  boolean dismissIfDenied(Task task, Permit permit, Credentials caller) {
+    Refusal denial = permit.enforce(caller, machine);
+    if (denial != null) {
+      task.refuse(denial);
+    }
+    return denial != null;
   }
 
   void afterPause(Runnable retry) {

@@ -1,11 +1,15 @@
 package raftkv.service.lock;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
+import raftkv.service.Callbacks;
 import raftkv.service.KvService;
 import raftkv.service.Responder;
+import raftkv.service.auth.Permit;
+import raftkv.service.auth.Requester;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvEntry;
@@ -25,7 +29,7 @@ public final class LockService {
   }
 
   /** Receives the leaders of an election. */
-  public interface LeaderSink {
+  public interface LeaderSink extends Requester {
     /**
      * Delivers the entry of a new leader, or a new value of the leader.
      *
@@ -64,8 +68,8 @@ public final class LockService {
    */
   public Runnable acquire(
       Bytes name, long lease, @Nullable KvValue value, long deadlineNanos, Candidate candidate) {
-    Waiter waiter = new Waiter(lines, name, candidate);
-    waiter.enter(lease, value, deadlineNanos);
+    Waiter waiter = new Waiter(lines, name, lease, candidate);
+    waiter.enter(value, deadlineNanos);
     return waiter::abandon;
   }
 
@@ -75,8 +79,39 @@ public final class LockService {
    * @return stops the reports
    */
   public Runnable observe(Bytes name, LeaderSink sink) {
-    LeaderObserver observer = new LeaderObserver(lines, name, sink);
-    observer.start();
-    return observer::close;
+    Observation observation = new Observation(name, sink);
+    lines.service.whenPermitted(
+        Permit.read(LockCommands.line(name)),
+        lines.loop.nowNanos() + RequestDeadline.DEFAULT_NANOS,
+        new Callbacks<>(sink.credentials(), none -> {}, sink::refuse, sink::fail),
+        observation::start);
+    return observation::stop;
+  }
+
+  /** An observer that exists only once its caller is permitted, because it loads a whole line. */
+  private final class Observation {
+    private final Bytes name;
+    private final LeaderSink sink;
+    private @Nullable LeaderObserver observer;
+    private boolean stopped;
+
+    Observation(Bytes name, LeaderSink sink) {
+      this.name = name;
+      this.sink = sink;
+    }
+
+    void start() {
+      if (!stopped) {
+        observer = new LeaderObserver(lines, name, sink);
+        observer.start();
+      }
+    }
+
+    void stop() {
+      stopped = true;
+      if (observer != null) {
+        observer.close();
+      }
+    }
   }
 }

@@ -9,6 +9,9 @@ import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
+import raftkv.service.auth.Credentials;
+import raftkv.service.auth.Permit;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Txn;
@@ -29,6 +32,10 @@ import raftkv.state.model.Txn;
 final class Waiter implements Lines.Task {
   private final Lines lines;
   private final Bytes name;
+  private final Bytes key;
+  private final long lease;
+  private final Credentials credentials;
+  private final Permit permit;
 
   /** Null once the call has its outcome or was abandoned. */
   private LockService.@Nullable Candidate candidate;
@@ -41,19 +48,28 @@ final class Waiter implements Lines.Task {
 
   private record Position(WaitingLine line, Place own) {}
 
-  Waiter(Lines lines, Bytes name, LockService.Candidate candidate) {
+  Waiter(Lines lines, Bytes name, long lease, LockService.Candidate candidate) {
     this.lines = lines;
     this.name = name;
+    this.key = LockCommands.key(name, lease);
+    this.lease = lease;
     this.candidate = candidate;
+    this.credentials = candidate.credentials();
+    this.permit = Permit.lock(LockCommands.line(name), KeyRange.only(key));
   }
 
-  void enter(long lease, @Nullable KvValue value, long deadlineNanos) {
-    Bytes key = LockCommands.key(name, lease);
-    write(
-        LockCommands.enter(key, lease, value),
+  void enter(@Nullable KvValue value, long deadlineNanos) {
+    Consumer<Refusal> refused = refusal -> finish(caller -> caller.refuse(refusal));
+    lines.service.whenPermitted(
+        permit,
         deadlineNanos,
-        result -> onEntered(LockCommands.entered(key, result)),
-        refusal -> finish(caller -> caller.refuse(refusal)));
+        new Callbacks<>(credentials, none -> {}, refused, this::fail),
+        () ->
+            write(
+                LockCommands.enter(key, lease, value),
+                deadlineNanos,
+                result -> onEntered(LockCommands.entered(key, result)),
+                refused));
   }
 
   private void onEntered(Place own) {
@@ -79,7 +95,10 @@ final class Waiter implements Lines.Task {
   }
 
   private void advance(WaitingLine line, Place own) {
-    if (line.dismiss(this) || requestInFlight || line.index() < own.createIndex()) {
+    if (line.dismiss(this)
+        || lines.dismissIfDenied(this, permit, credentials)
+        || requestInFlight
+        || line.index() < own.createIndex()) {
       return;
     }
     if (!line.contains(own)) {
@@ -93,6 +112,9 @@ final class Waiter implements Lines.Task {
   }
 
   private void confirm(Place own) {
+    if (lines.dismissIfDenied(this, permit, credentials)) {
+      return;
+    }
     boolean exists = own.entryIn(lines.machine) != null;
     finish(exists ? caller -> caller.succeed(own) : LockService.Candidate::keyDeleted);
   }
@@ -124,7 +146,7 @@ final class Waiter implements Lines.Task {
         WriteRequest.Routing.ANY,
         KvService.Acknowledge.APPLIED_HERE,
         deadlineNanos,
-        new Callbacks<>(done, refused, this::fail),
+        new Callbacks<>(credentials, done, refused, this::fail),
         result -> result);
   }
 

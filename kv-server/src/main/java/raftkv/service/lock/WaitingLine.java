@@ -17,6 +17,7 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.service.KvService;
+import raftkv.service.auth.Permit;
 import raftkv.service.lock.Lines.Task;
 import raftkv.service.watch.ChangeFeed;
 import raftkv.state.ReadView;
@@ -135,6 +136,7 @@ final class WaitingLine implements Task, ChangeFeed.Listener {
       lines.service.scan(
           lines.request(new ReadRequest.Stale(index, 0)),
           KvService.HISTORY_LEVEL,
+          Permit.PUBLIC,
           lines.retrying(this, this::onLoaded, this::reload),
           lines.machine::appliedIndex,
           this::load);
@@ -233,6 +235,11 @@ final class WaitingLine implements Task, ChangeFeed.Listener {
   private void wakeAll() {
     waiters.keySet().forEach(this::wake);
     observers.forEach(lines::wake);
+  }
+
+  @Override
+  public void rightsChanged() {
+    wakeAll();
   }
 
   @Override

@@ -26,6 +26,9 @@ public final class ChangeFeed extends Subscriber {
 
     /** The feed has closed: {@code COMPACTED} if it missed changes, else {@code NOT_READY}. */
     void ended(Refusal refusal);
+
+    /** Users, roles or permissions have changed. It must not open or close feeds here. */
+    default void rightsChanged() {}
   }
 
   private final WatchRegistry registry;
@@ -66,6 +69,11 @@ public final class ChangeFeed extends Subscriber {
       }
     }
     return !paused && watch.hasUnread();
+  }
+
+  @Override
+  void onRightsChanged() {
+    listener.rightsChanged();
   }
 
   @Override

@@ -6,6 +6,7 @@ import raftkv.ports.Refusal;
 import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Check;
 import raftkv.service.ValueLoader;
+import raftkv.service.auth.Permit;
 import raftkv.state.watch.Batch;
 import raftkv.state.watch.Quota;
 import raftkv.state.watch.Selection;
@@ -31,6 +32,11 @@ public final class ClientWatch {
      */
     void started(long from, boolean available);
 
+    /** The only call, in place of {@link #started}: the caller may not read the range. */
+    default void refused(Refusal denial) {
+      undeliverable(denial);
+    }
+
     /**
      * Sends at least one event. The values are available during this call or, if the message {@link
      * ValueLoader#isStreamed is streamed}, in a task that it gives to the read worker.
@@ -43,7 +49,10 @@ public final class ClientWatch {
     /** The last call: changes that were not sent are gone, and the history begins at that index. */
     void compacted(long oldest);
 
-    /** The last call: the next message exceeds the outbound budget, or has a damaged value. */
+    /**
+     * The last call: the next message exceeds the outbound budget or has a damaged value, or the
+     * caller has lost its permission.
+     */
     void undeliverable(Refusal refusal);
   }
 
@@ -57,6 +66,9 @@ public final class ClientWatch {
   private EventLoop.@Nullable Timer progressTimer;
   private boolean progressDue;
   private boolean closed;
+
+  /** The revision of users and roles at which the caller was last seen to have READ. */
+  private long permittedAt = -1;
 
   /** Whether no event was sent since a progress notification was last due. */
   private boolean quiet = true;
@@ -87,6 +99,12 @@ public final class ClientWatch {
     if (closed) {
       return;
     }
+    Refusal denial = denial();
+    if (denial != null) {
+      close();
+      receiver.refused(denial);
+      return;
+    }
     long next = registry.machine.appliedIndex() + 1;
     long from = request.from() == 0 ? next : request.from();
     Watch opened = registry.watches.open(request.selection(), from, () -> stream.onDue(this));
@@ -95,6 +113,29 @@ public final class ClientWatch {
       scheduleProgress();
     }
     receiver.started(from, from <= next && !opened.isCompacted());
+  }
+
+  private @Nullable Refusal denial() {
+    long revision = registry.machine.auth().revision();
+    if (revision == permittedAt) {
+      return null;
+    }
+    Refusal denial =
+        Permit.read(request.selection().range()).enforce(stream.credentials, registry.machine);
+    if (denial == null) {
+      permittedAt = revision;
+    }
+    return denial;
+  }
+
+  /** A caller who is no longer a valid user has to log in and open another stream. */
+  private void revoke(Refusal denial) {
+    if (denial.reason() == Refusal.Reason.UNAUTHENTICATED) {
+      stream.end(denial);
+    } else if (stream.reserve(0)) {
+      close();
+      receiver.undeliverable(denial);
+    }
   }
 
   private void scheduleProgress() {
@@ -112,6 +153,10 @@ public final class ClientWatch {
     registry.schedule(stream);
   }
 
+  boolean hasStarted() {
+    return cursor != null;
+  }
+
   boolean isSynced() {
     return cursor != null && cursor.isSynced();
   }
@@ -127,7 +172,11 @@ public final class ClientWatch {
   /** Sends the next message, if there is one and the stream can reserve memory for it. */
   void sendNext(Quota quota) {
     Watch open = Check.present(cursor, "a watch is due only after its start");
-    if (open.isCompacted()) {
+    // A revision that has begun precedes the change of rights, and clients need it whole.
+    Refusal denial = open.isInRevision() ? null : denial();
+    if (denial != null) {
+      revoke(denial);
+    } else if (open.isCompacted()) {
       if (stream.reserve(0)) {
         close();
         receiver.compacted(registry.history().oldest);

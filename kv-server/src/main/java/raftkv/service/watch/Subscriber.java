@@ -11,6 +11,9 @@ abstract class Subscriber {
   /** The state may not be read at present. The registry tries again unless this one closes. */
   void onUnavailable(Refusal refusal) {}
 
+  /** Users, roles or permissions have changed. The subscriber is served soon. */
+  abstract void onRightsChanged();
+
   /** Closes this subscriber and reports why. */
   abstract void end(Refusal refusal);
 

@@ -18,6 +18,10 @@ import raftkv.service.KvService;
 import raftkv.service.LoadedValues;
 import raftkv.service.Responder;
 import raftkv.service.ValueLoader;
+import raftkv.service.auth.AuthRefusals;
+import raftkv.service.auth.Credentials;
+import raftkv.service.auth.Permit;
+import raftkv.service.auth.Requester;
 import raftkv.state.model.KvEntry;
 import raftkv.state.watch.Quota;
 
@@ -38,7 +42,7 @@ public final class Subscription extends Subscriber {
   private static final long PROGRESS_RECHECK_NANOS = 50_000_000L;
 
   /** The API's side of a stream. */
-  public interface Listener {
+  public interface Listener extends Requester {
     /** Whether the stream waits while this node cannot serve it. Otherwise it ends. */
     boolean waitsForNode();
 
@@ -54,6 +58,8 @@ public final class Subscription extends Subscriber {
 
   private record ProgressRequest(long appliedIndex, LongConsumer respond) {}
 
+  final Credentials credentials;
+
   private final WatchRegistry registry;
   private final Allowance allowance;
   private final Listener listener;
@@ -68,7 +74,9 @@ public final class Subscription extends Subscriber {
 
   private @Nullable ProgressRequest progressRequest;
   private EventLoop.@Nullable Timer progressRecheck;
+  private EventLoop.@Nullable Timer expiry;
   private long heapBytes;
+  private boolean rightsChanged;
   private boolean blocked;
   private boolean closed;
 
@@ -76,6 +84,17 @@ public final class Subscription extends Subscriber {
     this.registry = registry;
     this.allowance = allowance;
     this.listener = listener;
+    this.credentials = listener.credentials();
+    long lifetime = credentials.streamLifetimeNanos();
+    if (lifetime != Long.MAX_VALUE) {
+      expiry = registry.loop.schedule(this::onExpired, lifetime);
+    }
+  }
+
+  private void onExpired() {
+    if (registry.machine.isAuthEnabled()) {
+      end(AuthRefusals.invalidToken());
+    }
   }
 
   /**
@@ -115,7 +134,12 @@ public final class Subscription extends Subscriber {
 
     void attempt(long deadlineNanos) {
       ReadRequest read = new ReadRequest(consistency, deadlineNanos);
-      registry.service.read(read, KvService.HISTORY_LEVEL, this, machine -> true);
+      registry.service.read(read, KvService.HISTORY_LEVEL, Permit.PUBLIC, this, machine -> true);
+    }
+
+    @Override
+    public Credentials credentials() {
+      return credentials;
     }
 
     @Override
@@ -163,6 +187,9 @@ public final class Subscription extends Subscriber {
       if (progressRecheck != null) {
         progressRecheck.cancel();
       }
+      if (expiry != null) {
+        expiry.cancel();
+      }
       registry.unregister(this);
       registry.closeGradually(watches);
     }
@@ -172,6 +199,11 @@ public final class Subscription extends Subscriber {
   boolean serve(Quota quota) {
     if (blocked) {
       return false;
+    }
+    if (rightsChanged) {
+      rightsChanged = false;
+      quota.spend(watches.size());
+      watches.stream().filter(ClientWatch::hasStarted).forEach(due::add);
     }
     if (hasResponse() && !isInRevision()) {
       if (reserve(0)) {
@@ -190,7 +222,7 @@ public final class Subscription extends Subscriber {
   }
 
   private boolean hasWork() {
-    return hasResponse() || !due.isEmpty() || progressRequest != null;
+    return hasResponse() || !due.isEmpty() || progressRequest != null || rightsChanged;
   }
 
   private boolean hasResponse() {
@@ -318,6 +350,11 @@ public final class Subscription extends Subscriber {
       heapBytes -= watch.heapBytes;
       registry.heapBytes -= watch.heapBytes;
     }
+  }
+
+  @Override
+  void onRightsChanged() {
+    rightsChanged = true;
   }
 
   @Override

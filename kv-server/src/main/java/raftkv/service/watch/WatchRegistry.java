@@ -45,6 +45,7 @@ public final class WatchRegistry {
   /** The watches of closed streams. A stream can have too many to close in one turn. */
   private final Queue<Set<ClientWatch>> closing = new ArrayDeque<>();
 
+  private long rightsRevision;
   private boolean stopped;
   private @Nullable Refusal suspension;
   private boolean serving;
@@ -219,6 +220,7 @@ public final class WatchRegistry {
       return false;
     }
     serving = true;
+    announceRights();
     watches.match(limits.stepsPerTurn());
     Quota quota = new Quota(limits.stepsPerTurn());
     for (; !ready.isEmpty() && !quota.isSpent(); quota.spendOperation()) {
@@ -228,6 +230,18 @@ public final class WatchRegistry {
     }
     serving = false;
     return !ready.isEmpty() || watches.isBehind();
+  }
+
+  /** Lets idle streams notice a lost permission. Busy ones check before each message anyway. */
+  private void announceRights() {
+    long revision = machine.auth().revision();
+    if (revision != rightsRevision && machine.isAuthEnabled()) {
+      rightsRevision = revision;
+      for (Subscriber subscriber : open) {
+        subscriber.onRightsChanged();
+        enqueue(subscriber);
+      }
+    }
   }
 
   /** A failure ends one stream, not the node: its client would repeat it at the next node. */

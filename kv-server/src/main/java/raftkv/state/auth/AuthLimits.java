@@ -1,6 +1,8 @@
 package raftkv.state.auth;
 
 import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
+import raftkv.raft.Bytes;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Rejection.Reason;
 
@@ -19,7 +21,16 @@ public final class AuthLimits {
   /** The estimated heap of all users and roles. */
   public static final int MAX_HEAP_BYTES = 16 << 20;
 
+  /** A higher cost would let one login occupy the hashing thread for seconds. */
+  private static final Pattern BCRYPT =
+      Pattern.compile("\\$2[aby]\\$(0[4-9]|1[0-4])\\$[./A-Za-z0-9]{53}");
+
   private AuthLimits() {}
+
+  /** Whether a hash that was computed elsewhere is bcrypt, with a cost up to 14. */
+  public static boolean isUsableHash(Bytes hash) {
+    return BCRYPT.matcher(new String(hash.toByteArray(), StandardCharsets.US_ASCII)).matches();
+  }
 
   /** Throws if a user exceeds a limit. */
   public static void check(User user) throws Rejection {

@@ -24,6 +24,7 @@ import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.service.Responder;
+import raftkv.service.auth.Permit;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.Timeline;
@@ -137,6 +138,7 @@ public final class ClientNetwork {
                 served.service.read(
                     new ReadRequest(consistency, served.answerBy()),
                     KvService.ANY_LEVEL,
+                    Permit.PUBLIC,
                     served,
                     machine -> served.answered(lookup.read(machine))));
   }
@@ -156,6 +158,7 @@ public final class ClientNetwork {
                 served.service.fetch(
                     new ReadRequest(consistency, served.answerBy()),
                     level,
+                    Permit.PUBLIC,
                     served,
                     () -> served.answered(node.machine().leases().count()),
                     (view, header) ->

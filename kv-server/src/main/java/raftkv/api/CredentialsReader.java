@@ -1,0 +1,56 @@
+package raftkv.api;
+
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.CallerIdentity;
+import raftkv.proto.etcd.LeaseGrpc;
+import raftkv.proto.etcd.WatchGrpc;
+import raftkv.service.auth.Authenticator;
+import raftkv.service.auth.Authenticator.Expiry;
+
+/** Collects what a call presents: its token, certificate and address. */
+final class CredentialsReader {
+  private static final Metadata.Key<String> TOKEN =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
+  private static final String WATCH = WatchGrpc.getWatchMethod().getFullMethodName();
+
+  private CredentialsReader() {}
+
+  static Authenticator.Call read(ServerCall<?, ?> call, Metadata headers, CallerIdentity caller) {
+    String method = call.getMethodDescriptor().getFullMethodName();
+    String token = headers.get(TOKEN);
+    if (token == null) {
+      token = headers.get(AUTHORIZATION);
+    }
+    SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    return new Authenticator.Call(
+        method, token == null ? "" : token, caller, () -> host(remote), expiry(method, call));
+  }
+
+  /**
+   * Patroni never logs in again when a keep-alive is refused, and may send nothing else for days.
+   * So its keep-alives survive the expiry, and the end of its watch makes it log in (ADR 69).
+   */
+  private static Expiry expiry(String method, ServerCall<?, ?> call) {
+    if (method.equals(KEEP_ALIVE)) {
+      return Expiry.IGNORED;
+    }
+    return method.equals(WATCH) && call.getAttributes().get(GuardedMethods.HTTP1) != null
+        ? Expiry.ENDS_STREAM
+        : Expiry.CHECKED;
+  }
+
+  private static String host(@Nullable SocketAddress remote) {
+    return remote instanceof InetSocketAddress inet && inet.getAddress() != null
+        ? inet.getAddress().getHostAddress()
+        : String.valueOf(remote);
+  }
+}

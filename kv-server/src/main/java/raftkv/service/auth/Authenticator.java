@@ -1,0 +1,155 @@
+package raftkv.service.auth;
+
+import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.CallerIdentity;
+import raftkv.ports.EventLoop;
+import raftkv.ports.Outcome;
+import raftkv.ports.Refusal;
+import raftkv.ports.Worker;
+import raftkv.raft.Bytes;
+import raftkv.state.KvStateMachine;
+import raftkv.state.auth.AuthLimits;
+import raftkv.state.auth.User;
+import raftkv.state.model.AuthChange;
+
+/** A node's tokens, passwords and audit log. Owned by the loop; callbacks must not throw. */
+public final class Authenticator {
+  /** What the expiry of its token means for a call. */
+  public enum Expiry {
+    /** An expired token is refused, but a stream that has used it goes on. */
+    CHECKED,
+    /** The token counts for as long as its key does. */
+    IGNORED,
+    /** As {@link #CHECKED}, and a watch stream ends when the token expires. */
+    ENDS_STREAM
+  }
+
+  /**
+   * A call as the transport has received it.
+   *
+   * @param token empty if it has none
+   * @param address the client's, without the port. Most calls never need it
+   */
+  public record Call(
+      String method,
+      String token,
+      CallerIdentity connection,
+      Supplier<String> address,
+      Expiry expiry) {
+    @Override
+    public String toString() {
+      return method + " by " + connection;
+    }
+  }
+
+  private final KvStateMachine machine;
+  private final RandomGenerator secure;
+  private final Tokens tokens;
+  private final HashingQueue hashing;
+  private final Passwords passwords;
+  private final AuditLog audit;
+
+  /**
+   * Creates the authenticator.
+   *
+   * @param worker hashes passwords and writes the audit log
+   * @param secure a cryptographically strong generator
+   */
+  public Authenticator(
+      KvStateMachine machine,
+      EventLoop loop,
+      Worker worker,
+      AuditLog.Sink auditSink,
+      LongSupplier wallMillis,
+      RandomGenerator secure) {
+    this.machine = machine;
+    this.secure = secure;
+    this.tokens = new Tokens(wallMillis);
+    this.hashing = new HashingQueue(loop, worker);
+    this.passwords =
+        new Passwords(loop, hashing, new Hmac(newSecret().toByteArray()), Bcrypt::matches);
+    this.audit = new AuditLog(loop, worker, auditSink, wallMillis);
+  }
+
+  public Credentials credentialsOf(Call call) {
+    return new CallCredentials(call, tokens, audit);
+  }
+
+  public AuditLog audit() {
+    return audit;
+  }
+
+  /** Returns a random key for tokens. */
+  public Bytes newSecret() {
+    byte[] secret = new byte[AuthChange.TOKEN_SECRET_BYTES];
+    secure.nextBytes(secret);
+    return Bytes.wrap(secret);
+  }
+
+  /** Hashes a new password. */
+  public void hash(String password, Credentials caller, Consumer<Outcome<Bytes>> done) {
+    if (Bcrypt.fits(password)) {
+      hashing.submit(
+          caller.subject().address(),
+          () -> Bytes.wrap(Bcrypt.hash(password).getBytes(StandardCharsets.US_ASCII)),
+          done);
+    } else {
+      done.accept(Outcome.refused(AuthRefusals.passwordTooLong()));
+    }
+  }
+
+  /** Exchanges a password for a token. The state must be linearizable when this is called. */
+  public void logIn(
+      String name,
+      String password,
+      Credentials caller,
+      long deadlineNanos,
+      Consumer<Outcome<String>> done) {
+    if (!machine.isAuthEnabled()) {
+      done.accept(Outcome.refused(AuthRefusals.notEnabled()));
+      return;
+    }
+    AuditLog.Subject call = caller.subject();
+    AuditLog.Subject login = new AuditLog.Subject(call.method(), name, call.address());
+    User user = machine.auth().user(name);
+    if (!Bcrypt.fits(password) || name.length() > AuthLimits.MAX_NAME_BYTES) {
+      done.accept(failed(login));
+      return;
+    }
+    passwords.check(
+        new Passwords.Attempt(name, password, hashOf(user), login.address()),
+        deadlineNanos,
+        matches -> {
+          Refusal overloaded = matches.refusal();
+          if (overloaded != null) {
+            audit.refused(login, overloaded.reason().name());
+            done.accept(Outcome.refused(overloaded));
+          } else {
+            done.accept(user != null && matches.get() ? issue(user) : failed(login));
+          }
+        });
+  }
+
+  private static String hashOf(@Nullable User user) {
+    return user == null
+        ? ""
+        : new String(user.passwordHash().toByteArray(), StandardCharsets.US_ASCII);
+  }
+
+  private Outcome<String> issue(User user) {
+    String token = tokens.issue(user, machine);
+    return token == null
+        ? Outcome.refused(Refusal.notReady("waiting for a token key"))
+        : Outcome.of(token);
+  }
+
+  private Outcome<String> failed(AuditLog.Subject login) {
+    audit.refused(login, AuthRefusals.LOGIN_FAILED);
+    return Outcome.refused(AuthRefusals.loginFailed());
+  }
+}

@@ -1,0 +1,90 @@
+package raftkv.service.auth;
+
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.CallerIdentity;
+import raftkv.ports.Refusal;
+import raftkv.raft.ClusterId;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.Principal;
+
+/**
+ * The token and certificate of a call. A token wins over the certificate, even an invalid one, but
+ * is ignored while authentication is off. It is verified once, so a stream outlives its expiry and
+ * its key; whether its user and password are still valid is for the state to say.
+ */
+final class CallCredentials implements Credentials {
+  /** No user has an empty name. */
+  private static final Principal INVALID = Principal.ofToken("", 0);
+
+  private final Authenticator.Call call;
+  private final Tokens tokens;
+  private final AuditLog audit;
+
+  /** Null if the call has no token, or a malformed one. */
+  private final @Nullable Token token;
+
+  private @Nullable Principal verified;
+
+  CallCredentials(Authenticator.Call call, Tokens tokens, AuditLog audit) {
+    this.call = call;
+    this.tokens = tokens;
+    this.audit = audit;
+    this.token = call.token().isEmpty() ? null : Token.parse(call.token());
+  }
+
+  @Override
+  public Principal principal(KvStateMachine machine) {
+    if (call.token().isEmpty() || !machine.isAuthEnabled()) {
+      return ofCertificate(call.connection());
+    }
+    if (verified == null
+        && token != null
+        && !isExpired(token)
+        && tokens.isGenuine(token, machine)) {
+      verified = Principal.ofToken(token.claims.user(), token.claims.passwordIndex());
+    }
+    return verified == null ? INVALID : verified;
+  }
+
+  private boolean isExpired(Token presented) {
+    return call.expiry() != Authenticator.Expiry.IGNORED && tokens.millisLeft(presented) == 0;
+  }
+
+  private static Principal ofCertificate(CallerIdentity connection) {
+    String user = connection.user();
+    if (user == null) {
+      return Principal.ANONYMOUS;
+    }
+    return connection.isNamedOperator() ? Principal.operator(user) : Principal.ofCertificate(user);
+  }
+
+  @Override
+  public boolean isAheadOf(KvStateMachine machine) {
+    if (token == null || token.claims.issueIndex() <= machine.appliedIndex()) {
+      return false;
+    }
+    ClusterId cluster = machine.clusterId();
+    return cluster == null || cluster.equals(token.claims.cluster());
+  }
+
+  @Override
+  public long streamLifetimeNanos() {
+    return token != null && call.expiry() == Authenticator.Expiry.ENDS_STREAM
+        ? TimeUnit.MILLISECONDS.toNanos(tokens.millisLeft(token))
+        : Long.MAX_VALUE;
+  }
+
+  @Override
+  public AuditLog.Subject subject() {
+    Principal known = verified == null ? ofCertificate(call.connection()) : verified;
+    return new AuditLog.Subject(call.method(), known.name(), call.address().get());
+  }
+
+  @Override
+  public void audit(Refusal refusal) {
+    if (AuthRefusals.isDenial(refusal)) {
+      audit.refused(subject(), AuthRefusals.causeOf(refusal));
+    }
+  }
+}

@@ -1,0 +1,44 @@
+package raftkv.service.auth;
+
+import raftkv.ports.Refusal;
+import raftkv.state.KvStateMachine;
+import raftkv.state.auth.Rights;
+import raftkv.state.model.Principal;
+import raftkv.state.model.Rejection;
+
+/** What the caller of one call or stream has presented. Used on the loop. */
+public interface Credentials {
+  /** No token and no certificate. */
+  Credentials NONE = of(Principal.ANONYMOUS);
+
+  /** The credentials of a caller inside the process, who needs no verification. */
+  static Credentials of(Principal principal) {
+    return machine -> principal;
+  }
+
+  /** Who the caller is in this state. An invalid token yields a user that cannot exist. */
+  Principal principal(KvStateMachine machine);
+
+  /** What the caller may do in this state. */
+  default Rights rights(KvStateMachine machine) throws Rejection {
+    return machine.auth().rightsOf(principal(machine));
+  }
+
+  /** Whether the token claims to come from a later state than this one. */
+  default boolean isAheadOf(KvStateMachine machine) {
+    return false;
+  }
+
+  /** How long a stream may go on with these credentials; {@link Long#MAX_VALUE} for no limit. */
+  default long streamLifetimeNanos() {
+    return Long.MAX_VALUE;
+  }
+
+  /** The call, for the audit log. */
+  default AuditLog.Subject subject() {
+    return new AuditLog.Subject("", "", "");
+  }
+
+  /** Records the refusal in the audit log, if it is about the caller's identity or rights. */
+  default void audit(Refusal refusal) {}
+}

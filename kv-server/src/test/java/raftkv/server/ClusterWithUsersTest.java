@@ -1,0 +1,103 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Users on three nodes. */
+@Tag("long")
+@Timeout(180)
+class ClusterWithUsersTest {
+  private static final String STALE_READ = "{'key':'<a>','serializable':true}";
+
+  @TempDir private Path directory;
+  private final List<ApiClient> nodes = new ArrayList<>();
+  private LocalCluster cluster;
+
+  private void start(String... options) {
+    cluster = new LocalCluster(directory, 3);
+    for (int id = 1; id <= 3; id++) {
+      cluster.start(id, options);
+      int port = cluster.ports.get(id - 1);
+      ManagedChannel channel =
+          ManagedChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+      nodes.add(new ApiClient(channel, () -> new RawHttp(port), ""));
+    }
+    nodes.forEach(NodeWithUsers::awaitServing);
+    cluster.raise();
+    NodeWithUsers.addUser(nodes.get(0), "root", "root");
+  }
+
+  @AfterEach
+  void stop() {
+    nodes.forEach(node -> ((ManagedChannel) node.channel()).shutdownNow());
+    cluster.close();
+    assertThat(cluster.failures).isEmpty();
+  }
+
+  @Test
+  void authenticationNeedsMembersThatAuthenticateEachOther() {
+    start();
+
+    assertThat(nodes.get(1).error("Auth/AuthEnable", "{}"))
+        .startsWith("FAILED_PRECONDITION")
+        .contains("--cluster-secret-file");
+    nodes.get(1).ok("KV/Put", "{'key':'<a>'}");
+  }
+
+  @Test
+  void nodeThatHasMissedAuthEnableLetsNobodyIn() throws IOException {
+    Path file = Files.writeString(directory.resolve("secret"), "s".repeat(32) + "\n");
+    String secret = "--cluster-secret-file=" + file;
+    start(secret);
+    // Every member has to have reported its secret once.
+    awaitSuccess(nodes.get(0), "Auth/AuthEnable");
+    NodeWithUsers.logIn(nodes.get(1), "root", "secret of root").ok("Auth/AuthDisable", "{}");
+    NodeWithUsers.awaitServing(nodes.get(2));
+    nodes.get(2).ok("ClusterService/Snapshot", "{}");
+    cluster.stop(3);
+    awaitSuccess(nodes.get(0), "Auth/AuthEnable");
+    String token = NodeWithUsers.logIn(nodes.get(1), "root", "secret of root").token();
+    cluster.stop(1);
+    cluster.stop(2);
+    cluster.start(3, secret);
+    ApiClient lagging = nodes.get(2);
+    awaitSuccess(lagging, "ClusterService/Status");
+
+    try (var backup = lagging.open("ClusterService/Backup", "{}");
+        var removal = lagging.open("ClusterService/RemoveMember", "{'node_id':2}");
+        var put = lagging.open("KV/Put", "{'key':'<a>'}")) {
+      assertThat(lagging.withToken(token).error("KV/Range", STALE_READ)).startsWith("UNAVAILABLE");
+      cluster.start(1, secret);
+
+      assertThat(backup.nextError()).startsWith("UNAUTHENTICATED");
+      assertThat(removal.nextError()).startsWith("UNAUTHENTICATED");
+      assertThat(put.nextError()).isEqualTo(NodeWithUsers.NO_CREDENTIALS);
+    }
+    lagging.withToken(token).ok("KV/Range", STALE_READ);
+    lagging.withToken(token).ok("KV/Put", "{'key':'<a>'}");
+  }
+
+  private static void awaitSuccess(ApiClient node, String method) {
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(
+            () -> {
+              ((ManagedChannel) node.channel()).resetConnectBackoff();
+              assertThat(node.error(method, "{}")).isEmpty();
+            });
+  }
+}

@@ -1,0 +1,146 @@
+package raftkv.service.auth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Test;
+import raftkv.raft.Bytes;
+
+/** The queue, the cache and the throttle. Here a password is its own hash. */
+class PasswordsTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  private final ManualLoop loop = new ManualLoop();
+  private final List<String> hashed = new ArrayList<>();
+  private final Passwords passwords =
+      new Passwords(
+          loop,
+          new HashingQueue(loop, loop.worker::add),
+          new Hmac(new byte[32]),
+          (password, hash) -> hashed.add(password) && password.equals(hash));
+
+  private AtomicReference<String> start(String name, String password, String address, int seconds) {
+    AtomicReference<String> result = new AtomicReference<>("waiting");
+    passwords.check(
+        new Passwords.Attempt(name, password, "right", address),
+        loop.nowNanos() + seconds * SECOND,
+        outcome ->
+            result.set(outcome.isDone() ? outcome.get().toString() : outcome.refusal().sentence()));
+    return result;
+  }
+
+  private String check(String name, String password, String address) {
+    AtomicReference<String> result = start(name, password, address, 0);
+    loop.drainWorker();
+    return result.get();
+  }
+
+  @Test
+  void floodFromOneAddressLeavesRoomAndTurnsForAnother() {
+    List<AtomicReference<String>> flood = new ArrayList<>();
+    for (int i = 0; i < 40; i++) {
+      flood.add(start("user" + i, "guess", "flood", 5));
+    }
+    assertThat(flood).filteredOn(each -> each.get().equals("waiting")).hasSize(17);
+
+    AtomicReference<String> other = start("ann", "right", "other", 5);
+    assertThat(flood.get(16).get()).contains("too much at once");
+    loop.drainWorker();
+
+    assertThat(other).hasValue("true");
+    assertThat(hashed).hasSize(17).element(2).isEqualTo("right");
+  }
+
+  @Test
+  void identicalLoginsShareOneHashUpToALimit() {
+    List<AtomicReference<String>> logins = new ArrayList<>();
+    for (int i = 0; i <= Passwords.MAX_ATTEMPTS_PER_CHECK; i++) {
+      logins.add(start("ann", "right", "host" + i, 5));
+    }
+    loop.drainWorker();
+
+    assertThat(logins.remove(Passwords.MAX_ATTEMPTS_PER_CHECK).get()).contains("too much at once");
+    assertThat(logins).allMatch(each -> each.get().equals("true"));
+    assertThat(hashed).hasSize(1);
+  }
+
+  @Test
+  void cacheHoldsOnlyRecentSuccesses() {
+    assertThat(List.of(check("ann", "right", "a"), check("ann", "right", "b")))
+        .containsOnly("true");
+    assertThat(List.of(check("ann", "no", "a"), check("ann", "no", "a"))).containsOnly("false");
+    assertThat(hashed).containsExactly("right", "no", "no");
+
+    for (int i = 0; i < Passwords.MAX_CACHED; i++) {
+      check("user" + i, "right", "a");
+    }
+    hashed.clear();
+    check("user0", "right", "a");
+    assertThat(hashed).isEmpty();
+    check("ann", "right", "a");
+    assertThat(hashed).hasSize(1);
+  }
+
+  @Test
+  void fiveFailuresDelayThatNameFromThatAddressEvenIfItsPasswordIsCached() {
+    check("ann", "right", "elsewhere");
+    for (int i = 0; i < 5; i++) {
+      assertThat(check("ann", "guess" + i, "a")).isEqualTo("false");
+    }
+
+    assertThat(check("ann", "right", "a")).contains("retry in 1 s");
+    assertThat(List.of(check("ann", "right", "b"), check("bob", "right", "a")))
+        .containsOnly("true");
+    AtomicReference<String> patient = start("ann", "right", "a", 5);
+    assertThat(start("ann", "right", "a", 1).get()).contains("retry in 2 s");
+    loop.advance(SECOND - 1);
+    assertThat(patient).hasValue("waiting");
+    loop.advance(1);
+    assertThat(patient).hasValue("true");
+    assertThat(check("ann", "guess", "a")).isEqualTo("false");
+  }
+
+  @Test
+  void delayGrowsToThirtySecondsAndIsForgotten() {
+    for (int i = 0; i < 80; i++) {
+      loop.advance(30 * SECOND);
+      assertThat(check("ann", "guess", "a")).isEqualTo("false");
+    }
+    assertThat(check("ann", "right", "a")).contains("retry in 30 s");
+
+    loop.advance(LoginThrottle.FORGET_NANOS + 1);
+    assertThat(List.of(check("ann", "no", "a"), check("ann", "no", "a"))).containsOnly("false");
+  }
+
+  @Test
+  void fullQueueIsNoWayToTryPasswordsAgainstTheCache() {
+    check("ann", "right", "elsewhere");
+    for (int i = 0; i <= HashingQueue.PLACES; i++) {
+      start("user" + i, "guess", "a", 0);
+    }
+    for (int i = 0; i < 5; i++) {
+      assertThat(start("ann", "guess" + i, "a", 0).get()).contains("wait to be checked");
+    }
+
+    assertThat(start("ann", "right", "a", 0).get()).contains("failed logins");
+  }
+
+  @Test
+  void throttleTracksABoundedNumberOfSources() {
+    LoginThrottle throttle = new LoginThrottle();
+    Hmac digests = new Hmac(new byte[32]);
+    Bytes first = digests.digest("first");
+    for (int i = 0; i < LoginThrottle.FREE_FAILURES; i++) {
+      throttle.failed(first, 0);
+    }
+    for (int i = 1; i < LoginThrottle.MAX_TRACKED; i++) {
+      throttle.failed(digests.digest("source" + i), 0);
+    }
+    assertThat(throttle.delayNanos(first, 0)).isEqualTo(SECOND);
+
+    throttle.failed(digests.digest("one too many"), 0);
+    assertThat(throttle.delayNanos(first, 0)).isZero();
+  }
+}
