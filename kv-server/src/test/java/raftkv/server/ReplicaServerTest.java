@@ -61,7 +61,7 @@ final class ReplicaServerTest {
         .untilAsserted(
             () ->
                 assertThat(page(1, "/"))
-                    .contains(">replica</td>", "<b>0 failures</b>", "quorum is 1 of 1"));
+                    .contains(">replica</td>", "<b>None</b>", "quorum is 1 of 1"));
 
     cluster.client(1).call("kv.v1.ClusterService/RemoveMember", "{\"nodeId\":2}");
 

@@ -1,5 +1,6 @@
 package raftkv.admin.html;
 
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.function.DoubleFunction;
 
@@ -13,10 +14,13 @@ import java.util.function.DoubleFunction;
 public record Chart(int minutes, List<Double> markers) {
   private static final int WIDTH = 900;
   private static final int HEIGHT = 200;
-  private static final String GRID = "M0 0h900M0 100h900M0 200h900";
 
   /** A measurement, or a gap in the line if the value is NaN. */
-  public record Point(double ageSeconds, double value) {}
+  public record Point(double ageSeconds, double value) {
+    boolean isGap() {
+      return Double.isNaN(value);
+    }
+  }
 
   /**
    * One line.
@@ -29,49 +33,52 @@ public record Chart(int minutes, List<Double> markers) {
       return points.isEmpty() ? Double.NaN : points.get(points.size() - 1).value;
     }
 
-    double peak() {
-      return points.stream()
-          .mapToDouble(Point::value)
-          .filter(value -> !Double.isNaN(value))
-          .max()
-          .orElse(Double.NaN);
+    boolean hasValueAt(int index) {
+      return index >= 0 && index < points.size() && !points.get(index).isGap();
     }
   }
 
-  /** Draws the first series as a solid line over a filled area, and any others dashed. */
-  public void addTo(Html page, String title, DoubleFunction<String> unit, List<Series> lines) {
-    Series first = lines.get(0);
-    double top = axisTop(first.peak());
+  /** Draws events per second. */
+  public void addRate(Html page, String title, Series rate) {
+    List<Series> lines = List.of(rate);
+    add(page, title, lines, Axis.linear(values(lines)), Units::rate);
+  }
+
+  /** Draws latencies in seconds, on a log scale so that one outlier does not flatten the rest. */
+  public void addLatency(Html page, String title, Series solid, Series dashed) {
+    List<Series> lines = List.of(solid, dashed);
+    add(page, title, lines, Axis.logarithmic(values(lines)), Units::latency);
+  }
+
+  private static DoubleSummaryStatistics values(List<Series> lines) {
+    return lines.stream()
+        .flatMap(series -> series.points.stream())
+        .filter(point -> !point.isGap())
+        .mapToDouble(Point::value)
+        .summaryStatistics();
+  }
+
+  private void add(
+      Html page, String title, List<Series> lines, Axis axis, DoubleFunction<String> unit) {
+    DoubleSummaryStatistics values = values(lines);
     page.open("div", "card chart").open("div", "spread").add("h3", "", title);
-    page.add("small", "", "peak " + unit.apply(first.peak())).end().open("div", "legend");
+    page.add("small", "", values.getCount() == 0 ? "no data" : "peak " + unit.apply(values.getMax()));
+    page.end().open("div", "legend");
     for (int i = 0; i < lines.size(); i++) {
       addLegend(page, lines.get(i), style(i), unit);
     }
-    page.end().add("small", "scale", unit.apply(top));
-    page.open(
-        "svg",
-        "plot",
-        "viewBox",
-        "0 0 " + WIDTH + " " + HEIGHT,
-        "preserveAspectRatio",
-        "none",
-        "role",
-        "img",
-        "aria-label",
-        title + " over the last " + minutes + " min");
-    page.add("path", "grid", "", "d", GRID).add("path", "area", "", "d", path(first, top, true));
-    for (int i = lines.size() - 1; i >= 0; i--) {
-      page.add("path", style(i), "", "d", path(lines.get(i), top, false));
+    page.end().open("div", "spread scale").add("small", "", unit.apply(axis.top()));
+    if (axis.isLogarithmic()) {
+      page.add("small", "", "log scale from " + unit.apply(axis.bottom()));
     }
-    markers.stream()
-        .filter(age -> age <= 60.0 * minutes)
-        .forEach(age -> page.add("path", "marker", "", "d", "M" + x(age) + " 0v" + HEIGHT));
-    page.end().open("div", "spread").add("small", "", minutes + " min ago");
+    page.end();
+    addPlot(page, title + " over the last " + minutes + " min", lines, axis);
+    page.open("div", "spread").add("small", "", minutes + " min ago");
     page.add("small", "", "now").end().end();
   }
 
   private static String style(int line) {
-    return line == 0 ? "first" : "second";
+    return line == 0 ? "solid" : "dashed";
   }
 
   private static void addLegend(
@@ -84,42 +91,56 @@ public record Chart(int minutes, List<Double> markers) {
     page.add("b", "", unit.apply(series.latest())).end();
   }
 
-  /** The smallest number of the form 1, 2 or 5 times a power of ten that is at least the peak. */
-  static double axisTop(double peak) {
-    if (Double.isNaN(peak) || peak <= 0) {
-      return 1;
+  private void addPlot(Html page, String label, List<Series> lines, Axis axis) {
+    String box = "0 0 " + WIDTH + " " + HEIGHT;
+    page.open(
+        "svg", "plot", "viewBox", box, "preserveAspectRatio", "none", "role", "img", "aria-label", label);
+    for (int step = 0; step <= axis.steps(); step++) {
+      page.add("path", "grid", "", "d", "M0 " + HEIGHT * step / axis.steps() + "h" + WIDTH);
     }
-    double power = Math.pow(10, Math.floor(Math.log10(peak)));
-    for (int factor : new int[] {1, 2, 5}) {
-      if (peak <= factor * power) {
-        return factor * power;
-      }
+    markers.stream()
+        .filter(age -> age <= 60.0 * minutes)
+        .forEach(age -> page.add("path", "marker", "", "d", "M" + x(age) + " 0v" + HEIGHT));
+    page.add("path", "area", "", "d", path(lines.get(0), axis, true));
+    for (int i = lines.size() - 1; i >= 0; i--) {
+      page.add("path", style(i), "", "d", path(lines.get(i), axis, false));
     }
-    return 10 * power;
+    page.add("path", "solid dots", "", "d", dots(lines.get(0), axis)).end();
   }
 
-  /** One subpath for each run of points between gaps. A run of one point shows as a dot. */
-  String path(Series series, double top, boolean isArea) {
+  /** One subpath for each run of points between gaps. */
+  String path(Series series, Axis axis, boolean isArea) {
     StringBuilder path = new StringBuilder();
-    boolean isInRun = false;
-    for (Point point : series.points) {
-      if (Double.isNaN(point.value)) {
-        path.append(isInRun && isArea ? "V" + HEIGHT : "");
-        isInRun = false;
+    for (int i = 0; i < series.points.size(); i++) {
+      Point point = series.points.get(i);
+      if (point.isGap()) {
         continue;
       }
-      long x = x(point.ageSeconds);
-      long y = Math.round(HEIGHT * (1 - point.value / top));
-      if (!isInRun) {
-        path.append('M').append(x).append(' ').append(isArea ? HEIGHT : y);
-      }
-      path.append('L').append(x).append(' ').append(y);
-      isInRun = true;
+      boolean isFirst = !series.hasValueAt(i - 1);
+      path.append(isFirst ? 'M' : 'L').append(x(point.ageSeconds)).append(' ');
+      path.append(isFirst && isArea ? HEIGHT + "V" : "").append(y(point, axis));
+      path.append(isArea && !series.hasValueAt(i + 1) ? "V" + HEIGHT : "");
     }
-    return path.append(isInRun && isArea ? "V" + HEIGHT : "").toString();
+    return path.toString();
+  }
+
+  /** A dot for each point between two gaps, which no line would show. */
+  String dots(Series series, Axis axis) {
+    StringBuilder path = new StringBuilder();
+    for (int i = 0; i < series.points.size(); i++) {
+      if (series.hasValueAt(i) && !series.hasValueAt(i - 1) && !series.hasValueAt(i + 1)) {
+        Point point = series.points.get(i);
+        path.append("M" + x(point.ageSeconds) + " " + y(point, axis) + "h0");
+      }
+    }
+    return path.toString();
   }
 
   private long x(double ageSeconds) {
     return Math.round(WIDTH * (1 - ageSeconds / (60.0 * minutes)));
+  }
+
+  private static long y(Point point, Axis axis) {
+    return Math.round(HEIGHT * (1 - axis.position(point.value)));
   }
 }

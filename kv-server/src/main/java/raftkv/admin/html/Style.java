@@ -24,10 +24,10 @@ final class Style {
       small{font-size:.8125rem}.dim,small,dt,th{color:var(--dim)}
       header,.spread{display:flex;flex-wrap:wrap;align-items:baseline;gap:0 .75rem}
       body>header,.spread{justify-content:space-between}
-      main,.columns,.charts{display:grid;gap:1rem;grid-template-columns:minmax(0,1fr)}
+      main,.columns,.column,.charts{display:grid;gap:1rem;grid-template-columns:minmax(0,1fr)}
       main{margin-top:.75rem}section>header{margin-bottom:.4rem}
       .columns{grid-template-columns:repeat(auto-fit,minmax(min(26rem,100%),1fr))}
-      .columns>section{display:flex;flex-direction:column}.columns .card{flex:1}
+      .column{align-content:start}
       .card{background:var(--card);border:1px solid var(--line);border-radius:.5rem;
         padding:.75rem 1rem}
       .icon{width:1.15em;height:1.15em;flex:none;vertical-align:-.2em;fill:none;
@@ -38,7 +38,7 @@ final class Style {
       .verdict{background:var(--fill);border-color:var(--tone);border-left-width:.375rem}
       .verdict h2{font-size:1.5rem;color:var(--tone)}.verdict header p{font-size:1rem}
       .verdict li{display:flex;gap:.55rem;margin:.4rem 0 0 .3rem}
-      .verdict li .icon{margin-top:.15em}.verdict li p{min-width:0}
+      .verdict li .icon{margin-top:.15em}.verdict small{display:inline-block}
       .tiles{display:grid;grid-template-columns:repeat(6,minmax(0,1fr));gap:1rem}
       .tiles b{font-size:1.25rem}.tiles small{display:block}
 
@@ -47,21 +47,22 @@ final class Style {
       th{font-size:.8125rem;font-weight:400}td{border-top:1px solid var(--line)}
       th:last-child,td:last-child{padding-right:0}.number{text-align:right;white-space:nowrap}
       .status{color:var(--tone);font-weight:600}.members td small{display:block}
+      .members td{height:3.1rem}.members .bar{max-width:15rem}.leader{font-weight:600}
       .wide{overflow-x:auto}.card>p{margin-top:.5rem}.card>p:first-child{margin-top:0}
       .rows li+li{margin-top:.65rem}.elections li+li{border-top:1px solid var(--line);
         padding-top:.5rem;margin-top:.5rem}
-      .counts{display:flex;flex-wrap:wrap;justify-content:space-between;gap:.4rem 1.25rem;
+      .counts{display:grid;grid-template-columns:repeat(auto-fit,minmax(4.75rem,1fr));gap:.4rem;
         border-top:1px solid var(--line);margin-top:.85rem;padding-top:.6rem}
 
       .charts{grid-template-columns:repeat(4,minmax(0,1fr))}
       .chart b{font-size:1.125rem}.chart .legend{display:flex;flex-wrap:wrap;gap:0 .9rem}
-      .chart small{font-size:.75rem}.scale{display:block;margin-top:.35rem}
+      .chart small{font-size:.75rem}.scale{margin-top:.35rem}
       .plot{display:block;width:100%;height:5rem;overflow:visible}.key{width:1rem;height:.6rem}
       .chart path{fill:none;vector-effect:non-scaling-stroke;stroke-linejoin:round}
-      .chart .grid{stroke:var(--line)}.chart .marker{stroke:var(--text);stroke-dasharray:1 3}
-      .chart .first{stroke:var(--accent);stroke-width:1.75;stroke-linecap:round}
-      .chart .second{stroke:var(--dim);stroke-width:1.25;stroke-dasharray:4 2}
-      .chart .area{fill:var(--accent);opacity:.12}
+      .chart .grid{stroke:var(--line)}.chart .marker{stroke:var(--dim);stroke-dasharray:1 3}
+      .chart .solid{stroke:var(--accent);stroke-width:1.75;stroke-linecap:round}
+      .chart .dashed{stroke:var(--dim);stroke-width:1.25;stroke-dasharray:4 2}
+      .chart .dots{stroke-width:5}.chart .area{fill:var(--accent);opacity:.12}
 
       @media(max-width:64rem){.tiles{grid-template-columns:repeat(3,minmax(0,1fr))}
         .charts{grid-template-columns:repeat(2,minmax(0,1fr))}}
@@ -70,10 +71,10 @@ final class Style {
         .members tbody tr{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));
           gap:.35rem .75rem;padding:.6rem 0}
         .members tr+tr{border-top:1px solid var(--line)}
-        .members td{border:0;padding:0;text-align:left;white-space:normal}
+        .members td{border:0;padding:0;height:auto}.members .unknown{display:none}
         .members td[data-label]::before{content:attr(data-label);display:block;
           font-size:.75rem;color:var(--dim)}
-        .members .double{grid-column:span 2}.members .full{grid-column:1/-1}}
+        .members .double{grid-column:span 2}}
       @media(max-width:34rem){body{padding:.75rem}th,td{padding-right:.6rem}
         .tiles{grid-template-columns:repeat(2,minmax(0,1fr));gap:.6rem}
         .charts{grid-template-columns:minmax(0,1fr);gap:.6rem}.card{padding:.65rem .75rem}}

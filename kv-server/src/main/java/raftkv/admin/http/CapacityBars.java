@@ -53,7 +53,8 @@ final class CapacityBars {
     if (tone != Tone.NEUTRAL) {
       page.icon(tone);
     }
-    page.text(unit.apply(used) + " of " + unit.apply(max) + " (" + (int) (100 * fraction) + "%)");
+    String percent = used > 0 && fraction < 0.01 ? "<1%" : (int) (100 * fraction) + "%";
+    page.text(unit.apply(used) + " of " + unit.apply(max) + " (" + percent + ")");
     page.end().end().bar(fraction, tone).end();
   }
 

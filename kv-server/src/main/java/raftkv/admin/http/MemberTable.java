@@ -70,7 +70,7 @@ final class MemberTable {
     page.open("tr", "").open("td", "").open("b", "");
     page.link(report == null || isSelf ? "" : report.monitoringUrl(), name).end().end();
     addStatus(member);
-    cell("Role", "", member.isLeader() ? "leader" : member.role().word());
+    cell("Role", member.isLeader() ? "leader" : "", member.isLeader() ? "leader" : member.role().word());
     cell("Address", "double", member.address());
     cell("Version", "", report == null ? "" : report.version());
     cell("Uptime", "", report == null ? "" : Units.age(Duration.ofMillis(report.uptimeMillis())));
@@ -81,7 +81,11 @@ final class MemberTable {
   }
 
   private void cell(String column, String style, String text) {
-    page.add("td", style, text.isEmpty() ? Units.NONE : text, "data-label", column);
+    if (text.isEmpty()) {
+      page.add("td", "unknown", Units.NONE);
+    } else {
+      page.add("td", style, text, "data-label", column);
+    }
   }
 
   /** Shows the member's most urgent problem; the verdict has the details. */
@@ -109,13 +113,13 @@ final class MemberTable {
 
   private void addDisk(NodeReport.@Nullable Capacity capacity) {
     if (capacity == null) {
-      cell("Disk", "full", "");
+      cell("Disk", "double", "");
       return;
     }
     long used = capacity.storedBytes();
     long free = capacity.freeDiskBytes();
     double fraction = used / ((double) used + free);
-    page.open("td", "full", "data-label", "Disk").bar(fraction, CapacityBars.tone(fraction));
+    page.open("td", "double", "data-label", "Disk").bar(fraction, CapacityBars.tone(fraction));
     page.add("small", "", ByteSizes.format(used) + " used, " + ByteSizes.format(free) + " free");
     page.end();
   }

@@ -14,15 +14,22 @@ final class RequestTables {
 
   private RequestTables() {}
 
-  static void addTo(Html page, CallMetrics calls) {
-    List<List<String>> methods = calls.methods().stream().map(RequestTables::row).toList();
-    List<List<String>> clients =
-        calls.callers.busiest(CLIENTS).stream().map(RequestTables::row).toList();
-    page.open("div", "columns").section("Requests by method", "since this node started");
-    table(page, List.of("Method", "Total", "Errors", "p50", "p99"), methods);
-    page.end().section("Busiest clients", "in the last full minute");
-    table(page, List.of("Host", "Messages"), clients);
-    page.end().end();
+  static void addMethods(Html page, CallMetrics calls) {
+    page.section("Requests by method", "since this node started");
+    table(
+        page,
+        List.of("Method", "Total", "Errors", "p50", "p99"),
+        calls.methods().stream().map(RequestTables::row).toList());
+    page.end();
+  }
+
+  static void addClients(Html page, CallMetrics calls) {
+    page.section("Busiest clients", "in the last full minute");
+    table(
+        page,
+        List.of("Host", "Messages"),
+        calls.callers.busiest(CLIENTS).stream().map(RequestTables::row).toList());
+    page.end();
   }
 
   private static List<String> row(MethodCalls method) {

@@ -46,14 +46,22 @@ final class StatusPage {
     }
     new TrafficCharts(history.samples(), node.nanos().getAsLong())
         .addTo(page, facts == null ? List.of() : ElectionList.ages(facts));
-    if (facts != null) {
-      page.open("div", "columns");
-      CapacityBars.addTo(page, facts);
-      ElectionList.addTo(page, facts);
-      page.end();
-    }
-    RequestTables.addTo(page, calls);
+    addColumns(page, facts);
     return page.end().toString();
+  }
+
+  private void addColumns(Html page, @Nullable NodeFacts facts) {
+    page.open("div", "columns").open("div", "column");
+    if (facts != null) {
+      CapacityBars.addTo(page, facts);
+    }
+    RequestTables.addMethods(page, calls);
+    page.end().open("div", "column");
+    if (facts != null) {
+      ElectionList.addTo(page, facts);
+    }
+    RequestTables.addClients(page, calls);
+    page.end().end();
   }
 
   private void addHeader(Html page, long nowMillis, boolean isPaused) {

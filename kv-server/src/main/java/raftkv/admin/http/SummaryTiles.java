@@ -39,15 +39,15 @@ final class SummaryTiles {
         Units.age(Duration.ofNanos(status.store().historyAgeNanos())),
         retentionMillis == 0 ? "" : "retention " + Units.age(Duration.ofMillis(retentionMillis)));
     addBackup();
-    addCertificate();
+    addCertificate(facts.certificateEndMillis() > 0);
     page.end();
   }
 
   private void addFaultTolerance(int voters) {
     Integer spare = health.spareVoters();
     String value = Units.NONE;
-    if (spare != null && health.state() != HealthState.UNAVAILABLE) {
-      value = spare + (spare == 1 ? " failure" : " failures");
+    if (spare != null) {
+      value = spare == 0 ? "None" : spare + (spare == 1 ? " voter" : " voters");
     }
     tile("Fault tolerance", value, "quorum is " + (voters / 2 + 1) + " of " + voters);
   }
@@ -75,7 +75,7 @@ final class SummaryTiles {
   }
 
   /** Shows the certificate that expires first. */
-  private void addCertificate() {
+  private void addCertificate(boolean usesTls) {
     NodeId owner = null;
     long expiry = Long.MAX_VALUE;
     for (MemberHealth member : health.members()) {
@@ -87,7 +87,7 @@ final class SummaryTiles {
       }
     }
     if (owner == null) {
-      tile("Certificate expiry", Units.NONE, "no TLS");
+      tile("Certificate expiry", Units.NONE, usesTls ? "" : "TLS is off");
       return;
     }
     page.open("div", "card").add("dt", "", "Certificate expiry").open("dd", "").open("b", "");

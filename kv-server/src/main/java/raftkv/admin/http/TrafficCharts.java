@@ -6,7 +6,6 @@ import java.util.function.ToDoubleFunction;
 import raftkv.admin.html.Chart;
 import raftkv.admin.html.Chart.Series;
 import raftkv.admin.html.Html;
-import raftkv.admin.html.Units;
 import raftkv.admin.http.TrafficHistory.Sample;
 
 /** The charts of the status page. Their time axis grows with the history, minute by minute. */
@@ -32,15 +31,17 @@ final class TrafficCharts {
     Chart chart = new Chart(minutes, elections);
     page.section("Traffic", "on this node" + (hasMarkers ? "; dotted lines mark elections" : ""));
     page.open("div", "charts");
-    chart.addTo(page, "Requests", Units::rate, List.of(series("", Sample::requestRate)));
-    chart.addTo(page, "Server errors", Units::rate, List.of(series("", Sample::errorRate)));
-    chart.addTo(page, "Request latency", Units::latency, quantiles(Sample::latency));
-    chart.addTo(page, "fsync latency", Units::latency, quantiles(Sample::fsync));
+    chart.addRate(page, "Requests", series("", Sample::requestRate));
+    chart.addRate(page, "Server errors", series("", Sample::errorRate));
+    addLatency(page, chart, "Request latency", Sample::latency);
+    addLatency(page, chart, "fsync latency", Sample::fsync);
     page.end().end();
   }
 
-  private List<Series> quantiles(Function<Sample, Quantiles> of) {
-    return List.of(
+  private void addLatency(Html page, Chart chart, String title, Function<Sample, Quantiles> of) {
+    chart.addLatency(
+        page,
+        title,
         series("p99", sample -> of.apply(sample).p99Seconds()),
         series("p50", sample -> of.apply(sample).p50Seconds()));
   }

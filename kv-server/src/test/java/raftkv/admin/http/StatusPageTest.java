@@ -53,7 +53,7 @@ class StatusPageTest {
     assertThat(text(html))
         .contains(
             "Node 3 is down. Runbook: troubleshooting.md#member-down",
-            "Fault tolerance 0 failures quorum is 2 of 3 Leader Node 2 term 5",
+            "Fault tolerance None quorum is 2 of 3 Leader Node 2 term 5",
             "Node 2 Up leader kv2:9001 1.2 3 days 7 entries connected 1.0 KiB used, 3.0 KiB free",
             "Node 3 Down voter kv3:9001 – – – refused –",
             "Data in memory 100 B of 1000 B (10%)");
