@@ -47,7 +47,7 @@ find_java() {
     java_major=${java_version%%[!0-9]*}
   fi
   if [ "${java_major:-0}" -lt 17 ]; then
-    die "Java 17 or later is needed, but $java is ${java_build:-unknown}: set JAVA_HOME to a newer one"
+    die "Java 17 or later is required, but $java is ${java_build:-unknown}: set JAVA_HOME to a newer one"
   fi
 }
 

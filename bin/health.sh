@@ -5,14 +5,16 @@
 
 health_usage() {
   cat <<'END'
-Whether the node of a data directory serves, as its own health service says. Starts no Java.
+Checks whether a local node is ready, without starting Java.
 
   kv-server health [--data-dir DIR | --config FILE]
 
-  --data-dir DIR   the node's data directory; default: KV_DATA_DIR, else data/node<id> with KV_ID
-  --config FILE    the node's configuration file, for its data-dir or id; default: KV_CONFIG
+  --data-dir DIR   the node's data directory; default: KV_DATA_DIR, else
+                   data/node<id> with KV_ID
+  --config FILE    the node's configuration file, for its data-dir or id;
+                   default: KV_CONFIG
 
-Exit codes: 0 it serves; 1 it does not, or has said nothing for 5 seconds, and why; 2 wrong options.
+Exit codes: 0 ready; 1 not ready, or silent for 5 seconds; 2 invalid options.
 END
 }
 
@@ -42,13 +44,13 @@ health() {
   if [ -z "$data" ] && [ -n "$config" ]; then read_config "$config"; fi
   case $data in \~ | \~/*) [ -e "$data" ] || data=${HOME:-}${data#?} ;; esac
   if [ -z "$data" ]; then
-    [ -n "$id" ] || die "health: --data-dir is missing (or --config, or the variable KV_DATA_DIR)"
+    [ -n "$id" ] || die "health: --data-dir is required (or use --config, or set KV_DATA_DIR)"
     data=data/node$id
   fi
   read_health "$data/health"
   age_of_health
   if [ "$age" -lt 0 ] || [ "$age" -ge 5 ]; then
-    not_serving "the node has said nothing for $age s: it has ended or hangs, or cannot write to its disk; its last word was '$state'"
+    not_serving "the node has been silent for $age s: it has exited, is stalled, or cannot write to its disk; its last state was '$state'"
   fi
   case $state in
     serving*) printf '%s\n' "$state" ;;
@@ -105,15 +107,15 @@ unquote() {
 # Sets boot, seconds and state. The node overwrites the file in place, with the same time before and after the
 # state. If the two times differ, the node was writing at that moment, and the file is read again.
 read_health() {
-  [ ! -d "${1%/*}" ] || [ -x "${1%/*}" ] || not_serving "${1%/*} cannot be read: run this as the user of the node"
+  [ ! -d "${1%/*}" ] || [ -x "${1%/*}" ] || not_serving "${1%/*} cannot be read: run this as the node's user"
   [ -e "$1" ] || not_serving "no node has started in ${1%/*} ($1 is missing)"
-  [ -r "$1" ] || not_serving "$1 cannot be read: run this as the user of the node"
+  [ -r "$1" ] || not_serving "$1 cannot be read: run this as the node's user"
   for attempt in 1 2 3; do
     boot= state= again=
     { read -r boot seconds && read -r state && read -r again; } <"$1" || continue
     if [ "$boot $seconds" = "$again" ]; then return; fi
   done
-  not_serving "$1 is not complete: the node could not write it"
+  not_serving "$1 is incomplete: the node could not write it"
 }
 
 # Sets age, in seconds. Uses the time since the machine was started, because the clock may be changed. If the
@@ -124,7 +126,7 @@ age_of_health() {
     return
   fi
   read -r now_boot </proc/sys/kernel/random/boot_id
-  [ "$boot" = "$now_boot" ] || not_serving "the node has not run since this machine was started"
+  [ "$boot" = "$now_boot" ] || not_serving "the node has not run since this machine booted"
   read -r now _ </proc/uptime
   age=$((${now%.*} - ${seconds%.*}))
 }

@@ -45,7 +45,7 @@ class HealthIT {
       awaitHealth(node, 0, "serving");
 
       node.pause();
-      awaitHealth(node, 1, "has said nothing for 5 s");
+      awaitHealth(node, 1, "has been silent for 5 s");
       node.resume();
       awaitHealth(node, 0, "serving");
 

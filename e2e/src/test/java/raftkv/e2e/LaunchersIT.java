@@ -213,12 +213,12 @@ class LaunchersIT {
     Process cluster = builder.redirectOutput(output.toFile()).start();
     try {
       awaitWords(output, "Ctrl-C stops them all");
-      String ids = Files.readString(output).replaceAll("(?s).*process ids are: ([0-9 ]+).*", "$1");
+      String ids = Files.readString(output).replaceAll("(?s).*nodes 1, 2 and 3: ([0-9 ]+).*", "$1");
       ProcessHandle.of(Long.parseLong(ids.split(" ", -1)[1])).orElseThrow().destroy();
 
       awaitWords(
           output,
-          "node 2 is gone; start it again with: '%s' --id 2 --port 9002 --peers 9001,9003 --data-dir %s/data/node2 --cluster-secret-file %<s/data/cluster.secret\n"
+          "node 2 has exited; restart it with: '%s' --id 2 --port 9002 --peers 9001,9003 --data-dir %s/data/node2 --cluster-secret-file %<s/data/cluster.secret\n"
               .formatted(server, directory));
       Path secret = directory.resolve("data/cluster.secret");
       assertThat(Files.readString(secret)).matches("[A-Za-z0-9+/]{43}=\n");

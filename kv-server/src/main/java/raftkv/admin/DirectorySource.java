@@ -80,7 +80,7 @@ final class DirectorySource implements RestoreSource {
     }
     if (owner == null || owner.cluster() == null) {
       throw new StorageFailure(
-          ExitCode.IDENTITY, source + " is not the data directory of a member of a cluster");
+          ExitCode.IDENTITY, source + " is not a cluster member's data directory");
     }
     return owner;
   }

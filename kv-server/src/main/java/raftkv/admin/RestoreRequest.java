@@ -57,8 +57,8 @@ record RestoreRequest(
   static final String OPTIONS_HELP =
       """
 
-        FILE            a backup, the data directory of a stopped node, or the file that
-                        'etcdctl snapshot save' took from etcd
+        FILE            a backup, the data directory of a stopped node, or an etcd
+                        snapshot from 'etcdctl snapshot save'
         --uncommitted   from a data directory, also apply the entries that it does not
                         know to be committed; they may include acknowledged writes
         --skip-damaged  from a data directory, drop the keys whose values are damaged,
@@ -103,13 +103,13 @@ record RestoreRequest(
         flags.add(word);
       } else {
         check(!word.startsWith("--"), "unknown option " + word);
-        check(source.isEmpty(), "one word too many: '" + word + "'");
+        check(source.isEmpty(), "unexpected argument '" + word + "'");
         source = word;
       }
     }
-    check(!source.isEmpty(), "the backup is missing");
+    check(!source.isEmpty(), "FILE is required");
     for (String name : REQUIRED) {
-      check(!options.getOrDefault(name, "").isBlank(), name + " is missing");
+      check(!options.getOrDefault(name, "").isBlank(), name + " is required");
     }
     NodeId self = node("--id", String.valueOf(options.get("--id")));
     SortedSet<NodeId> members = members(String.valueOf(options.get("--members")));
@@ -131,7 +131,7 @@ record RestoreRequest(
   private static SortedSet<NodeId> members(String list) throws Wrong {
     SortedSet<NodeId> members = new TreeSet<>();
     for (String each : Arrays.asList(list.split(",", -1))) {
-      check(members.add(node("--members", each)), "--members names node " + each + " twice");
+      check(members.add(node("--members", each)), "--members lists node " + each + " twice");
     }
     return members;
   }
@@ -147,7 +147,9 @@ record RestoreRequest(
   private static NodeId node(String option, String text) throws Wrong {
     boolean number = text.strip().matches("[0-9]{1,3}");
     int id = number ? Integer.parseInt(text.strip()) : 0;
-    check(id >= 1 && id <= NodeId.MAX, option + ": '" + text + "' is not from 1 to " + NodeId.MAX);
+    check(
+        id >= 1 && id <= NodeId.MAX,
+        option + ": '" + text + "' is not a node id from 1 to " + NodeId.MAX);
     return new NodeId(id);
   }
 

@@ -57,7 +57,7 @@ final class RestoreTool {
       err.println(NAME + IoCause.of(failure));
       return ExitCode.UNAVAILABLE;
     } catch (OutOfMemoryError failure) {
-      err.println(NAME + "the data does not fit into memory: raise KV_HEAP");
+      err.println(NAME + "the data does not fit in memory: raise KV_HEAP");
       return ExitCode.MEMORY;
     }
   }

@@ -27,7 +27,7 @@ record SnapshotDumpTool(Path file) implements Tool {
       throw new NoSuchFileException(file.toString(), null, "it does not exist");
     }
     if (directory == null || Files.isDirectory(absolute)) {
-      throw new WrongFile(file + " is a directory: name one of its files snapshot-*.snap");
+      throw new WrongFile(file + " is a directory: specify one of its snapshot-*.snap files");
     }
     Disk disk = progress.reading(directory);
     if (!SnapshotDump.isSnapshot(disk, name)) {

@@ -61,7 +61,7 @@ public final class Tools {
     }
     Printer.Form form = rest.remove("--json") ? Printer.Form.JSON : Printer.Form.TEXT;
     if (rest.size() != 1 || rest.get(0).startsWith("--")) {
-      err.println("kv-server " + name + ": needs one path: " + usage(name));
+      err.println("kv-server " + name + ": expected one path: " + usage(name));
       return ExitCode.USAGE;
     }
     return run(name, rest.get(0), new Printer(out, form), progress, err);

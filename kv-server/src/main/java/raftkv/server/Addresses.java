@@ -16,8 +16,7 @@ final class Addresses {
 
   static void checkPort(int port) {
     if (port < 1 || port > NodeAddress.MAX_PORT) {
-      throw new UsageError(
-          "port " + port + " is out of range: ports are 1 to " + NodeAddress.MAX_PORT);
+      throw new UsageError("port " + port + " is out of range: use 1 to " + NodeAddress.MAX_PORT);
     }
   }
 

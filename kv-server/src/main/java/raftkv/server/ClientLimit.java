@@ -68,8 +68,7 @@ final class ClientLimit {
     }
     netty.limitClients(clients);
     if (clients < FEW) {
-      LOG.warn(
-          "at most {} clients can connect: the limit of open files is low (ulimit -n)", clients);
+      LOG.warn("at most {} clients can connect: raise the open file limit (ulimit -n)", clients);
     }
   }
 

@@ -56,7 +56,7 @@ record ConfigFile(String path, Map<String, Setting> settings) {
       boolean isPath = line.getCommandSpec().findOption(name).type() == Path.class;
       String value = value(text.substring(equals + 1).strip(), isPath, place);
       if (!value.isEmpty() && settings.put(name, new Setting(value, number)) != null) {
-        throw new UsageError(place + name + " is there a second time");
+        throw new UsageError(place + name + " is set twice");
       }
     }
     return new ConfigFile(path, settings);
@@ -69,7 +69,7 @@ record ConfigFile(String path, Map<String, Setting> settings) {
       // Some editors write a byte-order mark, which concatenation moves to any line.
       return text.replaceAll("(?m)^\ufeff", "");
     } catch (CharacterCodingException e) {
-      throw new UsageError("--config " + path + " is not a text in UTF-8");
+      throw new UsageError("--config " + path + " is not valid UTF-8");
     } catch (IOException e) {
       throw new UsageError("--config " + path + " cannot be read: " + IoCause.of(e));
     } catch (InvalidPathException e) {
@@ -83,7 +83,7 @@ record ConfigFile(String path, Map<String, Setting> settings) {
             .filter(option -> !OptionSources.isForHelp(option))
             .anyMatch(option -> OptionSources.name(option).equals(name));
     if (name.equals(OPTION)) {
-      throw new UsageError(place + "a file cannot name another one");
+      throw new UsageError(place + "config cannot be set in a configuration file");
     }
     if (!isKnown) {
       List<String> similar =
@@ -91,7 +91,7 @@ record ConfigFile(String path, Map<String, Setting> settings) {
                   line, List.of("--" + name.toLowerCase(Locale.ROOT)))
               .getSuggestions();
       String hint = similar.isEmpty() ? "" : "; did you mean " + similar.get(0).substring(2) + "?";
-      throw new UsageError(place + "there is no option '" + name + "'" + hint);
+      throw new UsageError(place + "unknown option '" + name + "'" + hint);
     }
   }
 

@@ -35,7 +35,7 @@ final class DiskProbe {
         LOG.info("disk: a write is durable after {}", text);
       }
     } catch (IOException e) {
-      LOG.warn("the time of the disk cannot be measured: {}", e.toString());
+      LOG.warn("cannot measure fsync latency: {}", e.toString());
     }
   }
 

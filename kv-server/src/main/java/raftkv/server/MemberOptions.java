@@ -55,7 +55,8 @@ final class MemberOptions {
     boolean isFounder = contacts.isEmpty() || (peers.listedSelf() != null && !replace && !replica);
     NodeAddress own = peerAddress();
     if (!isFounder && contacts.equals(List.of(own))) {
-      throw new UsageError("--join " + own + " is this node: give the address of a member");
+      throw new UsageError(
+          "--join " + own + " is this node: use the address of an existing member");
     }
     return new ServerConfig.Joining(contacts, own, isFounder, replace, replica);
   }
@@ -73,7 +74,9 @@ final class MemberOptions {
       NodeAddress given = Addresses.parse("--advertise", options.advertise, port);
       if (!contacts.isEmpty() && NodeAddress.isWildcard(given.host())) {
         throw new UsageError(
-            "--advertise " + given + " cannot be dialled: give this machine's name or address");
+            "--advertise "
+                + given
+                + " is not reachable by others: use this machine's name or address");
       }
       return given;
     }

@@ -128,7 +128,7 @@ public final class OptionParser {
     return switch (word.toLowerCase(Locale.ROOT)) {
       case "yes", "true", "on", "1" -> true;
       case "no", "false", "off", "0" -> false;
-      default -> throw new UsageError(option + " '" + word + "' is neither yes nor no");
+      default -> throw new UsageError("invalid " + option + " '" + word + "': use yes or no");
     };
   }
 
@@ -146,7 +146,7 @@ public final class OptionParser {
   private static int required(@Nullable Integer value, String option) {
     if (value == null) {
       String variable = OptionSources.PREFIX + option.substring(2).toUpperCase(Locale.ROOT);
-      throw new UsageError(option + " is missing (or the variable " + variable + ")");
+      throw new UsageError(option + " is required (or set " + variable + ")");
     }
     return value;
   }
@@ -166,7 +166,7 @@ public final class OptionParser {
       case "error", "warn", "info", "debug", "trace" -> lower;
       default ->
           throw new UsageError(
-              "--log-level '" + level + "' is none of error, warn, info, debug, trace");
+              "invalid --log-level '" + level + "': use error, warn, info, debug or trace");
     };
   }
 
@@ -175,7 +175,8 @@ public final class OptionParser {
       case "console" -> ServerConfig.LogTarget.CONSOLE;
       case "file" -> ServerConfig.LogTarget.FILE;
       case "both" -> ServerConfig.LogTarget.BOTH;
-      default -> throw new UsageError("--log-to '" + target + "' is none of console, file, both");
+      default ->
+          throw new UsageError("invalid --log-to '" + target + "': use console, file or both");
     };
   }
 }

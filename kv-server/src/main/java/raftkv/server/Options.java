@@ -11,62 +11,63 @@ import picocli.CommandLine.Option;
 @Command(
     name = "kv-server",
     sortOptions = false,
-    usageHelpWidth = 90,
+    usageHelpWidth = 80,
     usageHelpAutoWidth = false,
     headerHeading = "",
-    header = "One node of a replicated key-value store.%n",
+    header = "Runs one node of raft-kv, a replicated key-value store.%n",
     synopsisHeading = "",
     customSynopsis = {
-      "  kv-server --id 1 --port 9001                          a cluster of one",
-      "  kv-server --id 1 --port 9001 --peers 9002,9003        three nodes on this machine",
+      "  kv-server --id 1 --port 9001                      a single node",
+      "  kv-server --id 1 --port 9001 --peers 9002,9003    one of three local nodes",
       "  kv-server --id 1 --port 9001 --listen 0.0.0.0 \\",
-      "      --peers 1=kv1:9001,2=kv2:9001,3=kv3:9001          three machines",
+      "      --peers 1=kv1:9001,2=kv2:9001,3=kv3:9001      one of three machines",
       "  kv-server --id 4 --port 9001 --listen 0.0.0.0 \\",
-      "      --join kv1:9001                                   join a running cluster",
+      "      --join kv1:9001                               join a running cluster",
       ""
     },
     footerHeading = "%n",
     footer = {
-      "Every option is an environment variable as well: --data-dir is KV_DATA_DIR. An option",
-      "wins over its variable, and that over the file. 'kv-server config' with the same options",
-      "shows each value and where it comes from.",
+      "Every option is also an environment variable: --data-dir is KV_DATA_DIR.",
+      "Flags override variables, which override the --config file. KV_HEAP sets the",
+      "heap size, and KV_JAVA_OPTS passes options to the JVM.",
       "",
-      "A new cluster forms when all its members are up; afterwards any minority may be missing.",
-      "To list, add or remove members: kv-cli member --help.",
-      "Talk to it with kv-cli. Stop it with SIGTERM or Ctrl-C: leadership is handed over first.",
+      "A new cluster forms once all its founders are up; then it needs only a quorum.",
+      "Use kv-cli to read, write and change members. SIGTERM or Ctrl-C stops the",
+      "node; a leader transfers leadership first.",
       "",
-      "Certificates for a cluster with TLS:",
-      "  kv-server cert --help",
+      "Other commands:",
+      "  kv-server config [OPTION...]    print each effective value and its source",
+      "  kv-server cert ...              create TLS certificates",
+      "  kv-server health ...            check whether a local node is ready",
+      "  kv-server restore FILE ...      restore a backup or an etcd snapshot",
+      "  kv-server verify DIR            check a data directory (read-only)",
+      "  kv-server wal-dump DIR          print every WAL record (read-only)",
+      "  kv-server snapshot-dump FILE    print a snapshot's contents (read-only)",
       "",
-      "Health check, whether the node of a data directory serves:",
-      "  kv-server health [--data-dir DIR | --config FILE]",
-      "",
-      "To inspect a data directory (only reads, takes no lock):",
-      "  kv-server verify [--json] DIR            whether a node would start from it",
-      "  kv-server wal-dump [--json] DIR          every record of its log",
-      "  kv-server snapshot-dump [--json] FILE    everything in one of its snapshots",
-      "",
-      "To make a new cluster from a kv-cli backup or an etcd snapshot, on each member:",
-      "  kv-server restore FILE --id N --members 1,2,3 --cluster WORD --data-dir DIR",
-      "",
-      "Exit codes: 0 ended as asked, 2 wrong options, 10 port or directory not usable,",
-      "11 directory of another node or in use, 12 damaged storage, 13 newer format,",
-      "14 broken invariant, 15 failed write, 16 out of memory."
+      "Exit codes:",
+      "   0  stopped normally                12  corrupt storage",
+      "   2  invalid options                 13  data from a newer version",
+      "  10  port or directory unavailable   14  invariant violated (a bug)",
+      "  11  directory in use, or of         15  write or fsync failed",
+      "      another node                    16  out of memory (also 3)"
     })
 final class Options {
   @Option(
       names = "--config",
       paramLabel = "FILE",
-      description = "File with options, a line each: port = 9001. Variables and options win.")
+      description = "Read options from this file, one per line: port = 9001.")
   @Nullable String config;
 
   @Option(
       names = "--id",
       paramLabel = "N",
-      description = "Number of this node in its cluster, from 1.")
+      description = "This node's id, from 1 to 255. Required.")
   @Nullable Integer id;
 
-  @Option(names = "--port", paramLabel = "PORT", description = "Port for clients and peers alike.")
+  @Option(
+      names = "--port",
+      paramLabel = "PORT",
+      description = "Port for both clients and peers. Required.")
   @Nullable Integer port;
 
   @Option(
@@ -74,9 +75,9 @@ final class Options {
       paramLabel = "LIST",
       split = ",",
       description =
-          "The other founders: ports on this machine, whose numeric order together with --port"
-              + " gives the ids, or id=host:port for each. May contain this node. Without it:"
-              + " a cluster of one.")
+          "The founding members, with or without this node: id=host:port for each, or local"
+              + " ports, whose numeric order (including --port) assigns the ids. Default: a"
+              + " single-node cluster.")
   List<String> peers = new ArrayList<>();
 
   @Option(
@@ -84,8 +85,8 @@ final class Options {
       paramLabel = "LIST",
       split = ",",
       description =
-          "Join a running cluster through any of these members, each host:port or a port on this"
-              + " machine. With --peers too, only the nodes listed there may form a new cluster.")
+          "Join a running cluster through any of these members, given as host:port or a local"
+              + " port. With --peers, only the nodes listed there may form a new cluster.")
   List<String> join = new ArrayList<>();
 
   @Option(
@@ -107,21 +108,22 @@ final class Options {
   @Option(
       names = "--data-dir",
       paramLabel = "DIR",
-      description = "Directory of the data. Default: data/node<id>.")
+      description = "Data directory. Default: data/node<id>.")
   @Nullable Path dataDirectory;
 
   @Option(
       names = "--listen",
       paramLabel = "ADDRESS",
       description =
-          "Address to listen on. Default: 127.0.0.1. Without TLS, everybody there may do all.")
+          "Address to listen on. Without TLS or users, anyone who can connect has full access."
+              + " Default: 127.0.0.1.")
   String listen = Addresses.LOOPBACK;
 
   @Option(
       names = "--advertise",
       paramLabel = "HOST[:PORT]",
       description =
-          "Where clients and other members reach this node. Default: its address in --peers,"
+          "Address at which clients and peers reach this node. Default: its entry in --peers,"
               + " else the listen address, or the host name for 0.0.0.0.")
   @Nullable String advertise;
 
@@ -132,26 +134,26 @@ final class Options {
           "Certificate chain of this node, from kv-server cert or your own CA. Default: no TLS.")
   @Nullable Path tlsCert;
 
-  @Option(names = "--tls-key", paramLabel = "FILE", description = "Key of that certificate.")
+  @Option(names = "--tls-key", paramLabel = "FILE", description = "Private key for --tls-cert.")
   @Nullable Path tlsKey;
 
   @Option(
       names = "--tls-ca",
       paramLabel = "FILE",
-      description = "Authority that everybody's certificate has to come from.")
+      description = "CA certificates that verify clients and peers.")
   @Nullable Path tlsCa;
 
   @Option(
       names = "--tls-client-auth",
       paramLabel = "yes|no",
-      description = "Whether clients need a certificate; members always do. Default: yes.")
+      description = "Require client certificates; peers always need one. Default: yes.")
   String tlsClientAuth = "yes";
 
   @Option(
       names = "--tls-optional",
       paramLabel = "yes|no",
       description =
-          "Accept connections without TLS too, while a running cluster is moved to it. Default:"
+          "Also accept plaintext connections, while enabling TLS on a running cluster. Default:"
               + " no.")
   String tlsOptional = "no";
 
@@ -215,20 +217,20 @@ final class Options {
       names = "--election-timeout-min-ms",
       paramLabel = "MS",
       description =
-          "Shortest election timeout. Default: 150; grows on busy machines if neither timeout"
-              + " is given.")
+          "Minimum election timeout. Default: 150. Unless either timeout is set, both grow on"
+              + " overloaded machines.")
   @Nullable Integer electionTimeoutMinMs;
 
   @Option(
       names = "--election-timeout-max-ms",
       paramLabel = "MS",
-      description = "Longest election timeout. Default: 300.")
+      description = "Maximum election timeout. Default: 300.")
   @Nullable Integer electionTimeoutMaxMs;
 
   @Option(
       names = "--heartbeat-ms",
       paramLabel = "MS",
-      description = "Time between the heartbeats of a leader. Default: 50.")
+      description = "The leader's heartbeat interval. Default: 50.")
   int heartbeatMs = ServerConfig.Times.DEFAULT.heartbeatMs();
 
   @Option(
@@ -236,16 +238,15 @@ final class Options {
       paramLabel = "BYTES",
       converter = ByteSize.class,
       description =
-          "Take a snapshot after this much log. Default: twice the last snapshot's size on disk,"
-              + " at least 128 MiB.")
+          "WAL size between snapshots. Default: twice the last snapshot's size on disk, at least"
+              + " 128MiB.")
   @Nullable Long snapshotLogBytes;
 
   @Option(
       names = "--retained-log-bytes",
       paramLabel = "BYTES",
       converter = ByteSize.class,
-      description =
-          "Keep at least this much log before a snapshot, for members that lag. Default: 32MiB.")
+      description = "Minimum WAL to keep for lagging members after a snapshot. Default: 32MiB.")
   long retainedLogBytes = ServerConfig.Snapshots.DEFAULT_RETAINED_LOG_BYTES;
 
   @Option(
@@ -253,21 +254,21 @@ final class Options {
       paramLabel = "BYTES",
       converter = ByteSize.class,
       description =
-          "Treat the disk as full when the data directory has this size. Default: no quota.")
+          "Treat the disk as full when the data directory reaches this size. Default: no quota.")
   long diskQuotaBytes;
 
   @Option(
       names = "--http-port",
       paramLabel = "PORT",
       description =
-          "Port for monitoring over HTTP: a status page, /metrics, /livez, /readyz and /version."
+          "Monitoring port, which serves the status page, /metrics, /livez, /readyz and /version."
               + " Default: none.")
   @Nullable Integer httpPort;
 
   @Option(
       names = "--http-listen",
       paramLabel = "ADDRESS",
-      description = "Address of that port. Default: 127.0.0.1.")
+      description = "Listen address of the monitoring port. Default: 127.0.0.1.")
   String httpListen = Addresses.LOOPBACK;
 
   @Option(
@@ -275,49 +276,51 @@ final class Options {
       paramLabel = "NAMES",
       split = ",",
       description =
-          "Host names accepted by that port and by /metrics on --port, besides addresses,"
-              + " localhost and the name in --advertise.")
+          "Host names that the monitoring port and /metrics on --port accept, besides IP"
+              + " addresses, localhost and the name in --advertise.")
   List<String> httpHosts = new ArrayList<>();
 
   @Option(
       names = "--http-tls",
       paramLabel = "yes|no",
       description =
-          "Whether that port uses TLS too. Its status page then needs a certificate of the"
-              + " cluster. Default: no.")
+          "Use TLS on the monitoring port. The status page then requires a client certificate."
+              + " Default: no.")
   String httpTls = "no";
 
   @Option(
       names = "--upgrade-delay-seconds",
       paramLabel = "S",
       description =
-          "After an upgrade: use new data formats when all members have run the new version for"
-              + " this long. Until then the old version can come back. Default: 600.")
+          "Rollback window: switch to a new data format once all members have run the new version"
+              + " for this long. Default: 600.")
   int upgradeDelaySeconds = ServerConfig.DEFAULT_UPGRADE_DELAY_SECONDS;
 
   @Option(
       names = "--max-sessions",
       paramLabel = "N",
-      description = "New cluster: number of sessions that are kept.")
+      description =
+          "Number of client sessions to keep. Fixed when the cluster forms. Default: 10000.")
   @Nullable Integer maxSessions;
 
   @Option(
       names = "--session-window",
       paramLabel = "N",
-      description = "New cluster: number of answers kept per session.")
+      description =
+          "Number of responses to keep per session. Fixed when the cluster forms. Default: 128.")
   @Nullable Integer sessionWindow;
 
   @Option(
       names = "--max-stored-answer-bytes",
       paramLabel = "BYTES",
       converter = ByteSize.class,
-      description = "New cluster: size of all kept answers.")
+      description = "Total size of those responses. Fixed when the cluster forms. Default: 64MiB.")
   @Nullable Long maxStoredAnswerBytes;
 
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
-      description = "Show this and exit.")
+      description = "Show this help and exit.")
   boolean help;
 
   @Option(

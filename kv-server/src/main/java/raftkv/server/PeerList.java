@@ -38,7 +38,7 @@ record PeerList(
     for (String item : items) {
       int peerPort = Addresses.parsePort(item);
       if (!ports.add(peerPort)) {
-        throw new UsageError("--peers names port " + peerPort + " twice");
+        throw new UsageError("--peers lists port " + peerPort + " twice");
       }
     }
     boolean listed = ports.contains(port);
@@ -88,15 +88,15 @@ record PeerList(
         throw new UsageError(
             "'"
                 + item
-                + "' in --peers has no id: as soon as one peer has a host, each is id=host:port");
+                + "' in --peers has no id: if any peer has a host, all must be id=host:port");
       }
       NodeId member = nodeId(item.substring(0, equals).strip());
       NodeAddress address = Addresses.parse("--peers", item.substring(equals + 1).strip());
       if (members.put(member, address) != null) {
-        throw new UsageError("--peers names node " + member + " twice");
+        throw new UsageError("--peers lists node " + member + " twice");
       }
       if (!addresses.add(address.toString())) {
-        throw new UsageError("--peers names " + address + " twice");
+        throw new UsageError("--peers lists " + address + " twice");
       }
     }
     NodeAddress own = members.remove(self);
@@ -116,6 +116,6 @@ record PeerList(
     } catch (NumberFormatException notNumeric) {
       // The error below says what is expected.
     }
-    throw new UsageError("'" + text + "' is not a node id: ids are 1 to " + NodeId.MAX);
+    throw new UsageError("'" + text + "' is not a node id: use 1 to " + NodeId.MAX);
   }
 }

@@ -302,7 +302,7 @@ public final class Server {
     ServerConfig.Tls tls = config.tls();
     if (tls != null) {
       if (tls.isOptional()) {
-        LOG.warn("--tls-optional: everybody who connects without TLS can read and write");
+        LOG.warn("--tls-optional: anyone who connects without TLS has full access");
       }
       return;
     }
@@ -356,7 +356,7 @@ public final class Server {
     runtime.stop(drained::countDown);
     try {
       if (!drained.await(DRAIN_MILLIS, TimeUnit.MILLISECONDS)) {
-        LOG.warn("stopping before all requests were decided");
+        LOG.warn("stopping with requests still in flight");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

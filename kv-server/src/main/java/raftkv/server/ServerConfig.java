@@ -148,9 +148,9 @@ public record ServerConfig(
         throw new UsageError(
             "--election-timeout-max-ms "
                 + electionTimeoutMaxMs
-                + " must be above --election-timeout-min-ms "
+                + " must be greater than --election-timeout-min-ms "
                 + electionTimeoutMinMs
-                + ": equal timeouts would split votes again and again");
+                + ": equal timeouts cause repeated split votes");
       }
     }
   }

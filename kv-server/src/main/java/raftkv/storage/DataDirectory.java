@@ -202,7 +202,7 @@ public final class DataDirectory implements AutoCloseable {
     if (lock == null) {
       throw new StorageFailure(
           ExitCode.IDENTITY,
-          "another process uses this data directory: it holds " + disk.describe(LOCK));
+          "the data directory is in use: another process holds " + disk.describe(LOCK));
     }
     return lock;
   }
@@ -219,7 +219,7 @@ public final class DataDirectory implements AutoCloseable {
       }
       refuseIf(holdsData, disk, "is damaged, but there is a log");
       warnings.accept(
-          disk.describe(IDENTITY) + " was damaged: written again, since there is no log");
+          disk.describe(IDENTITY) + " was damaged and has been recreated, since there is no log");
     } else {
       refuseIf(holdsData, disk, "is missing, but there is a log");
     }
@@ -248,7 +248,7 @@ public final class DataDirectory implements AutoCloseable {
       throw new StorageFailure(
           ExitCode.NEWER_FORMAT,
           disk.describe(IDENTITY)
-              + (" is of format " + format + ", this version knows up to " + Identity.FORMAT));
+              + (" has format " + format + ", but this version supports up to " + Identity.FORMAT));
     }
   }
 

@@ -12,15 +12,15 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "kv-server cert",
     sortOptions = false,
-    usageHelpWidth = 90,
-    header = "Makes the certificates of a cluster with TLS.%n",
+    usageHelpWidth = 80,
+    header = "Creates a cluster's TLS certificates.%n",
     synopsisHeading = "",
     customSynopsis = {
-      "  kv-server cert init --nodes 1=kv1,2=kv2,3=kv3    authority, and all nodes",
-      "  kv-server cert node 4=kv4                        a node that joins later",
-      "  kv-server cert client NAME                       a program that reads and writes",
-      "  kv-server cert operator NAME                     somebody who runs the cluster",
-      "  kv-server cert renew [FOLDER...]                 new keys and certificates, same names",
+      "  kv-server cert init --nodes 1=kv1,2=kv2,3=kv3   a CA and all nodes",
+      "  kv-server cert node 4=kv4                       a node that joins later",
+      "  kv-server cert client NAME                      an application",
+      "  kv-server cert operator NAME                    an administrator",
+      "  kv-server cert renew [DIR...]                   new keys, same names",
       ""
     })
 final class CertOptions {
@@ -32,31 +32,31 @@ final class CertOptions {
       paramLabel = "LIST",
       split = ",",
       description =
-          "Each node as id=host. A node with several names or addresses is in the list for each."
-              + " localhost always works.")
+          "Each node as id=host. Repeat an id for each further host name or address. localhost is"
+              + " always included.")
   List<String> nodes = new ArrayList<>();
 
   @Option(
       names = "--cluster",
       paramLabel = "NAME",
-      description = "Name of the cluster in all its certificates. Default: raftkv.")
+      description = "Cluster name to put in all certificates. Default: raftkv.")
   @Nullable String cluster;
 
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "Where the folders of authority and certificates are. Default: certs.")
+      description = "Directory for the CA and the certificates. Default: certs.")
   Path directory = Path.of("certs");
 
   @Option(
       names = "--days",
       paramLabel = "N",
-      description = "How long the certificates are valid. Default: 365.")
+      description = "Validity period in days. Default: 365.")
   int days = 365;
 
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
-      description = "Show this and exit.")
+      description = "Show this help and exit.")
   boolean help;
 }

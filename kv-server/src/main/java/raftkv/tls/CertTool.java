@@ -100,7 +100,7 @@ public final class CertTool {
       err.println("kv-server cert: " + sentence + " (see kv-server cert --help)");
       return ExitCode.USAGE;
     } catch (IOException unwritable) {
-      err.println("kv-server cert: a file cannot be written: " + describe(unwritable));
+      err.println("kv-server cert: cannot write a file: " + describe(unwritable));
       return ExitCode.UNAVAILABLE;
     } catch (TlsFault fault) {
       err.println("kv-server cert: " + fault.sentence());
@@ -123,7 +123,7 @@ public final class CertTool {
     List<String> words = options.words;
     String what = words.isEmpty() ? "" : words.get(0);
     if (!what.equals("init") && (!options.nodes.isEmpty() || options.cluster != null)) {
-      throw new WrongWords("--nodes and --cluster belong to 'init' alone");
+      throw new WrongWords("--nodes and --cluster apply only to 'init'");
     }
     switch (what) {
       case "init" -> init(words.subList(1, words.size()));
@@ -131,18 +131,18 @@ public final class CertTool {
       case "client" -> single(Role.CLIENT, words);
       case "operator" -> single(Role.OPERATOR, words);
       case "renew" -> renew(words.subList(1, words.size()));
-      default -> throw new WrongWords("say what to make: init, node, client, operator or renew");
+      default -> throw new WrongWords("expected a command: init, node, client, operator or renew");
     }
   }
 
   private void init(List<String> surplus) throws WrongWords, TlsFault, IOException {
     if (!surplus.isEmpty()) {
-      throw new WrongWords("unexpected after 'init': " + surplus);
+      throw new WrongWords("unexpected arguments after 'init': " + surplus);
     }
     String cluster = options.cluster == null ? DEFAULT_CLUSTER : options.cluster;
     Map<Identity, Set<String>> nodes = nodes(cluster, options.nodes, "--nodes");
     if (nodes.isEmpty()) {
-      throw new WrongWords("--nodes is missing, as in --nodes 1=kv1,2=kv2,3=kv3");
+      throw new WrongWords("--nodes is required, as in --nodes 1=kv1,2=kv2,3=kv3");
     }
     refuseToReplace(authority);
     CertificateAuthority made = CertificateAuthority.create(cluster);
@@ -152,7 +152,8 @@ public final class CertTool {
     createPrivate(authority);
     PemFiles.writeKey(authority.resolve("ca.key"), made.credentials().key());
     writeAuthority(authority, made);
-    out.println(authority + ": makes further certificates. Keep its key off the nodes.");
+    out.println(
+        authority + ": the CA, which signs further certificates. Keep its key off the nodes.");
     writeAll(made, issued);
   }
 
@@ -262,7 +263,7 @@ public final class CertTool {
           .filter(name -> !name.contains("://"))
           .toList();
     } catch (CertificateParsingException malformed) {
-      throw new TlsFault("a certificate has names that cannot be read");
+      throw new TlsFault("cannot read a certificate's subject alternative names");
     }
   }
 
@@ -274,12 +275,12 @@ public final class CertTool {
         return holder.cluster();
       }
     }
-    throw new TlsFault(options.directory + " has no certificate of a node: begin with 'cert init'");
+    throw new TlsFault(options.directory + " has no node certificate: run 'cert init' first");
   }
 
   private CertificateAuthority authority() throws TlsFault {
     if (!Files.isDirectory(authority)) {
-      throw new TlsFault(authority + " does not exist: begin with 'cert init', or give --dir");
+      throw new TlsFault(authority + " does not exist: run 'cert init' first, or set --dir");
     }
     return CertificateAuthority.of(
         new CertificateAuthority.Credentials(
@@ -300,7 +301,7 @@ public final class CertTool {
   private static void refuseToReplace(Path folder) throws WrongWords {
     if (Files.exists(folder)) {
       throw new WrongWords(
-          folder + " exists already: use 'renew', or another --dir, or move it away");
+          folder + " already exists: use 'renew' or another --dir, or move it away");
     }
   }
 

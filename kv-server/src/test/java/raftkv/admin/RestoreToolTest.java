@@ -194,9 +194,9 @@ final class RestoreToolTest {
     String[] rest = {"--members", "1,2,3", "--cluster", "word", "--data-dir"};
     String absent = temporary.resolve("absent").toString();
 
-    assertRefused(ExitCode.USAGE, "the backup is missing", "restore");
-    assertRefused(ExitCode.USAGE, "--id is missing", with(rest, absent));
-    assertRefused(ExitCode.USAGE, "not from 1 to 255", with(rest, absent, "--id", "0"));
+    assertRefused(ExitCode.USAGE, "FILE is required", "restore");
+    assertRefused(ExitCode.USAGE, "--id is required", with(rest, absent));
+    assertRefused(ExitCode.USAGE, "not a node id from 1 to 255", with(rest, absent, "--id", "0"));
     assertRefused(ExitCode.USAGE, "does not contain --id 4", with(rest, absent, "--id", "4"));
     assertRefused(ExitCode.USAGE, "--id is given twice", with(rest, absent, "--id=1", "--id=1"));
     assertRefused(ExitCode.USAGE, "unknown option --force", with(rest, absent, "--force"));

@@ -79,10 +79,10 @@ class ConfigFileTest {
   @CsvSource(
       quoteCharacter = '~',
       value = {
-        "data_dir = /srv,        line 1: there is no option 'data_dir'; did you mean data-dir?",
+        "data_dir = /srv,        line 1: unknown option 'data_dir'; did you mean data-dir?",
         "port 9001,             line 1: 'port 9001' is not of the form name = value",
-        "~port = 1\nport = 2~, line 2: port is there a second time",
-        "config = other,        line 1: a file cannot name another one",
+        "~port = 1\nport = 2~, line 2: port is set twice",
+        "config = other,        line 1: config cannot be set in a configuration file",
         "data-dir = $HOME/d1,   line 1: ambiguous path",
         "data-dir = d1 ; SSD,   line 1: ambiguous path",
         "data-dir = 'd1,        line 1: unbalanced quotes",
@@ -105,7 +105,7 @@ class ConfigFileTest {
     String path = file("id = 1", StandardCharsets.UTF_16);
 
     assertThatThrownBy(() -> parse(Map.of(), "--config", path))
-        .hasMessage("--config " + path + " is not a text in UTF-8");
+        .hasMessage("--config " + path + " is not valid UTF-8");
     assertThatThrownBy(() -> parse(Map.of(), "--config", path + "x"))
         .hasMessageStartingWith("--config " + path + "x cannot be read: ");
   }

@@ -117,14 +117,14 @@ final class MemberOptionsTest {
           """
           --replace                        | --replace needs --join
           --replica                        | --replica needs --join
-          --join a:1 --replica=maybe       | --replica 'maybe' is neither yes nor no
+          --join a:1 --replica=maybe       | invalid --replica 'maybe': use yes or no
           --join kv1                       | --join: 'kv1' needs a port
           --join 1=                        | --join: '' needs a port
           --join 70000                     | port 70000 is out of range
-          --join https://kv1:9001          | asks for TLS
+          --join https://kv1:9001          | requires TLS
           --join 9001                      | --join 127.0.0.1:9001 is this node
-          --join a:1 --advertise 0.0.0.0   | --advertise 0.0.0.0:9001 cannot be dialled
-          --join a:1 --advertise a/b       | --advertise: 'a/b' names no host
+          --join a:1 --advertise 0.0.0.0   | --advertise 0.0.0.0:9001 is not reachable by others
+          --join a:1 --advertise a/b       | --advertise: 'a/b' has an invalid host
           """)
   void mistakeIsExplained(String options, String part) {
     assertThatThrownBy(() -> config(FOUR + options))

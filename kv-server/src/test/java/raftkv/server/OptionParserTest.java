@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine.Command;
 import raftkv.address.NodeAddress;
 import raftkv.raft.NodeId;
 
@@ -145,8 +146,8 @@ class OptionParserTest {
       quoteCharacter = '"',
       textBlock =
           """
-          --port 9001                                        | --id is missing
-          --id 1                                             | --port is missing
+          --port 9001                                        | --id is required
+          --id 1                                             | --port is required
           --id 1 --port 99999                                | port 99999 is out of range
           --id 1 --port 0                                    | port 0 is out of range
           --id 0 --port 9001                                 | '0' is not a node id
@@ -157,24 +158,24 @@ class OptionParserTest {
           --id 1 --id 2 --port 9001                          | should be specified only once
           --id 3 --port 9001 --peers 9002,9003               | port 9001 is node 1 of [9001, 9002, 9003]
           --id 4 --port 9001 --peers 9002,9003               | --id 4 contradicts
-          --id 1 --port 9001 --peers 9001,9001,9002          | names port 9001 twice
-          --id 1 --port 9001 --peers 9002,9002               | names port 9002 twice
+          --id 1 --port 9001 --peers 9001,9001,9002          | lists port 9001 twice
+          --id 1 --port 9001 --peers 9002,9002               | lists port 9002 twice
           --id 1 --port 9001 --peers 9002,70000              | port 70000 is out of range
           --id 1 --port 9001 --peers host:9002               | has no id
           --id 1 --port 9001 --peers 2=host:9002,9003        | '9003' in --peers has no id
           --id 1 --port 9001 --peers 2=host                  | 'host' needs a port
           --id 1 --port 9001 --peers 2=host:x                | 'host:x' needs a port
           --id 1 --port 9001 --peers 2=::1:9002              | write [::1] for that host
-          --id 1 --port 9001 --peers 2=https://a:9002        | asks for TLS
+          --id 1 --port 9001 --peers 2=https://a:9002        | requires TLS
           --id 1 --port 9001 --advertise a:x                 | 'a:x' needs a port
           --id 1 --port 9001 --listen 127.0.0.1:9001         | without a port
           --id 1 --port 9001 -hello                          | unknown option
           --id 1 --port 9001 -Verbose                        | unknown option
-          --id 1 --port 9001 --peers 2=a:9002,2=b:9002       | names node 2 twice
-          --id 1 --port 9001 --peers 2=a:9002,3=a:9002       | names a:9002 twice
+          --id 1 --port 9001 --peers 2=a:9002,2=b:9002       | lists node 2 twice
+          --id 1 --port 9001 --peers 2=a:9002,3=a:9002       | lists a:9002 twice
           --id 1 --port 9001 --peers 1=a:9007,2=b:9002       | --port 9001 contradicts --peers
-          --id 1 --port 9001 --log-level loud                | none of error, warn
-          --id 1 --port 9001 --log-to printer                | none of console, file, both
+          --id 1 --port 9001 --log-level loud                | use error, warn
+          --id 1 --port 9001 --log-to printer                | use console, file or both
           --id 1 --port 9001 --heartbeat-ms 100              | at most half
           --id 1 --port 9001 --election-timeout-max-ms 150   | split votes
           """)
@@ -192,8 +193,27 @@ class OptionParserTest {
         OptionParser.parse(new String[] {"--help"}, Map.of("KV_ID", "x"), "1.2");
 
     assertThat(((OptionParser.Show) request).text())
-        .contains("--peers", "--data-dir", "--advertise", "KV_DATA_DIR", "a cluster of one")
+        .contains("--peers", "--data-dir", "--advertise", "KV_DATA_DIR", "a single node")
         .contains("Exit codes");
+  }
+
+  /** A terminal would wrap longer lines a second time. */
+  @Test
+  void helpFitsEightyColumns() {
+    OptionParser.Request request = OptionParser.parse(new String[] {"--help"}, Map.of(), "1.2");
+
+    assertThat(((OptionParser.Show) request).text().lines()).allMatch(line -> line.length() <= 80);
+  }
+
+  /** Picocli wraps each string on its own, which would leave fragments of preformatted lines. */
+  @Test
+  void preformattedHelpIsNotWrapped() {
+    Command command = Options.class.getAnnotation(Command.class);
+    OptionParser.Request request = OptionParser.parse(new String[] {"--help"}, Map.of(), "1.2");
+
+    assertThat(((OptionParser.Show) request).text().lines())
+        .contains(command.customSynopsis())
+        .contains(command.footer());
   }
 
   @Test

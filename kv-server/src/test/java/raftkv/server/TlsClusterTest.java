@@ -118,7 +118,7 @@ class TlsClusterTest {
         ClientConfig.of(cluster.ports.stream().map(port -> "https://localhost:" + port).toList())
             .withTimeout(Duration.ofSeconds(60));
 
-    assertThatThrownBy(() -> KvClient.connect(config)).hasMessageContaining("asks for TLS");
+    assertThatThrownBy(() -> KvClient.connect(config)).hasMessageContaining("requires TLS");
     try (KvClient client = KvClient.connect(config.withTls(files))) {
       assertThat(client.put("https", "1").version()).isEqualTo(1);
     }

@@ -97,7 +97,8 @@ final class DataDirectoryTest {
   void refusesASecondProcessUntilTheFirstEnds() {
     DataDirectory first = open(ONE);
 
-    refused(ONE, ExitCode.IDENTITY, "another process uses this data directory: it holds disk/lock");
+    refused(
+        ONE, ExitCode.IDENTITY, "the data directory is in use: another process holds disk/lock");
     first.close();
     open(ONE);
   }
@@ -120,7 +121,10 @@ final class DataDirectoryTest {
     newer.putInt(36, (int) crc.getValue());
     disk.damage("identity", newer.array());
 
-    refused(ONE, ExitCode.NEWER_FORMAT, "disk/identity is of format 2, this version knows up to 1");
+    refused(
+        ONE,
+        ExitCode.NEWER_FORMAT,
+        "disk/identity has format 2, but this version supports up to 1");
   }
 
   @Test
@@ -176,7 +180,7 @@ final class DataDirectoryTest {
 
     assertThat(open(ONE).node()).isEqualTo(ONE);
     assertThat(warnings)
-        .containsExactly("disk/identity was damaged: written again, since there is no log");
+        .containsExactly("disk/identity was damaged and has been recreated, since there is no log");
   }
 
   /**

@@ -85,7 +85,7 @@ final class CertToolTest {
     TestCertificates.Result run = TestCertificates.run(CERTS, "node", "15=kv15", "2=other");
 
     assertThat(run.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(run.err()).contains("node2 exists already");
+    assertThat(run.err()).contains("node2 already exists");
     assertThat(CERTS.resolve("node15")).doesNotExist();
   }
 
@@ -97,8 +97,8 @@ final class CertToolTest {
     TestCertificates.Result client = TestCertificates.run(CERTS, "client", "web");
 
     assertThat(again.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(again.err()).contains("authority exists already");
-    assertThat(client.err()).contains("client-web exists already");
+    assertThat(again.err()).contains("authority already exists");
+    assertThat(client.err()).contains("client-web already exists");
     assertThat(Files.readAllBytes(CERTS.resolve("authority/ca.key"))).isEqualTo(key);
   }
 
@@ -107,23 +107,23 @@ final class CertToolTest {
       delimiter = '|',
       quoteCharacter = '"',
       value = {
-        "init                               | --nodes is missing",
+        "init                               | --nodes is required",
         "init --nodes kv1                   | 'kv1' in --nodes is not id=host",
         "init --nodes 0=kv1                 | '0' is not a node id",
         "init --nodes 256=kv1               | '256' is not a node id",
-        "init --nodes 1=a/b                 | 'a/b' names no host",
+        "init --nodes 1=a/b                 | 'a/b' has an invalid host",
         "init --nodes 1=kv_1                | 'kv_1' cannot be in a certificate",
         "init --nodes 1=https://kv_1:9001   | 'kv_1' cannot be in a certificate",
         "init --nodes 1=10.0.0.256          | '10.0.0.256' cannot be in a certificate",
         "init --nodes 1=9001                | '9001' cannot be in a certificate",
         "init --nodes 1=a --cluster A_B     | 'A_B' is not a cluster's name",
         "init --nodes 1=a --days 0          | --days 0 is not between",
-        "init --nodes 1=a more              | unexpected after 'init'",
+        "init --nodes 1=a more              | unexpected arguments after 'init'",
         "init --nodes 1=a --colour red      | Unknown option",
         "client                             | 'client' needs one name",
-        "client web --cluster other         | belong to 'init' alone",
+        "client web --cluster other         | apply only to 'init'",
         "node                               | 'node' needs an id and a host",
-        "sign                               | say what to make",
+        "sign                               | expected a command",
       })
   void wrongWordsAreOneSentenceAndWriteNothing(String words, String sentence) {
     Path directory = temporary.resolve("certs");
@@ -140,7 +140,7 @@ final class CertToolTest {
     TestCertificates.Result run = TestCertificates.run(temporary, "client", "web");
 
     assertThat(run.code()).isEqualTo(ExitCode.UNAVAILABLE);
-    assertThat(run.err()).contains("does not exist: begin with 'cert init'");
+    assertThat(run.err()).contains("does not exist: run 'cert init' first");
   }
 
   @Test

@@ -37,7 +37,7 @@ public record NodeAddress(String host, int port) {
     String host = address.substring(0, colon);
     if (host.indexOf(':') >= 0 && !host.startsWith("[")) {
       throw new IllegalArgumentException(
-          shown(text) + " is no host:port: write [" + host + "] for that host");
+          shown(text) + " is not host:port: write [" + host + "] for that host");
     }
     int port = port(address.substring(colon + 1), text);
     return new NodeAddress(host(host, text), port);
@@ -73,7 +73,7 @@ public record NodeAddress(String host, int port) {
     for (String address : items(lists)) {
       if (address.contains("://") && address.matches("(?i).*(https|grpcs|tls)://.*")) {
         throw new IllegalArgumentException(
-            shown(address) + " asks for TLS, but no CA certificate is configured (--tls-ca)");
+            shown(address) + " requires TLS, but no CA certificate is configured (--tls-ca)");
       }
     }
   }
@@ -104,12 +104,12 @@ public record NodeAddress(String host, int port) {
     boolean bracketed = given.startsWith("[") && given.endsWith("]");
     String host = bracketed ? given.substring(1, given.length() - 1) : given;
     if (host.isEmpty()) {
-      throw new IllegalArgumentException(shown(whole) + " names no host");
+      throw new IllegalArgumentException(shown(whole) + " has no host");
     }
     boolean valid = (bracketed || host.indexOf(':') >= 0) ? isIpv6(host) : isName(host);
     if (!valid) {
       throw new IllegalArgumentException(
-          shown(whole) + " names no host that can be: '" + cut(host) + "'");
+          shown(whole) + " has an invalid host: '" + cut(host) + "'");
     }
     return host;
   }
@@ -164,7 +164,7 @@ public record NodeAddress(String host, int port) {
       case "dns" -> rest.substring(rest.indexOf('/') + 1);
       default ->
           throw new IllegalArgumentException(
-              shown(whole) + " is no host:port: leave out " + cut(scheme) + "://");
+              shown(whole) + " is not host:port: omit " + cut(scheme) + "://");
     };
   }
 

@@ -61,17 +61,17 @@ class NodeAddressTest {
     "a:99999999999,      needs a port",
     "[::1],              needs a port",
     "http://a,           needs a port",
-    ":9001,              names no host",
-    "[]:9001,            names no host",
-    "a b:9001,           names no host that can be",
-    "me@a:9001,          names no host that can be",
-    "a/b:9001,           names no host that can be",
-    "a..b:9001,          names no host that can be",
-    "[a]:9001,           names no host that can be",
-    "[::1::]:9001,       names no host that can be",
-    "[::1%]:9001,        names no host that can be",
+    ":9001,              has no host",
+    "[]:9001,            has no host",
+    "a b:9001,           has an invalid host",
+    "me@a:9001,          has an invalid host",
+    "a/b:9001,           has an invalid host",
+    "a..b:9001,          has an invalid host",
+    "[a]:9001,           has an invalid host",
+    "[::1::]:9001,       has an invalid host",
+    "[::1%]:9001,        has an invalid host",
     "::1:9001,           write [::1] for that host",
-    "etcd://a:1,         leave out etcd://",
+    "etcd://a:1,         omit etcd://",
     "http://a:1/x,       needs a port",
   })
   void everythingElseIsOneSentence(String text, String sentence) {
@@ -104,6 +104,6 @@ class NodeAddressTest {
   void schemeOfTlsIsAcceptedButNotForPlaintext(String text) {
     assertThat(NodeAddress.parse(text)).isEqualTo(new NodeAddress("a", 1));
     assertThatThrownBy(() -> NodeAddress.checkPlaintext(List.of("http://b:2," + text)))
-        .hasMessageStartingWith("'" + text + "' asks for TLS");
+        .hasMessageStartingWith("'" + text + "' requires TLS");
   }
 }

@@ -62,7 +62,8 @@ public record Chart(int minutes, List<Double> markers) {
       Html page, String title, List<Series> lines, Axis axis, DoubleFunction<String> unit) {
     DoubleSummaryStatistics values = values(lines);
     page.open("div", "card chart").open("div", "spread").add("h3", "", title);
-    page.add("small", "", values.getCount() == 0 ? "no data" : "peak " + unit.apply(values.getMax()));
+    page.add(
+        "small", "", values.getCount() == 0 ? "no data" : "peak " + unit.apply(values.getMax()));
     page.end().open("div", "legend");
     for (int i = 0; i < lines.size(); i++) {
       addLegend(page, lines.get(i), style(i), unit);
@@ -94,7 +95,16 @@ public record Chart(int minutes, List<Double> markers) {
   private void addPlot(Html page, String label, List<Series> lines, Axis axis) {
     String box = "0 0 " + WIDTH + " " + HEIGHT;
     page.open(
-        "svg", "plot", "viewBox", box, "preserveAspectRatio", "none", "role", "img", "aria-label", label);
+        "svg",
+        "plot",
+        "viewBox",
+        box,
+        "preserveAspectRatio",
+        "none",
+        "role",
+        "img",
+        "aria-label",
+        label);
     for (int step = 0; step <= axis.steps(); step++) {
       page.add("path", "grid", "", "d", "M0 " + HEIGHT * step / axis.steps() + "h" + WIDTH);
     }

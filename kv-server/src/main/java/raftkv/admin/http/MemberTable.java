@@ -70,7 +70,10 @@ final class MemberTable {
     page.open("tr", "").open("td", "").open("b", "");
     page.link(report == null || isSelf ? "" : report.monitoringUrl(), name).end().end();
     addStatus(member);
-    cell("Role", member.isLeader() ? "leader" : "", member.isLeader() ? "leader" : member.role().word());
+    cell(
+        "Role",
+        member.isLeader() ? "leader" : "",
+        member.isLeader() ? "leader" : member.role().word());
     cell("Address", "double", member.address());
     cell("Version", "", report == null ? "" : report.version());
     cell("Uptime", "", report == null ? "" : Units.age(Duration.ofMillis(report.uptimeMillis())));

@@ -250,9 +250,9 @@ final class SegmentImage {
           file
               + " at offset "
               + offset
-              + " is of format "
+              + " has format "
               + format
-              + ", this version knows up to "
+              + ", but this version supports up to "
               + known);
     }
   }

@@ -19,7 +19,8 @@ class ChartTest {
   void aGapInterruptsTheLineAndAnIsolatedPointIsADot() {
     Series series =
         new Series(
-            "", List.of(new Point(900, 0), new Point(600, 5), new Point(300, NaN), new Point(0, 10)));
+            "",
+            List.of(new Point(900, 0), new Point(600, 5), new Point(300, NaN), new Point(0, 10)));
     Axis axis = new Axis(0, 10, 2, false);
 
     assertThat(chart.path(series, axis, false)).isEqualTo("M0 200L300 100M900 0");
@@ -57,7 +58,8 @@ class ChartTest {
 
   private String draw(Point... points) {
     Html page = new Html("", 0);
-    chart.addLatency(page, "fsync", new Series("p99", List.of(points)), new Series("p50", List.of()));
+    chart.addLatency(
+        page, "fsync", new Series("p99", List.of(points)), new Series("p50", List.of()));
     return page.toString();
   }
 }

@@ -55,7 +55,7 @@ final class ForeignSegmentTest {
     disk.damage(FIRST, withHeader(intact, 5, (byte) 2));
     refused(
         ExitCode.NEWER_FORMAT,
-        "disk/" + FIRST + " at offset 0 is of format 2, this version knows up to 1");
+        "disk/" + FIRST + " at offset 0 has format 2, but this version supports up to 1");
 
     byte[] newer = intact.clone();
     newer[8704 + 5] = 7;
@@ -63,7 +63,7 @@ final class ForeignSegmentTest {
     disk.damage(FIRST, newer);
     refused(
         ExitCode.NEWER_FORMAT,
-        "disk/" + FIRST + " at offset 8704 is of format 7, this version knows up to 1");
+        "disk/" + FIRST + " at offset 8704 has format 7, but this version supports up to 1");
   }
 
   @Test

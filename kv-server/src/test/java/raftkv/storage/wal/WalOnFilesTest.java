@@ -42,7 +42,7 @@ final class WalOnFilesTest {
     StorageFailure failure = catchThrowableOfType(StorageFailure.class, this::open);
 
     assertThat(failure.exitCode()).isEqualTo(ExitCode.IDENTITY);
-    assertThat(failure).hasMessageContaining("another process uses this data directory");
+    assertThat(failure).hasMessageContaining("the data directory is in use");
     node.close();
     open().close();
   }
