@@ -92,7 +92,7 @@ step1() {
   for ((id = 1; id <= nodes; id++)); do node_start "$id"; done
   old=$(await_leader 60s)
   await_healthy
-  cli status | quote
+  cli status 2>&1 | quote
   check_installation
   say "node $old leads; key1..key50 are written to it (port ${ports[$old]})"
   at "$old" put key1 value1 --client-id demo --seq 1 2>/dev/null | quote

@@ -124,7 +124,7 @@ check_refuses() {
 
 check_caught_up() {
   await_healthy
-  cli status | quote
+  cli status 2>&1 | quote
   check "keys on node $1" "$(at "$1" count)" "$expected"
   check_hashes
 }
@@ -145,7 +145,7 @@ start() {
   for ((id = 1; id <= nodes; id++)); do node_start "$id"; done
   await_leader 60s >/dev/null
   await_healthy
-  cli status | quote
+  cli status 2>&1 | quote
   cli put witness before | quote
   expected=1
 }
