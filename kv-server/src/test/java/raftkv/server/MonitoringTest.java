@@ -23,6 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.health.Problem;
@@ -131,6 +132,35 @@ class MonitoringTest {
           .containsPattern("etcd_network_peer_received_bytes_total [1-9]")
           .doesNotContain("grpc_method=\"Status\"");
     }
+  }
+
+  @Tag("long")
+  @Test
+  void membersPollEachOtherWithAuthenticationOnAndWarnOfPlaintext() throws Exception {
+    String secret = Files.writeString(directory.resolve("secret"), "s".repeat(32)).toString();
+    try (LocalCluster cluster = new LocalCluster(directory, 2)) {
+      cluster.start(2, "--cluster-secret-file", secret);
+      cluster.start(1, "--cluster-secret-file", secret, "--http-port", "" + port);
+      awaitHealth(cluster, 1, "HEALTH_STATE_HEALTHY");
+      cluster.raise();
+      ReflectionClient client = cluster.client(1);
+      client.call("etcdserverpb.Auth/UserAdd", "{\"name\":\"root\",\"password\":\"pw\"}", 30);
+      client.call("etcdserverpb.Auth/UserGrantRole", "{\"user\":\"root\",\"role\":\"root\"}", 30);
+      client.call("etcdserverpb.Auth/AuthEnable", "{}", 30);
+
+      assertThatThrownBy(() -> client.call("kv.v1.ClusterService/Health", "{}", 30))
+          .hasMessageContaining("UNAUTHENTICATED");
+      // Node 2 may apply the change a heartbeat after node 1, so later polls must succeed too.
+      long polls = successfulPolls();
+      Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> successfulPolls() > polls + 1);
+      assertThat(get("/metrics").body())
+          .contains("raftkv_cluster_problem{problem=\"auth_without_tls\"} 1");
+    }
+  }
+
+  private long successfulPolls() throws IOException, InterruptedException {
+    String pattern = "(?<=round_trip_time_seconds_count\\{To=\"2\"} )\\d+";
+    return Long.parseLong(matches(pattern, get("/metrics").body()).iterator().next());
   }
 
   private static String awaitHealth(LocalCluster cluster, int node, String text) {
