@@ -46,7 +46,8 @@ final class CatchUp {
       ListPage page = Futures.on(client.async().list(ANY_KEY, ReadMode.LINEARIZABLE, timeout));
       return page.by().appliedIndex();
     } catch (KvException failure) {
-      HealthReport report = failure.reason().equals("PERMISSION_DENIED") ? health.get() : null;
+      HealthReport report =
+          failure.reason().equals(KvException.PERMISSION_DENIED) ? health.get() : null;
       return report != null && report.health().hasCommitIndex()
           ? Long.valueOf(report.health().getCommitIndex())
           : null;
