@@ -128,10 +128,10 @@ final class ProofTest {
                 new Transcript(Role.DIALER, one, two),
                 new Transcript(Role.ACCEPTOR, party(3, 1, "one"), two),
                 new Transcript(Role.ACCEPTOR, party(1, 3, "one"), two),
-                new Transcript(Role.ACCEPTOR, party(1, 1, "relay"), two),
+                new Transcript(Role.ACCEPTOR, party(1, 1, "six"), two),
                 new Transcript(Role.ACCEPTOR, one, party(3, 2, "two")),
                 new Transcript(Role.ACCEPTOR, one, party(2, 3, "two")),
-                new Transcript(Role.ACCEPTOR, one, party(2, 2, "relay"))))
+                new Transcript(Role.ACCEPTOR, one, party(2, 2, "six"))))
         .noneMatch(other -> other.isProofOfPeer(proof, secret));
   }
 

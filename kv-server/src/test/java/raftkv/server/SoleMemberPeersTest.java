@@ -1,0 +1,59 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.ports.Outcome;
+import raftkv.proto.raft.v1.ProbeRequest;
+import raftkv.proto.raft.v1.RaftPeerGrpc;
+import raftkv.raft.Bytes;
+import raftkv.state.model.AuthChange;
+import raftkv.state.model.AuthCommand;
+
+/** A sole member may enable authentication without a secret, and then accepts no peer. */
+@Timeout(120)
+final class SoleMemberPeersTest {
+  @TempDir Path directory;
+
+  @Test
+  void peerCallsEndWithAuthEnableAndStayClosedAfterARestart() {
+    try (LocalCluster cluster = new LocalCluster(directory, 1).start()) {
+      cluster.raise();
+      assertThat(probe(cluster)).isEqualTo(Status.Code.OK);
+
+      for (AuthChange change :
+          List.of(
+              new AuthChange.AddUser("root", Bytes.wrap(new byte[0])),
+              new AuthChange.GrantRole("root", "root"),
+              new AuthChange.Enable(Bytes.wrap(new byte[AuthChange.TOKEN_SECRET_BYTES])))) {
+        assertThat(cluster.write(new AuthCommand(change))).matches(Outcome::isDone);
+      }
+      assertThat(probe(cluster)).isEqualTo(Status.Code.PERMISSION_DENIED);
+
+      cluster.stop(1);
+      cluster.start(1);
+      assertThat(probe(cluster)).isIn(Status.Code.UNAVAILABLE, Status.Code.PERMISSION_DENIED);
+    }
+  }
+
+  private static Status.Code probe(LocalCluster cluster) {
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", cluster.ports.get(0)).usePlaintext().build();
+    try {
+      var unused = RaftPeerGrpc.newBlockingStub(channel).probe(ProbeRequest.getDefaultInstance());
+      return Status.Code.OK;
+    } catch (StatusRuntimeException refused) {
+      return refused.getStatus().getCode();
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+}
