@@ -10,7 +10,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
-import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +36,7 @@ final class NodeChannel {
 
   private final String name;
   private final ClientLoop loop;
-  private final @Nullable ClientTls tls;
+  private final HandshakeMonitor handshakes;
   private final ManagedChannel channel;
   private @Nullable Pipeline pipeline;
 
@@ -54,7 +53,7 @@ final class NodeChannel {
   NodeChannel(Address address, ClientLoop loop, @Nullable ClientTls tls) {
     name = address.toString();
     this.loop = loop;
-    this.tls = tls;
+    this.handshakes = new HandshakeMonitor(tls);
     NettyChannelBuilder builder =
         NodeResolver.channelTo(
             new NodeAddress(address.host(), address.port()), NettyChannelBuilder::forTarget);
@@ -63,7 +62,7 @@ final class NodeChannel {
             .directExecutor()
             .disableRetry()
             .eventLoopGroup(loop.group())
-            .channelType(NioSocketChannel.class)
+            .channelFactory(handshakes)
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
@@ -103,7 +102,7 @@ final class NodeChannel {
   ErrorReader.ParsedError errorOf(
       Status status, @Nullable Metadata trailers, ConnectionTracer tracer) {
     boolean connected = tracer.reachedConnection();
-    TlsDiagnosis found = connected ? null : TlsDiagnosis.of(status, tls);
+    TlsDiagnosis found = connected ? null : handshakes.diagnosis();
     if (found == null) {
       return ErrorReader.read(status, trailers, connected);
     }

@@ -1,6 +1,5 @@
 package raftkv.client;
 
-import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.handler.ssl.NotSslRecordException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -14,21 +13,18 @@ import org.jspecify.annotations.Nullable;
  * @param text for the user
  */
 record TlsDiagnosis(TlsProblem problem, String text) {
-  /** How HTTP/2 reports a TLS alert record (type 21, version 3.x) in place of its settings. */
-  private static final Pattern ALERT_RECORD = Pattern.compile("not SETTINGS.*: 1503");
+  static final TlsDiagnosis REQUIRED =
+      new TlsDiagnosis(
+          TlsProblem.SERVER_REQUIRES_TLS, "the node requires TLS, but the client does not use it");
 
   /** The alerts by which a server refuses a client's certificate, or the lack of one. */
   private static final Pattern CERTIFICATE_ALERT =
       Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca|access_denied)");
 
-  /**
-   * Examines the status of a call that reached no connection. Returns null if TLS is not the cause.
-   *
-   * @param tls null if the client uses plaintext
-   */
-  static @Nullable TlsDiagnosis of(Status status, @Nullable ClientTls tls) {
+  /** Examines the failure of a new connection. Returns null if TLS is not the cause. */
+  static @Nullable TlsDiagnosis of(Throwable failure, ClientTls tls) {
     TlsDiagnosis general = null;
-    for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String message = String.valueOf(cause.getMessage());
       if (cause instanceof ServerCheck.Untrusted untrusted) {
         return new TlsDiagnosis(untrusted.problem, message);
@@ -36,12 +32,7 @@ record TlsDiagnosis(TlsProblem problem, String text) {
       if (cause instanceof NotSslRecordException) {
         return new TlsDiagnosis(TlsProblem.SERVER_USES_PLAINTEXT, "the node does not use TLS");
       }
-      if (tls == null && ALERT_RECORD.matcher(message).find()) {
-        return new TlsDiagnosis(
-            TlsProblem.SERVER_REQUIRES_TLS,
-            "the node requires TLS, but the client does not use it");
-      }
-      if (tls != null && CERTIFICATE_ALERT.matcher(message).find()) {
+      if (CERTIFICATE_ALERT.matcher(message).find()) {
         return ofOwnCertificate(tls.chain());
       }
       if (cause instanceof SSLException) {

@@ -11,6 +11,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -56,10 +57,11 @@ class TlsErrorsIT {
             "--tls-ca=" + file("ca.crt"),
             "--tls-cert=" + file("node.crt"),
             "--tls-key=" + file("node.key"));
-    secured = Cluster.of(1, directory.resolve("secured"), files);
+    secured = Cluster.of(1, Files.createDirectory(file("secured")), files);
     secured.useTls(TlsConfig.of(file("ca.crt"), file("sec1.crt"), file("sec1.key")));
+    secured.node(1).install(null, "--advertise", secured.node(1).endpoint());
     secured.startAll();
-    plain = Cluster.of(1, directory.resolve("plain"));
+    plain = Cluster.of(1, Files.createDirectory(file("plain")));
     plain.startAll();
     plain.awaitLeader();
     secured.awaitLeader();
