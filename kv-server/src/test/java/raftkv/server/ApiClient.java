@@ -123,6 +123,13 @@ record ApiClient(Channel channel, Connector http, String token) {
 
   /** Starts a call with its first request. */
   Stream open(String method, String json) {
+    Stream stream = openPaused(method, json);
+    stream.resume();
+    return stream;
+  }
+
+  /** The same, but reads only the first response until {@link Stream#resume}. */
+  Stream openPaused(String method, String json) {
     Stream stream = new Stream(method(method), this);
     stream.send(json);
     return stream;
@@ -145,6 +152,10 @@ record ApiClient(Channel channel, Connector http, String token) {
         headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), client.token);
       }
       call.start(this, headers);
+      call.request(1);
+    }
+
+    void resume() {
       call.request(Integer.MAX_VALUE);
     }
 

@@ -59,20 +59,14 @@ class ClusterWithUsersTest {
   }
 
   @Test
-  void nodeThatHasMissedAuthEnableLetsNobodyIn() throws IOException {
+  void wipedNodeThatDoesNotKnowOfUsersLetsNobodyIn() throws IOException {
     Path file = Files.writeString(directory.resolve("secret"), "s".repeat(32) + "\n");
     String secret = "--cluster-secret-file=" + file;
     start(secret);
-    // Every member has to have reported its secret once.
-    awaitSuccess(nodes.get(0), "Auth/AuthEnable");
-    NodeWithUsers.logIn(nodes.get(1), "root", "secret of root").ok("Auth/AuthDisable", "{}");
-    NodeWithUsers.awaitServing(nodes.get(2));
-    nodes.get(2).ok("ClusterService/Snapshot", "{}");
-    cluster.stop(3);
     awaitSuccess(nodes.get(0), "Auth/AuthEnable");
     String token = NodeWithUsers.logIn(nodes.get(1), "root", "secret of root").token();
-    cluster.stop(1);
-    cluster.stop(2);
+    List.of(1, 2, 3).forEach(cluster::stop);
+    Files.move(directory.resolve("node3"), directory.resolve("lost"));
     cluster.start(3, secret);
     ApiClient lagging = nodes.get(2);
     awaitSuccess(lagging, "ClusterService/Status");
@@ -82,6 +76,7 @@ class ClusterWithUsersTest {
         var put = lagging.open("KV/Put", "{'key':'<a>'}")) {
       assertThat(lagging.withToken(token).error("KV/Range", STALE_READ)).startsWith("UNAVAILABLE");
       cluster.start(1, secret);
+      cluster.start(2, secret);
 
       assertThat(backup.nextError()).startsWith("UNAUTHENTICATED");
       assertThat(removal.nextError()).startsWith("UNAUTHENTICATED");

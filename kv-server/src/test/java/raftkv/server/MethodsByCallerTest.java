@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -73,10 +72,10 @@ class MethodsByCallerTest {
 
   private final Map<Caller, ApiClient> clients = new EnumMap<>(Caller.class);
   private final List<String> wrong = new ArrayList<>();
+  @TempDir private Path directory;
   private NodeWithUsers node;
 
-  @BeforeEach
-  void start(@TempDir Path directory) throws IOException {
+  private void start() throws IOException {
     node = new NodeWithUsers(directory);
     NodeWithUsers.addUser(node.operator, "nobody");
     NodeWithUsers.addUser(node.operator, "reader", "readers");
@@ -114,16 +113,24 @@ class MethodsByCallerTest {
 
   @AfterEach
   void stop() {
-    node.close();
+    if (node != null) {
+      node.close();
+    }
   }
 
   @Test
-  void everyMethodServesExactlyItsCallers() throws Exception {
-    assertThat(node.cluster.client(1).services())
-        .isSubsetOf(AccessTable.methods().stream().map(MethodDescriptor::getServiceName).toList());
+  void everyMethodHasARow() throws IOException {
     assertThat(rows().stream().map(Row::method).distinct())
         .containsExactlyInAnyOrderElementsOf(
             AccessTable.methods().stream().map(MethodDescriptor::getFullMethodName).toList());
+  }
+
+  @Test
+  @Tag("long")
+  void everyMethodServesExactlyItsCallers() throws Exception {
+    start();
+    assertThat(node.cluster.client(1).services())
+        .isSubsetOf(AccessTable.methods().stream().map(MethodDescriptor::getServiceName).toList());
 
     for (Row row : rows()) {
       tryRefused(row);
@@ -136,6 +143,7 @@ class MethodsByCallerTest {
   @Test
   @Tag("long")
   void fullStoreChangesNoRefusal() throws IOException {
+    start();
     node.operator.ok("KV/Put", "{'key':'<big>','value':'<%s>'}".formatted("x".repeat(1 << 20)));
     node.operator.ok("ClusterService/SetLimits", "{'limits':{'data_quota_bytes':1048576}}");
 
@@ -145,6 +153,7 @@ class MethodsByCallerTest {
   @Test
   @Tag("long")
   void fullDiskChangesNoRefusal() throws IOException {
+    start();
     try (var filler = new RandomAccessFile(node.dataDirectory.resolve("filler").toFile(), "rw")) {
       filler.setLength(256 << 20);
     }

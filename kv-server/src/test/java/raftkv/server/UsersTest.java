@@ -13,9 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +73,29 @@ class UsersTest {
       node.operator.ok("KV/Put", "{'key':'<c>'}");
       assertThat(((WatchResponse) etcd.next()).getEvents(0).getKv().getKey().toStringUtf8())
           .isEqualTo("c");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void losingARoleEndsARangeStreamAndABackupHalfway() {
+    String put = "{'key':'a/%d','value':'" + "x".repeat(1 << 20) + "'}";
+    for (int i = 0; i < 24; i++) {
+      node.operator.ok("KvService/Put", put.replace("%d", "" + i));
+    }
+    node.enable();
+    ApiClient user = node.newUser("ann", "root");
+    try (var range = user.openPaused("KV/RangeStream", "{" + PREFIX + "}");
+        var backup = user.openPaused("Maintenance/Snapshot", "{}")) {
+      assertThat(List.of(range.nextError(), backup.nextError())).containsOnly("");
+
+      node.operator.ok("Auth/UserRevokeRole", "{'name':'ann','role':'root'}");
+
+      for (ApiClient.Stream stream : List.of(range, backup)) {
+        stream.resume();
+        assertThat(Stream.generate(stream::nextError).dropWhile(String::isEmpty).findFirst())
+            .contains(DENIED);
+      }
     }
   }
 
