@@ -36,44 +36,17 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-[[ $megabytes =~ ^[1-9][0-9]{0,5}$ ]] || die 2 "--megabytes needs a positive whole number, not '$megabytes'"
+require_count --megabytes "$megabytes"
 small_maps=$((megabytes * 10))
 large_maps=$((2 + megabytes / 50))
 config_maps=$((small_maps + large_maps))
 timeout_seconds=$((120 + megabytes / 5))
 
-needed_mb=$((3000 + 12 * megabytes))
-free_mb=$(df -Pk "${TMPDIR:-/tmp}" | awk 'NR == 2 {print int($4 / 1000)}')
-[ "$free_mb" -ge $needed_mb ] || die 1 "${TMPDIR:-/tmp} has $free_mb MB free, and $needed_mb MB are needed"
-
+require_disk $((3000 + 12 * megabytes))
 find_kubernetes
 create_work_directory
 
 # --- the workload
-
-# The pods tolerate every taint, because a Node without a kubelet never becomes ready.
-create_deployment() {
-  kubectl apply --validate=false --filename - >/dev/null <<END
-apiVersion: v1
-kind: Node
-metadata: {name: worker}
-status: {capacity: {cpu: "8", memory: 8Gi, pods: "110"}}
----
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: web}
-spec:
-  replicas: 1
-  selector: {matchLabels: {app: web}}
-  template:
-    metadata: {labels: {app: web}}
-    spec:
-      containers: [{name: web, image: never-pulled}]
-      tolerations: [{operator: Exists}]
-END
-}
-
-scale_deployment() { kubectl scale deployment web --replicas $replicas >/dev/null; }
 
 # store_config_maps NAME COUNT BYTES: sends each once, four at a time. A rejected write fails the demonstration.
 store_config_maps() {
@@ -87,8 +60,6 @@ store_config_maps() {
 }
 
 # --- checks
-
-await_pods() { eventually "pods created and scheduled: $1" lists "$1" pods --field-selector spec.nodeName=worker; }
 
 await_config_maps() { eventually "ConfigMaps listed: $config_maps" lists $config_maps configmaps --selector demo; }
 
@@ -106,16 +77,11 @@ build_if_missing
 started=$SECONDS
 
 title 1 "start three nodes and $(kube-apiserver --version)"
-choose_ports
-export KV_ENDPOINTS=127.0.0.1:${ports[1]},127.0.0.1:${ports[2]},127.0.0.1:${ports[3]}
-for id in 1 2 3; do node_start $id; done
+choose_endpoints
+start_nodes
 create_credentials
-await_healthy 60s
 start_apiserver
-start_controller kube-controller-manager --flex-volume-plugin-dir "$work/plugins"
-start_controller kube-scheduler
-eventually "a Deployment is created" create_deployment
-await_pods 1
+start_workload
 
 title 2 "store $megabytes MB of ConfigMaps, and $large_maps of 1 MiB"
 storing=$SECONDS
@@ -130,15 +96,11 @@ start_apiserver
 await_config_maps
 
 title 4 "kill the leader"
-end_leader KILL
-node_wait "$ended" || true
-unset "pids[ended]"
-successor=$(await_leader)
+kill_leader
 say "  ok: node $ended is killed, and node $successor leads"
 
 title 5 "scale the Deployment to $replicas replicas, and update the large ConfigMaps"
-eventually "the Deployment is scaled" scale_deployment
-await_pods $replicas
+scale_deployment $replicas
 eventually "the ConfigMaps of 1 MiB are updated" update_large_maps
 eventually "their values are intact" large_maps_are_intact
 await_config_maps

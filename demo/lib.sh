@@ -3,7 +3,7 @@
 # are numbered from 1.
 
 nodes=3
-declare -a pids=() ports=()
+declare -a pids=() ports=() node_options=()
 step_log=/dev/null
 
 # --- output and checks
@@ -112,7 +112,7 @@ peers_of() {
 
 node_start() {
   "$home/bin/kv-server" --id "$1" --port "${ports[$1]}" --peers "$(peers_of "$1")" \
-    --data-dir "$work/node$1" >>"$work/node$1.out" 2>&1 </dev/null &
+    --data-dir "$work/node$1" "${node_options[@]}" >>"$work/node$1.out" 2>&1 </dev/null &
   pids[$1]=$!
 }
 
