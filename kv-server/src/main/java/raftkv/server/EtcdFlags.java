@@ -44,16 +44,17 @@ final class EtcdFlags {
               "--election-timeout", "use --election-timeout-min-ms and --election-timeout-max-ms"),
           new Row(
               "--cert-file --peer-cert-file --client-cert-file --peer-client-cert-file",
-              "use --tls-cert, with one certificate from kv-server cert for clients and peers"),
+              "use --tls-cert, with one certificate for clients and peers"),
           new Row(
               "--key-file --peer-key-file --client-key-file --peer-client-key-file",
               "use --tls-key"),
           new Row("--trusted-ca-file --peer-trusted-ca-file", "use --tls-ca"),
           new Row("--client-cert-auth", "use --tls-client-auth, which is on by default"),
           new Row(
-              "--peer-client-cert-auth --peer-cert-allowed-* --client-cert-allowed-hostname",
-              "not needed; a certificate's raftkv:// URI names its holder, and under TLS peers"
-                  + " always present one"),
+              "--peer-client-cert-auth --peer-cert-allowed-*",
+              "use --cluster-secret-file; under TLS, peers also need a certificate"),
+          new Row(
+              "--client-cert-allowed-hostname", "use --tls-allowed-names, which matches the CN"),
           new Row(
               "--auto-tls --peer-auto-tls --self-signed-cert-validity",
               "create certificates with kv-server cert init"),
@@ -65,7 +66,7 @@ final class EtcdFlags {
               "not configurable; nodes accept TLS 1.2 and 1.3"),
           new Row(
               "--auth-token* --bcrypt-cost",
-              "there are no users; restrict access with client certificates"),
+              "not configurable; tokens expire after 12 hours, and the cost is 10"),
           new Row(
               "--quota-backend-bytes",
               "use kv-cli limits --data-quota, or --disk-quota; there is no quota by default"),
