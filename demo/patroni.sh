@@ -8,8 +8,8 @@
 #   --from-etcd  start on a real etcd, and move to the nodes by the steps in docs/migrate.md
 #   --keep       keep the directory with logs and data
 #
-# Needs openssl, curl and Debian's packages patroni, python3-etcd and postgresql. --from-etcd finds etcd on the
-# PATH or where `bench/peers.sh etcd etcdctl` puts it. Under root, Patroni runs as the user postgres.
+# Needs openssl, curl and Debian's packages patroni, python3-etcd, python3-idna and postgresql. Under root, Patroni
+# runs as the user postgres. --from-etcd finds etcd on the PATH or where `bench/peers.sh etcd etcdctl` puts it.
 #
 # Exits with code 1 at the first check that fails, and with code 3 if a program is not available. The output
 # is also written to demo_step1.log to demo_step4.log in the current directory.
@@ -44,7 +44,7 @@ require_count --kills "$kills"
 require_disk 2000
 PATH=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1):$PATH
 hash patroni patronictl postgres psql openssl curl 2>/dev/null ||
-  die 3 "install openssl, curl, patroni, python3-etcd and postgresql"
+  die 3 "install openssl, curl, patroni, python3-etcd, python3-idna and postgresql"
 if [ $from_etcd = yes ]; then find_etcd; fi
 create_work_directory
 # These nodes are killed before the optimizing compiler pays off.
