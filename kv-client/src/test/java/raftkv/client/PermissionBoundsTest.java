@@ -7,7 +7,7 @@ import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
 /** Key ranges in etcd's notation. */
-class PermissionTest {
+class PermissionBoundsTest {
   @Test
   void rangesHaveEtcdsBounds() {
     assertThat(bounds(KeyRange.key("a"))).isEqualTo("61..");
