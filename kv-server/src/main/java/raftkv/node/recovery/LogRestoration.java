@@ -383,7 +383,11 @@ public final class LogRestoration {
 
     @Override
     public void logAsked(NodeId from, LogQuestion question, Consumer<LogPage> answer) {
-      loop.execute(() -> answer.accept(repair.answer(question)));
+      // Once the repair has ended, its files are being replaced, and the loop may run the node.
+      loop.execute(
+          () ->
+              answer.accept(
+                  ended ? new LogPage.Unanswered("is starting") : repair.answer(question)));
     }
   }
 }

@@ -15,8 +15,8 @@ import raftkv.raft.LogSpan;
 
 /**
  * The entries from which a damaged log is rebuilt. Intact ones stay in the damaged segments, and
- * those from peers go to scratch files; memory holds only an index. Thread-safe: peers are served
- * while the new log is written.
+ * those from peers go to scratch files; memory holds only an index. Thread-safe: the loop fills it,
+ * and another thread writes the new log.
  */
 final class SalvagedEntries implements LogFragments.Store {
   private final Disk disk;
