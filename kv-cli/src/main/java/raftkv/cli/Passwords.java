@@ -13,6 +13,9 @@ final class Passwords {
   /** Far above the nodes' limit, but small enough to stop at the wrong file. */
   static final int MAX_BYTES = 1_024;
 
+  /** Some Windows editors begin a UTF-8 file with it. */
+  private static final String BYTE_ORDER_MARK = "\uFEFF";
+
   private final Terminal terminal;
 
   Passwords(Terminal terminal) {
@@ -96,6 +99,9 @@ final class Passwords {
       line[length++] = (byte) next;
     }
     String text = Utf8.text(line, 0, length > 0 && line[length - 1] == '\r' ? length - 1 : length);
+    if (text != null && text.startsWith(BYTE_ORDER_MARK)) {
+      text = text.substring(1);
+    }
     if (text == null || text.isEmpty()) {
       throw new UsageError(what + (text == null ? " is not valid UTF-8" : " is empty"));
     }

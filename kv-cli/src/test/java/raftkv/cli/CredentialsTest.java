@@ -59,6 +59,13 @@ class CredentialsTest {
   }
 
   @Test
+  void byteOrderMarkIsNotPartOfThePassword() throws IOException {
+    String saved = file("\uFEFF" + PASSWORD + "\r\n");
+
+    assertThat(call("put", "k", "v", "--user", "alice", "--password-file", saved).code()).isZero();
+  }
+
+  @Test
   void shellLogsInOnce() throws IOException {
     fixture.stdin("put k v\nget k\n".getBytes(UTF_8));
 
