@@ -32,7 +32,12 @@ final class ClientTarget implements Target {
   ClientTarget(TargetFactory.Place place, CallStyle style) {
     ClientConfig config =
         ClientConfig.of(place.endpoints()).withMaxInFlight(place.inFlight()).withAsyncStyle(style);
-    client = KvClient.connect(secured(config));
+    KvClient.Builder builder = KvClient.builder(secured(config));
+    String user = System.getenv().getOrDefault("KV_USER", "");
+    if (!user.isEmpty()) {
+      builder.credentials(user, System.getenv().getOrDefault("KV_PASSWORD", ""));
+    }
+    client = builder.connect();
     data = client.async();
     words = "raftkv, client library with sessions, " + style.name().toLowerCase(Locale.ROOT);
   }

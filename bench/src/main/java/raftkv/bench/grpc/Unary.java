@@ -1,6 +1,7 @@
 package raftkv.bench.grpc;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
@@ -32,7 +33,7 @@ public final class Unary {
 
   /** Starts a call. The future completes on the connection's thread. */
   public static <Q, R> CompletableFuture<R> send(
-      ManagedChannel channel, MethodDescriptor<Q, R> method, Q request, long timeoutSeconds) {
+      Channel channel, MethodDescriptor<Q, R> method, Q request, long timeoutSeconds) {
     CompletableFuture<R> response = new CompletableFuture<>();
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS);
     ClientCalls.asyncUnaryCall(

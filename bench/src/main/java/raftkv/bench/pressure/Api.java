@@ -7,9 +7,14 @@ public enum Api {
 
   /** Opens a new connection to {@code host:port}. The caller closes it. */
   public Connection connect(String endpoint) {
+    return connect(endpoint, "");
+  }
+
+  /** Opens a connection whose calls carry a token, unless that is empty. */
+  public Connection connect(String endpoint, String token) {
     return switch (this) {
-      case KV -> new KvConnection(endpoint);
-      case ETCD -> new EtcdConnection(endpoint);
+      case KV -> new KvConnection(endpoint, token);
+      case ETCD -> new EtcdConnection(endpoint, token);
     };
   }
 }

@@ -2,7 +2,9 @@ package raftkv.bench.pressure;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -20,10 +22,18 @@ final class Calls implements AutoCloseable {
   private static final int WINDOW_BYTES = 512 * 1024;
 
   private final Channels channels = new Channels();
-  private final ManagedChannel channel;
+  private final Channel channel;
 
-  Calls(String endpoint) {
-    channel = channels.openForLargeResponses(endpoint, WINDOW_BYTES);
+  /** Connects. Every call carries the token, unless that is empty. */
+  Calls(String endpoint, String token) {
+    Metadata headers = new Metadata();
+    if (!token.isEmpty()) {
+      headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    }
+    channel =
+        ClientInterceptors.intercept(
+            channels.openForLargeResponses(endpoint, WINDOW_BYTES),
+            MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   <Q, R> CompletableFuture<R> unary(MethodDescriptor<Q, R> method, Q request) {

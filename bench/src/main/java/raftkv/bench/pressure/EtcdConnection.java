@@ -43,7 +43,11 @@ public final class EtcdConnection implements Connection {
 
   /** Connects to {@code host:port}. */
   public EtcdConnection(String endpoint) {
-    calls = new Calls(endpoint);
+    this(endpoint, "");
+  }
+
+  EtcdConnection(String endpoint, String token) {
+    calls = new Calls(endpoint, token);
   }
 
   /** Whether the node reports that it is the leader. */

@@ -27,8 +27,8 @@ final class KvConnection implements Connection {
 
   private final Calls calls;
 
-  KvConnection(String endpoint) {
-    calls = new Calls(endpoint);
+  KvConnection(String endpoint, String token) {
+    calls = new Calls(endpoint, token);
   }
 
   @Override

@@ -38,6 +38,7 @@ public final class Cluster implements AutoCloseable {
 
   private List<NodeProcess> nodes;
   private @Nullable TlsConfig tls;
+  private @Nullable String rootPassword;
   private boolean discovery;
   private KvClient observer;
 
@@ -138,7 +139,18 @@ public final class Cluster implements AutoCloseable {
   }
 
   private KvClient connect(ClientConfig config) {
-    return discovery ? KvClient.connectWithDiscovery(config) : KvClient.connect(config);
+    return builder(config).discovery(discovery).connect();
+  }
+
+  private KvClient.Builder builder(ClientConfig config) {
+    KvClient.Builder builder = KvClient.builder(config);
+    return rootPassword == null ? builder : builder.credentials("root", rootPassword);
+  }
+
+  /** From now on, new clients and this cluster's own log in as root. */
+  public void useRoot(String password) {
+    rootPassword = password;
+    reconnect();
   }
 
   /** From now on, {@link #connect} creates clients that discover new members. */
@@ -165,7 +177,7 @@ public final class Cluster implements AutoCloseable {
 
   private void reconnect() {
     observer.close();
-    observer = KvClient.connect(config(created.stream().map(NodeProcess::endpoint).toList()));
+    observer = builder(config(created.stream().map(NodeProcess::endpoint).toList())).connect();
   }
 
   /** Creates a client that talks to one node only. The caller closes it. */

@@ -46,7 +46,10 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   private static final List<String> OPTIONS =
       Boolean.getBoolean("limits.strict") ? List.of() : Cluster.PATIENT_ELECTIONS;
 
+  private static final String ROOT_PASSWORD = "secret";
+
   private final AdjustableLimits limits;
+  private final boolean hasUsers;
   private final Map<String, String> environment;
   private final List<Connection> connections = new ArrayList<>();
   private final List<HttpSocket> sockets = new CopyOnWriteArrayList<>();
@@ -55,7 +58,11 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   private int leaderId;
   private long term;
 
-  private MonitoredCluster(String heap, String direct, long historyBytes) {
+  /** Root's token; empty while authentication is off. */
+  private String token = "";
+
+  private MonitoredCluster(String heap, String direct, long historyBytes, boolean hasUsers) {
+    this.hasUsers = hasUsers;
     limits = AdjustableLimits.newBuilder().setMaxHistoryBytes(historyBytes).build();
     environment = Map.of("KV_HEAP", heap, "KV_DIRECT", direct);
   }
@@ -65,11 +72,21 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
    * 6,144 streams per connection.
    */
   static MonitoredCluster withCappedMemory() {
-    return new MonitoredCluster("384m", "128m", 24 << 20);
+    return new MonitoredCluster("384m", "128m", 24 << 20, false);
   }
 
   static MonitoredCluster withDefaultMemory() {
-    return new MonitoredCluster("", "", 0);
+    return new MonitoredCluster("", "", 0, false);
+  }
+
+  /** Nodes with authentication. The bystanders and {@link #connect} act as root. */
+  static MonitoredCluster withUsers() {
+    return new MonitoredCluster("384m", "128m", 0, true);
+  }
+
+  /** The HTTP header for a request by root. */
+  String authorization() {
+    return "Authorization: " + token;
   }
 
   List<NodeProcess> nodes() {
@@ -91,7 +108,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
 
   /** Opens a connection, which is closed after the test. */
   Connection connect(Api api, NodeProcess node) {
-    Connection connection = api.connect(node.endpoint());
+    Connection connection = api.connect(node.endpoint(), token);
     connections.add(connection);
     return connection;
   }
@@ -123,7 +140,13 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
 
   private void start() throws IOException {
     Path directory = Files.createTempDirectory(Installation.home().resolve("e2e/target"), "limits");
-    cluster = Cluster.of(3, directory, OPTIONS);
+    List<String> options = new ArrayList<>(OPTIONS);
+    if (hasUsers) {
+      Path secret = Files.writeString(directory.resolve("secret"), "0123456789abcdef".repeat(2));
+      options.addAll(List.of("--cluster-secret-file", secret.toString()));
+    }
+    token = "";
+    cluster = Cluster.of(3, directory, options);
     nodes().forEach(node -> node.startWith(environment));
     Connection first = connect(Api.ETCD, cluster.awaitHealthy());
     await("a state level that supports transactions")
@@ -132,6 +155,25 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
     try (KvClient operator = cluster.connect()) {
       operator.cluster().setLimits(limits).join();
     }
+    if (hasUsers) {
+      enableAuthentication(cluster);
+    }
+  }
+
+  private void enableAuthentication(Cluster running) throws IOException {
+    running.awaitNewestLevel();
+    String root = "{\"name\":\"root\",\"password\":\"" + ROOT_PASSWORD + "\"}";
+    HttpSocket http = connectHttp(running.awaitLeader());
+    succeed(http.post("/v3/auth/user/add", root));
+    succeed(http.post("/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}"));
+    succeed(http.post("/v3/auth/enable", ""));
+    token = succeed(http.post("/v3/auth/authenticate", root)).json().get("token").getAsString();
+    running.useRoot(ROOT_PASSWORD);
+  }
+
+  private static HttpSocket.Response succeed(HttpSocket.Response response) {
+    assertThat(response.status()).as(response.body()).isEqualTo(200);
+    return response;
   }
 
   @Override
