@@ -8,6 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import raftkv.proto.etcd.AuthDisableRequest;
 import raftkv.proto.etcd.AuthGrpc;
 import raftkv.proto.etcd.AuthRoleDeleteRequest;
@@ -34,6 +36,11 @@ final class Callers {
           "$2b$04$5v2.atIqxB.O7TUvxXdOhOCzRKK/Vmm1IiR/uYff1dhWyU4TeWF3G",
           "other",
           "$2b$04$aJ7Qnt06.DMt6BOuRFnvuuhKPlsYkQmcv7OePN9jtAplxVRp5vjE.");
+
+  private static final AtomicLong NEXT_RUN = new AtomicLong(System.currentTimeMillis());
+
+  /** Makes names unique, or the failed logins of all runs would add up to a delay. */
+  private final String suffix = "-" + NEXT_RUN.getAndIncrement();
 
   private final Server server;
   private final Map<String, String> tokens = new HashMap<>(Map.of(FORGER, "forged.1"));
@@ -62,7 +69,17 @@ final class Callers {
       return AuthenticateResponse.getDefaultInstance();
     }
     Message request = server.isOurs() ? hashed(step.request()) : step.request();
-    return current.call(step.descriptor(), request);
+    return Messages.rewrite(
+        current.call(step.descriptor(), withSuffix(request)),
+        (field, value) -> value instanceof String name ? name.replace(suffix, "") : value);
+  }
+
+  private Message withSuffix(Message request) {
+    Set<String> names = Set.of("name", "user", "role");
+    return Messages.rewrite(
+        request,
+        (field, value) ->
+            names.contains(field.getName()) && !value.equals(ROOT) ? value + suffix : value);
   }
 
   /** The product has no option for the cost. etcd has, but ignores the hash of a new user. */
@@ -81,7 +98,8 @@ final class Callers {
   }
 
   private void logIn(AuthenticateRequest login) {
-    tokens.put(login.getName(), server.call(AuthGrpc.getAuthenticateMethod(), login).getToken());
+    AuthenticateRequest request = (AuthenticateRequest) withSuffix(login);
+    tokens.put(login.getName(), server.call(AuthGrpc.getAuthenticateMethod(), request).getToken());
     become(login.getName());
   }
 

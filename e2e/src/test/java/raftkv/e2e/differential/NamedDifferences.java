@@ -18,6 +18,9 @@ final class NamedDifferences {
 
   private static final String TOO_LARGE = "INVALID_ARGUMENT: etcdserver: request is too large";
 
+  private static final String DENIED = "PERMISSION_DENIED: etcdserver: permission denied";
+  private static final String ANONYMOUS = "INVALID_ARGUMENT: etcdserver: user name is empty";
+
   private static final Comparator<ByteString> BYTES =
       ByteString.unsignedLexicographicalComparator();
 
@@ -45,7 +48,9 @@ final class NamedDifferences {
     for (int i = 0; i < steps.size(); i++) {
       List<String> expected = etcd.answers().get(i);
       List<String> actual = product.answers().get(i);
-      if (!expected.equals(actual) && !isAnotherFault(steps.get(i), expected, actual)) {
+      if (!expected.equals(actual)
+          && !isAnotherFault(steps.get(i), expected, actual)
+          && !needsOtherRights(steps.get(i), expected, actual)) {
         return false;
       }
     }
@@ -86,6 +91,16 @@ final class NamedDifferences {
             ? hasSeveralOperations(txn)
             : step.request() instanceof PutRequest put && put.getIgnoreValue();
     return hasSeveralParts && isError(expected) && isError(actual);
+  }
+
+  /** Calls without an effect, which one server permits to more callers than the other. */
+  private static boolean needsOtherRights(Step step, List<String> expected, List<String> actual) {
+    return switch (step.method()) {
+      case "LeaseLeases" -> failsWith(DENIED, actual);
+      case "AuthStatus" -> failsWith(DENIED, expected) && !isError(actual);
+      case "Txn" -> failsWith(ANONYMOUS, actual) && !step.toString().contains("key:");
+      default -> false;
+    };
   }
 
   private static boolean hasSeveralOperations(TxnRequest txn) {

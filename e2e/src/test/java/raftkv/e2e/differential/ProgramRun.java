@@ -126,6 +126,10 @@ final class ProgramRun {
             Messages.rewrite(
                 callers.call(step),
                 (field, value) -> counted.contains(field.getName()) ? null : value)));
+    if (step.method().equals("RoleGet")) {
+      // etcd sorts permissions by their first key only.
+      lines.sort(null);
+    }
   }
 
   /** These calls take several steps on the server, so their headers do not identify a write. */

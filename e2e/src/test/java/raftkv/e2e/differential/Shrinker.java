@@ -61,6 +61,10 @@ final class Shrinker {
 
   private boolean simplify(int place) {
     Step step = steps().get(place);
+    if (step.isAuth()) {
+      // Without root's password, the run could not be cleaned up.
+      return false;
+    }
     for (Message simpler : Messages.simpler(step.request())) {
       List<Step> changed = new ArrayList<>(steps());
       changed.set(place, step.withRequest(simpler));

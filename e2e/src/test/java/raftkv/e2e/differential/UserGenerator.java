@@ -16,6 +16,7 @@ final class UserGenerator {
   /** Above the numbers of the ordinary program. */
   private static final int FIRST_STEP = 100;
 
+  private static final List<String> USERS = List.of("ann", "bob");
   private static final List<String> ROLES = List.of("one", "two");
   private static final List<String> TYPES = List.of("READ", "WRITE", "READWRITE", "READWRITE");
   private static final String LOGIN = "Authenticate name: 'USER' password: 'secret'";
@@ -55,16 +56,11 @@ final class UserGenerator {
           "AuthDisable");
 
   private final Random random;
-  private final List<String> users;
-  private final String stranger;
   private final List<Step> steps = new ArrayList<>();
   private final List<String> granted = new ArrayList<>(List.of("key: 'never'"));
 
   private UserGenerator(long seed) {
     random = new Random(seed * 0xC2B2AE3D27D4EB4FL);
-    // Names of their own, or the failed logins of all programs would add up to a delay.
-    users = List.of("ann" + seed, "bob" + seed);
-    stranger = "nobody" + seed;
   }
 
   /** Returns the program of a seed, always the same one. */
@@ -98,7 +94,7 @@ final class UserGenerator {
         add(GRANT.replace("ROLE", role));
       }
     }
-    for (String user : users) {
+    for (String user : USERS) {
       addUser(user);
       ROLES.stream()
           .filter(role -> chance(75))
@@ -106,7 +102,7 @@ final class UserGenerator {
     }
     add("AuthEnable");
     add(LOGIN.replace("USER", Callers.ROOT));
-    users.forEach(user -> add(LOGIN.replace("USER", user)));
+    USERS.forEach(user -> add(LOGIN.replace("USER", user)));
   }
 
   private void addUser(String name) {
@@ -121,14 +117,14 @@ final class UserGenerator {
     if (chance(6)) {
       return any(List.of("", Callers.FORGER));
     }
-    return chance(20) ? Callers.ROOT : any(users);
+    return chance(20) ? Callers.ROOT : any(USERS);
   }
 
   private void add(String template) {
-    String odd = template.startsWith("Authenticate") || chance(50) ? stranger : "";
+    String odd = template.startsWith("Authenticate") || chance(50) ? "nobody" : "";
     String text =
         template
-            .replace("'USER'", "'" + (chance(90) ? any(users) : odd) + "'")
+            .replace("'USER'", "'" + (chance(90) ? any(USERS) : odd) + "'")
             .replace("'ROLE'", "'" + (chance(80) ? any(ROLES) : any(List.of("", "root"))) + "'")
             .replace(" TYPE ", " " + any(TYPES) + " ")
             .replace("OLD_RANGE", any(granted));
