@@ -1,13 +1,13 @@
 package raftkv.bench.pressure;
 
 import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
-import io.grpc.stub.MetadataUtils;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.stub.MetadataUtils;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
