@@ -26,14 +26,15 @@ record Options(
     boolean keepsGoing,
     RunLimits limits) {
   static final String USAGE =
-      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N | --members] [--jobs N]\n"
-          + "       [--shrink] [--keep-going] [--faults N] [--clients N] [--without KIND,KIND...]";
+      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N | --members] [--users]\n"
+          + "       [--jobs N] [--shrink] [--keep-going] [--faults N] [--clients N] [--without KIND,KIND...]";
 
   /** Reads the command line; null if it cannot be understood. */
   static @Nullable Options parse(String[] words) {
     String seeds = "";
     int level = RaiseLevel.NEWEST;
     boolean members = false;
+    boolean users = false;
     int jobs = 1;
     boolean traced = false;
     boolean shrinks = false;
@@ -45,6 +46,7 @@ record Options(
           case "--seed", "--seeds" -> seeds = words[++i];
           case "--level" -> level = Integer.parseInt(words[++i]);
           case "--members" -> members = true;
+          case "--users" -> users = true;
           case "--jobs" -> jobs = Integer.parseInt(words[++i]);
           case "--trace" -> traced = true;
           case "--shrink" -> shrinks = true;
@@ -57,10 +59,10 @@ record Options(
           }
         }
       }
-      int dots = seeds.indexOf("..");
-      long from = Long.parseLong(dots < 0 ? seeds : seeds.substring(0, dots));
-      long to = dots < 0 ? from : Long.parseLong(seeds.substring(dots + 2));
-      Scenario scenario = new Scenario(level, members);
+      String[] ends = seeds.split("\\.\\.", 2);
+      long from = Long.parseLong(ends[0]);
+      long to = Long.parseLong(ends[ends.length - 1]);
+      Scenario scenario = new Scenario(level, members, users);
       return jobs < 1
           ? null
           : new Options(from, to, scenario, jobs, traced, shrinks, keepsGoing, limits);

@@ -21,6 +21,7 @@ import raftkv.simulation.client.ClientNetwork;
 import raftkv.simulation.client.ReadProbe;
 import raftkv.simulation.client.RetryRulesTrial;
 import raftkv.simulation.client.SimClient;
+import raftkv.simulation.client.Users;
 import raftkv.simulation.client.WriteBurst;
 import raftkv.simulation.disk.BitRot;
 import raftkv.simulation.disk.DiskFaults;
@@ -95,6 +96,9 @@ public final class SimWorld {
   /** Null if the members never change. */
   private final @Nullable MemberChanges memberChanges;
 
+  /** Null in a seed without users. */
+  private final @Nullable Users users;
+
   /**
    * A run at the newest level that has not started yet.
    *
@@ -144,6 +148,7 @@ public final class SimWorld {
         level == 1 ? null : new LevelTwo(this, shared, new Xoshiro256(seeds.nextLong()));
     this.memberChanges =
         scenario.changesMembers() ? new MemberChanges(this, faults, memberRandom) : null;
+    this.users = scenario.hasUsers() ? new Users(shared, machines, checker.committed()) : null;
   }
 
   /** Levels 1 and 2 keep the production limits, so their recorded seeds stay valid. */
@@ -243,6 +248,9 @@ public final class SimWorld {
     if (memberChanges != null) {
       memberChanges.begin();
     }
+    if (users != null) {
+      users.start();
+    }
     runUntilStandard();
     faults.end();
     BrokenMinority minority = new BrokenMinority(this, recoveryPlan.minority(), endingRandom);
@@ -255,7 +263,14 @@ public final class SimWorld {
       levelThree.afterRecovery();
     }
     playSequel();
+    finish(levelThree);
+  }
+
+  private void finish(@Nullable LevelThree levelThree) {
     clients.forEach(SimClient::stop);
+    if (users != null) {
+      users.stop();
+    }
     if (levelTwo != null) {
       levelTwo.finish();
     }

@@ -24,6 +24,7 @@ class OptionsTest {
     assertThat(options.scenario()).isEqualTo(Scenario.ofLevel(RaiseLevel.NEWEST));
     assertThat(parsed("--seed 7 --level 1").scenario()).isEqualTo(Scenario.ofLevel(1));
     assertThat(parsed("--seed 7 " + Scenario.MEMBERS).scenario()).isEqualTo(Scenario.MEMBERS);
+    assertThat(parsed("--seed 7 " + Scenario.USERS).scenario()).isEqualTo(Scenario.USERS);
     assertThat(options.jobs()).isEqualTo(2);
     assertThat(options.limits()).isEqualTo(RunLimits.NONE);
   }

@@ -45,6 +45,14 @@ class SeedsTest {
     assertThat(total.of(EventCounts.Kind.VOTER_REMOVED)).isPositive();
   }
 
+  @Test
+  void seedsWithUsersPass() throws Exception {
+    EventCounts total = run(Scenario.USERS, Long.getLong("sim.seeds", 2));
+
+    assertThat(total.of(EventCounts.Kind.WRITE_PERMITTED)).isPositive();
+    assertThat(total.of(EventCounts.Kind.WRITE_DENIED)).isPositive();
+  }
+
   /** A cluster stays at an older level until its upgrade is finished. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
@@ -58,6 +66,7 @@ class SeedsTest {
   void hundredsOfSeedsPassAndCoverAllEvents() throws Exception {
     EventCounts total = run(Scenario.ofLevel(RaiseLevel.NEWEST), 210);
     total.add(run(Scenario.MEMBERS, 60));
+    total.add(run(Scenario.USERS, 15));
     total.add(run(Scenario.ofLevel(2), 50));
     total.add(run(Scenario.ofLevel(1), 150));
 

@@ -71,8 +71,9 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
     this.exactlyOnce = new ExactlyOnce(violations, eventCounts);
     this.corrupted = new CorruptedStates(violations, nodes);
     this.leases = new LeaseChecker(timeline, violations);
+    ReferenceModel reference = new ReferenceModel(violations, eventCounts, leases);
     this.committed =
-        new CommittedLog(violations, logs, configurations, exactlyOnce, corrupted, leases);
+        new CommittedLog(violations, logs, configurations, exactlyOnce, corrupted, reference);
     this.elections = new ElectionChecker(violations, logs, committed);
     this.ballots = new VoteChecker(violations, logs);
     this.readRounds = new ReadRounds(violations, logs, committed);

@@ -49,13 +49,13 @@ public final class CommittedLog {
       ConfigurationChecker configurations,
       ExactlyOnce exactlyOnce,
       CorruptedStates corrupted,
-      LeaseChecker leases) {
+      ReferenceModel reference) {
     this.violations = violations;
     this.corrupted = corrupted;
     this.logs = logs;
     this.configurations = configurations;
     this.exactlyOnce = exactlyOnce;
-    this.reference = new ReferenceModel(violations, leases);
+    this.reference = reference;
     this.applied = new long[logs.nodeCount() + 1];
     this.known = new long[logs.nodeCount() + 1];
   }

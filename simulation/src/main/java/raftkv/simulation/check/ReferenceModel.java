@@ -12,6 +12,7 @@ import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.NodeId;
+import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.findings.Violations;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KeyRange;
@@ -38,6 +39,7 @@ public final class ReferenceModel {
   private final Violations violations;
   private final ReferenceState state;
   private final LeaseChecker leaseChecker;
+  private final AccessChecker access;
 
   /** By log index: the oldest index that can be read, and the number of leases. */
   private final LongList oldest = new LongList();
@@ -47,10 +49,15 @@ public final class ReferenceModel {
   /** By log index: the results that only the responding node builds. */
   private final Map<Long, Bytes> withheld = new HashMap<>();
 
-  ReferenceModel(Violations violations, LeaseChecker leaseChecker) {
+  ReferenceModel(Violations violations, EventCounts eventCounts, LeaseChecker leaseChecker) {
     this.violations = violations;
     this.leaseChecker = leaseChecker;
     this.state = new ReferenceState(leaseChecker::ended);
+    this.access = new AccessChecker(violations, eventCounts, state);
+  }
+
+  public AccessChecker access() {
+    return access;
   }
 
   /** A CONFIG entry lists these members. */
@@ -59,10 +66,10 @@ public final class ReferenceModel {
   }
 
   void applied(LogEntry entry, @Nullable KvAnswer answer) {
-    if (entry.kind() == EntryKind.COMMAND && answer != null && tookEffect(answer)) {
+    if (entry.kind() == EntryKind.COMMAND && answer != null && !access.applied(entry, answer) && tookEffect(answer)) {
       KvCommand command = CommandCodec.decode(entry.body());
       if (command instanceof KvCommand.Operation) {
-        KvAnswer expected = state.apply(command, entry.index(), answer);
+        KvAnswer expected = access.visiblePart(entry, command, state.apply(command, entry.index(), answer));
         leaseChecker.applied(command, state);
         if (expected instanceof Txn.Done done && isWithheld((Txn) command, done)) {
           withheld.put(entry.index(), done.encode());

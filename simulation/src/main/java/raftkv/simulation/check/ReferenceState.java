@@ -257,6 +257,10 @@ final class ReferenceState {
     return keys.size();
   }
 
+  List<Bytes> keysOf(long lease) {
+    return keysOf(entries, lease).stream().map(ReferenceState::bytes).toList();
+  }
+
   private static List<String> keysOf(NavigableMap<String, KvEntry> state, long lease) {
     return state.entrySet().stream()
         .filter(each -> each.getValue().lease() == lease)

@@ -300,7 +300,9 @@ public final class AnswerChecker {
     Set<Bytes> puts = new HashSet<>();
     for (long index = 1; index <= checker.committed().lastIndex(); index++) {
       CommittedLog.Item item = checker.committed().at(index);
-      if (item != null && item.entry().kind() == EntryKind.COMMAND) {
+      if (item != null
+          && item.entry().kind() == EntryKind.COMMAND
+          && !(AnswerCodec.decode(item.answer()) instanceof KvAnswer.Rejected)) {
         KvCommand command = CommandCodec.decode(item.entry().body());
         // Encoded again without the mark that a forwarder adds (safety rule 3.5).
         Bytes sent = CommandCodec.encode(command);

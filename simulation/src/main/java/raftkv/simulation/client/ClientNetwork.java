@@ -24,14 +24,18 @@ import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.service.Responder;
+import raftkv.service.auth.Credentials;
 import raftkv.service.auth.Permit;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.CommandCodec;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
+import raftkv.state.model.Principal;
+import raftkv.state.model.RangeQuery;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
@@ -41,6 +45,8 @@ import raftkv.state.model.TxnStep;
  * a node through the production {@link KvService}. Endpoint 0 is node 1, and so on.
  */
 public final class ClientNetwork {
+  static final Principal OPERATOR = Principal.operator("operator");
+
   private static final int WHOLE = 1_000;
   private static final int CONNECTIONS_PER_NODE = 3;
 
@@ -49,6 +55,7 @@ public final class ClientNetwork {
   private final List<SimNode> nodes;
   private final List<Call> open = new ArrayList<>();
   private final Map<Integer, Connection> connections = new TreeMap<>();
+  private Principal defaultCaller = Principal.ANONYMOUS;
   private int calls;
   private int lossRate;
 
@@ -62,6 +69,15 @@ public final class ClientNetwork {
   /** Sets how many of 1,000 calls, and of 1,000 answers, are lost. */
   public void lossRate(int rate) {
     lossRate = rate;
+  }
+
+  /** Sets the caller of all requests that name none. */
+  void callAs(Principal caller) {
+    defaultCaller = caller;
+  }
+
+  Principal defaultCaller() {
+    return defaultCaller;
   }
 
   int count() {
@@ -90,8 +106,12 @@ public final class ClientNetwork {
    * write without an identity is acknowledged as in etcd's API.
    */
   void write(int endpoint, Bytes encoded, long timeoutNanos, Consumer<Reply> to) {
+    write(defaultCaller, endpoint, encoded, timeoutNanos, to);
+  }
+
+  void write(Principal caller, int endpoint, Bytes encoded, long timeoutNanos, Consumer<Reply> to) {
     KvCommand command = CommandCodec.decode(encoded);
-    Call call = new Call(nodes.get(endpoint), to, timeoutNanos);
+    Call call = new Call(nodes.get(endpoint), to, timeoutNanos).by(caller);
     boolean likeEtcd = command.identity() == null && call.node.level() >= 3;
     if (likeEtcd && command instanceof Txn txn && !setsTtl(txn.branches())) {
       call.deliver(
@@ -163,6 +183,26 @@ public final class ClientNetwork {
                     () -> served.answered(node.machine().leases().count()),
                     (view, header) ->
                         scan.read(view, (Integer) header.result()).map(header::with)));
+  }
+
+  /** Sends a user's read of a range. The result is the number of keys. */
+  void readRange(
+      Principal caller,
+      int endpoint,
+      ReadRequest.Consistency consistency,
+      KeyRange range,
+      Consumer<Reply> to) {
+    new Call(nodes.get(endpoint), to, Timeline.SECOND)
+        .by(caller)
+        .deliver(
+            served ->
+                served.service.scan(
+                    new ReadRequest(consistency, served.answerBy()),
+                    KvService.ANY_LEVEL,
+                    Permit.read(range),
+                    served,
+                    () -> served.answered(0L),
+                    (view, header) -> header.with(view.range(RangeQuery.all(range), 0).count())));
   }
 
   /** Renews a lease. The result is its time. */
@@ -256,6 +296,11 @@ public final class ClientNetwork {
     }
 
     @Override
+    public Credentials credentials() {
+      return Credentials.of(call.caller);
+    }
+
+    @Override
     public Allowance allowance() {
       return allowance;
     }
@@ -283,6 +328,7 @@ public final class ClientNetwork {
     private final Consumer<Reply> to;
     private final long deadlineNanos;
     private final Timeline.Event deadline;
+    private Principal caller = defaultCaller;
     private @Nullable Served served;
     private boolean ended;
 
@@ -292,6 +338,11 @@ public final class ClientNetwork {
       this.deadlineNanos = timeline.nowNanos() + timeoutNanos;
       this.deadline = timeline.after(timeoutNanos, () -> end(lost()));
       open.add(this);
+    }
+
+    Call by(Principal other) {
+      caller = other;
+      return this;
     }
 
     void deliver(Consumer<Served> task) {

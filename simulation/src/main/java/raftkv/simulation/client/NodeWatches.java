@@ -11,6 +11,7 @@ import raftkv.raft.Xoshiro256;
 import raftkv.service.Allowance;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
+import raftkv.service.auth.Credentials;
 import raftkv.service.watch.ClientWatch;
 import raftkv.service.watch.Subscription;
 import raftkv.service.watch.WatchLimits;
@@ -19,6 +20,7 @@ import raftkv.simulation.check.ReferenceModel;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.Timeline;
+import raftkv.state.model.Principal;
 
 /**
  * The transport between the real {@link WatchRegistry} of one process and its clients. Messages
@@ -63,6 +65,10 @@ final class NodeWatches {
     return 1L << Xoshiro256.between(random, minExponent, maxExponent);
   }
 
+  long appliedIndex() {
+    return node.machine().appliedIndex();
+  }
+
   /** Whether the process still runs. */
   boolean isAlive() {
     return node.loop() == loop;
@@ -70,6 +76,7 @@ final class NodeWatches {
 
   /** One client's stream, on a connection of its own. */
   final class Stream implements Subscription.Listener {
+    private final Principal caller;
     private final ReferenceModel reference;
     private final LongSupplier readNanos;
     private final Runnable onEnd;
@@ -86,7 +93,8 @@ final class NodeWatches {
      * @param readNanos how long the client takes for the next message
      * @param onEnd runs at the client if the node ends the stream
      */
-    Stream(ReferenceModel reference, LongSupplier readNanos, Runnable onEnd) {
+    Stream(Principal caller, ReferenceModel reference, LongSupplier readNanos, Runnable onEnd) {
+      this.caller = caller;
       this.reference = reference;
       this.readNanos = readNanos;
       this.onEnd = onEnd;
@@ -155,6 +163,11 @@ final class NodeWatches {
     private void reset() {
       discardUnread();
       timeline.after(Timeline.MILLI, onEnd);
+    }
+
+    @Override
+    public Credentials credentials() {
+      return Credentials.of(caller);
     }
 
     @Override

@@ -2,6 +2,7 @@ package raftkv.simulation.client;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Refusal;
+import raftkv.service.auth.Credentials;
 import raftkv.service.lock.LockService;
 import raftkv.service.lock.Place;
 import raftkv.simulation.findings.EventCounts;
@@ -84,6 +85,11 @@ final class ServerSideLock {
               outcome.run();
             }
           });
+    }
+
+    @Override
+    public Credentials credentials() {
+      return Credentials.of(client.shared().network().defaultCaller());
     }
 
     @Override

@@ -98,7 +98,8 @@ final class ObservedStateMachine implements StateMachine {
     if (entry.kind() != EntryKind.COMMAND
         || !(CommandCodec.decode(entry.body()) instanceof Put put)
         || put.identity() != null
-        || isKeptInLog(put)) {
+        || isKeptInLog(put)
+        || machine.denialOf(entry.body()) != null) {
       return entry;
     }
     flipPending = false;

@@ -31,7 +31,7 @@ import raftkv.simulation.Scenario;
  * @param rule the broken safety rule, or the section of the paper or the thesis
  * @param checkers the checkers that may detect it first, or empty if any may
  * @param scenario level 1 unless the file names another; {@code members: true} adds membership
- *     changes
+ *     changes, and {@code users: true} users
  * @param seeds the seeds that must detect it
  * @param words describes the mistake
  * @param open why the simulator does not detect the bug yet, or empty if it must

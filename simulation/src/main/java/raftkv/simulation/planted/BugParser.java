@@ -18,6 +18,7 @@ final class BugParser {
   private List<String> checkers = List.of();
   private int level = 1;
   private boolean members;
+  private boolean users;
   private Bug.Seeds seeds = new Bug.Seeds(1, 0);
   private final StringBuilder words = new StringBuilder();
   private Path file = Path.of("");
@@ -41,7 +42,7 @@ final class BugParser {
         breaks,
         rule,
         checkers,
-        new Scenario(level, members),
+        new Scenario(level, members, users),
         seeds,
         words.toString(),
         open,
@@ -63,6 +64,7 @@ final class BugParser {
       case "checker" -> checkers = List.of(value.split(", ", -1));
       case "level" -> level = Integer.parseInt(value);
       case "members" -> members = Boolean.parseBoolean(value);
+      case "users" -> users = Boolean.parseBoolean(value);
       case "seeds" -> seeds = Bug.Seeds.parse(value);
       case "file" -> file = Path.of(value);
       default -> words.append(words.isEmpty() || line.isBlank() ? "" : " ").append(line.strip());

@@ -99,7 +99,7 @@ final class BuggyProduct implements AutoCloseable {
           loader,
           loader
               .loadClass(SeedRun.class.getName())
-              .getMethod("run", int.class, boolean.class, long.class));
+              .getMethod("run", int.class, boolean.class, boolean.class, long.class));
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("could not load the changed product", e);
     }
@@ -128,7 +128,7 @@ final class BuggyProduct implements AutoCloseable {
   /** Runs a seed. Returns the failure that the checkers found, or null. Thread-safe. */
   @Nullable String run(Scenario scenario, long seed) {
     try {
-      return (String) trial.invoke(null, scenario.level(), scenario.changesMembers(), seed);
+      return (String) trial.invoke(null, scenario.level(), scenario.changesMembers(), scenario.hasUsers(), seed);
     } catch (InvocationTargetException e) {
       return "exception: " + e.getCause();
     } catch (IllegalAccessException e) {

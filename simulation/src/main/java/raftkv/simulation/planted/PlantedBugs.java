@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
 import org.jspecify.annotations.Nullable;
+import raftkv.simulation.Scenario;
 
 /**
  * Plants the bugs of {@code simulation/bugs}, one at a time, and runs seeds until a checker detects
@@ -123,7 +124,8 @@ public final class PlantedBugs {
     if (seed == bug.seeds().from()) {
       return;
     }
-    String failure = SeedRun.run(bug.scenario().level(), bug.scenario().changesMembers(), seed);
+    Scenario scenario = bug.scenario();
+    String failure = SeedRun.run(scenario.level(), scenario.changesMembers(), scenario.hasUsers(), seed);
     if (failure != null) {
       throw new IllegalStateException(
           "seed " + seed + " fails without " + bug.name() + ": " + failure);
