@@ -413,7 +413,7 @@ public final class KvStateMachine implements StateMachine {
 
   /** Returns a view for one read of bounded work. Valid until the next entry is applied. */
   public ReadView view(long maxWork) {
-    return new ReadView(now(), this::capture, history(), auth(), past, maxWork);
+    return new ReadView(now(), this::capture, history(), past, maxWork);
   }
 
   /** Captures a view for one read of any size, in O(1). */
@@ -424,7 +424,6 @@ public final class KvStateMachine implements StateMachine {
         entries,
         () -> entries,
         history == null ? null : history.capture(),
-        auth(),
         past,
         Long.MAX_VALUE);
   }

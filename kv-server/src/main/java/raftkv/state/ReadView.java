@@ -6,7 +6,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
-import raftkv.state.auth.AuthState;
 import raftkv.state.model.Compare;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
@@ -51,7 +50,6 @@ public final class ReadView {
   private final KvView now;
   private final Supplier<KvView> immutableNow;
   private final History.@Nullable View history;
-  private final AuthState auth;
   private final PastReads past;
   private final long maxWork;
 
@@ -65,20 +63,13 @@ public final class ReadView {
       KvView now,
       Supplier<KvView> immutableNow,
       History.@Nullable View history,
-      AuthState auth,
       PastReads past,
       long maxWork) {
     this.now = now;
     this.immutableNow = immutableNow;
     this.history = history;
-    this.auth = auth;
     this.past = past;
     this.maxWork = maxWork;
-  }
-
-  /** The users and roles at the same index as the present keys. */
-  public AuthState auth() {
-    return auth;
   }
 
   /** Counts work that is about to be done. */

@@ -122,14 +122,12 @@ class UsersAndRolesTest extends AuthFixture {
   }
 
   @Test
-  void aViewKeepsItsRightsAndAReleasedStateStaysClosed() throws Rejection {
-    grant("alice", Access.READ, "k", "");
-    ReadView view = log.machine.captureView();
-    revoke("alice", "k", "");
+  void aReleasedStateKeepsCheckingRights() throws Rejection {
+    grant("bob", Access.READ, "k", "");
     log.machine.release();
 
     KeyRange key = KeyRange.only(bytes("k"));
-    assertThat(view.auth().rightsOf(ALICE).allows(key, Access.READ)).isTrue();
+    assertThat(log.machine.auth().rightsOf(BOB).allows(key, Access.READ)).isTrue();
     assertThat(log.machine.auth().rightsOf(ALICE).allows(key, Access.READ)).isFalse();
   }
 
