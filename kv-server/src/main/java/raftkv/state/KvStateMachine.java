@@ -421,11 +421,7 @@ public final class KvStateMachine implements StateMachine {
     KvView entries = capture();
     History history = operations.history();
     return new ReadView(
-        entries,
-        () -> entries,
-        history == null ? null : history.capture(),
-        past,
-        Long.MAX_VALUE);
+        entries, () -> entries, history == null ? null : history.capture(), past, Long.MAX_VALUE);
   }
 
   /** Estimates the values in a command's result from the present state; 0 if it returns none. */

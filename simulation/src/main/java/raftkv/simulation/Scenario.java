@@ -18,7 +18,9 @@ public record Scenario(int level, boolean changesMembers, boolean hasUsers) {
 
   /** Rejects unknown levels, and membership changes or users below the newest level. */
   public Scenario {
-    if (level < 1 || level > RaiseLevel.NEWEST || ((changesMembers || hasUsers) && level != RaiseLevel.NEWEST)) {
+    if (level < 1
+        || level > RaiseLevel.NEWEST
+        || ((changesMembers || hasUsers) && level != RaiseLevel.NEWEST)) {
       throw new IllegalArgumentException("no such scenario at level " + level);
     }
   }

@@ -34,9 +34,9 @@ import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 
 /**
- * Checks section 14 of the safety rules against {@link ReferenceRights}: a command is denied exactly
- * if its caller lacks a right, a stored answer goes only to its user, and no read or event reaches
- * a caller who may not read it.
+ * Checks section 14 of the safety rules against {@link ReferenceRights}: a command is denied
+ * exactly if its caller lacks a right, a stored answer goes only to its user, and no read or event
+ * reaches a caller who may not read it.
  */
 public final class AccessChecker {
   private static final String CHECKER = "access";
@@ -87,7 +87,11 @@ public final class AccessChecker {
     if (denied) {
       eventCounts.count(EventCounts.Kind.WRITE_DENIED);
     } else if (command instanceof AuthCommand auth) {
-      require(change(auth.change(), entry.index()) == answer instanceof AuthCommand.Done, entry, caller, answer);
+      require(
+          change(auth.change(), entry.index()) == answer instanceof AuthCommand.Done,
+          entry,
+          caller,
+          answer);
     } else if (!now.isRoot(caller) && checked) {
       eventCounts.count(EventCounts.Kind.WRITE_PERMITTED);
     }
@@ -175,7 +179,8 @@ public final class AccessChecker {
   }
 
   private boolean mayUseLease(Principal caller, long lease) {
-    return state.keysOf(lease).stream().allMatch(key -> mayWrite(caller, KeyRange.only(key), false));
+    return state.keysOf(lease).stream()
+        .allMatch(key -> mayWrite(caller, KeyRange.only(key), false));
   }
 
   /** Returns the model's answer without the entry of a delete that the caller may not read. */
@@ -192,7 +197,8 @@ public final class AccessChecker {
   private void require(boolean holds, LogEntry entry, Principal caller, KvAnswer answer) {
     if (!holds) {
       throw violations.violated(
-          CHECKER, entry + " " + CommandCodec.decode(entry.body()) + " by " + caller + " got " + answer);
+          CHECKER,
+          entry + " " + CommandCodec.decode(entry.body()) + " by " + caller + " got " + answer);
     }
   }
 

@@ -66,10 +66,14 @@ public final class ReferenceModel {
   }
 
   void applied(LogEntry entry, @Nullable KvAnswer answer) {
-    if (entry.kind() == EntryKind.COMMAND && answer != null && !access.applied(entry, answer) && tookEffect(answer)) {
+    if (entry.kind() == EntryKind.COMMAND
+        && answer != null
+        && !access.applied(entry, answer)
+        && tookEffect(answer)) {
       KvCommand command = CommandCodec.decode(entry.body());
       if (command instanceof KvCommand.Operation) {
-        KvAnswer expected = access.visiblePart(entry, command, state.apply(command, entry.index(), answer));
+        KvAnswer expected =
+            access.visiblePart(entry, command, state.apply(command, entry.index(), answer));
         leaseChecker.applied(command, state);
         if (expected instanceof Txn.Done done && isWithheld((Txn) command, done)) {
           withheld.put(entry.index(), done.encode());

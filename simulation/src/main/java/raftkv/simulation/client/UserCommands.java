@@ -24,8 +24,8 @@ import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 
 /**
- * Draws the commands and permissions of users. They share a few keys and one lease that no other client
- * changes, so that ranges overlap, touch and leave gaps.
+ * Draws the commands and permissions of users. They share a few keys and one lease that no other
+ * client changes, so that ranges overlap, touch and leave gaps.
  */
 record UserCommands(RandomGenerator random) {
   private static final int KEYS = 6;

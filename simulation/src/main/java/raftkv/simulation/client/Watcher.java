@@ -131,7 +131,8 @@ public final class Watcher {
     private final boolean slow = draw(1, 5) == 1;
 
     Connection(NodeWatches node) {
-      this.stream = node.new Stream(ClientNetwork.OPERATOR, reference(), this::readNanos, this::breakOff);
+      this.stream =
+          node.new Stream(ClientNetwork.OPERATOR, reference(), this::readNanos, this::breakOff);
     }
 
     void open() {

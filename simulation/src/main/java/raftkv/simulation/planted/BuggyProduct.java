@@ -128,7 +128,9 @@ final class BuggyProduct implements AutoCloseable {
   /** Runs a seed. Returns the failure that the checkers found, or null. Thread-safe. */
   @Nullable String run(Scenario scenario, long seed) {
     try {
-      return (String) trial.invoke(null, scenario.level(), scenario.changesMembers(), scenario.hasUsers(), seed);
+      return (String)
+          trial.invoke(
+              null, scenario.level(), scenario.changesMembers(), scenario.hasUsers(), seed);
     } catch (InvocationTargetException e) {
       return "exception: " + e.getCause();
     } catch (IllegalAccessException e) {

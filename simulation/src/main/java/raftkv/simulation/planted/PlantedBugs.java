@@ -125,7 +125,8 @@ public final class PlantedBugs {
       return;
     }
     Scenario scenario = bug.scenario();
-    String failure = SeedRun.run(scenario.level(), scenario.changesMembers(), scenario.hasUsers(), seed);
+    String failure =
+        SeedRun.run(scenario.level(), scenario.changesMembers(), scenario.hasUsers(), seed);
     if (failure != null) {
       throw new IllegalStateException(
           "seed " + seed + " fails without " + bug.name() + ": " + failure);

@@ -17,9 +17,11 @@ public final class SeedRun {
   private SeedRun() {}
 
   /** Returns the failure that the checkers found, or null. */
-  public static @Nullable String run(int level, boolean changesMembers, boolean hasUsers, long seed) {
+  public static @Nullable String run(
+      int level, boolean changesMembers, boolean hasUsers, long seed) {
     RunResult result =
-        new SimWorld(seed, new Scenario(level, changesMembers, hasUsers), RunLimits.NONE, null).run();
+        new SimWorld(seed, new Scenario(level, changesMembers, hasUsers), RunLimits.NONE, null)
+            .run();
     if (!result.isGood() || level > 1) {
       return result.failure();
     }
