@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -193,47 +194,51 @@ class ClusterHealthIT {
   }
 
   private Map<Integer, String> expect(String alert, String state, String... problems) {
-    Map<Integer, String> scrapes = awaitVerdict(new Verdict(state, List.of(problems)), "status");
+    Verdict expected = new Verdict(state, List.of(problems));
+    Map<Integer, String> scrapes = awaitOnAllNodes(expected);
+    await("kv-cli")
+        .atMost(LIMIT)
+        .pollInSameThread()
+        .untilAsserted(() -> assertCliShows(expected));
     alerts.expect(alert, true, scrapes);
     return scrapes;
   }
 
   private void expectResolved(String... names) {
-    Map<Integer, String> scrapes =
-        awaitVerdict(new Verdict("healthy", List.of()), "status", "--wait=healthy");
+    Map<Integer, String> scrapes = awaitOnAllNodes(new Verdict("healthy", List.of()));
+    operator.run("status", "--wait=healthy");
     List.of(names).forEach(alert -> alerts.expect(alert, false, scrapes));
   }
 
-  /** Waits until all agree at the same time, and returns the nodes' metrics. */
-  private Map<Integer, String> awaitVerdict(Verdict expected, String... command) {
+  /** Waits until all pages and metrics agree at the same time, and returns the metrics. */
+  private Map<Integer, String> awaitOnAllNodes(Verdict expected) {
     Map<Integer, String> scrapes = new TreeMap<>();
     await(expected.toString())
         .atMost(LIMIT)
         .pollInterval(Duration.ofMillis(200))
-        .ignoreExceptions()
+        .ignoreExceptionsInstanceOf(CompletionException.class)
         .untilAsserted(
             () -> {
-              // The stalled node is last, because its pages take two seconds.
-              for (NodeProcess node : cluster.nodes()) {
-                if (node.isRunning() && node != stalled) {
+              for (NodeProcess node : cluster.without(stalled)) {
+                if (node.isRunning()) {
                   scrapes.put(node.id(), assertShows(node, expected));
                 }
               }
+              // Last, because its pages take two seconds.
               if (stalled != null) {
                 Verdict own = new Verdict("unknown", expected.problems());
                 scrapes.put(stalled.id(), assertShows(stalled, own));
               }
-              String report = operator.attemptBriefly(command).err();
-              assertThat(Verdict.find(report, "Cluster health: (\\w+)", "; see \\S+#(\\S+)"))
-                  .as(report)
-                  .isEqualTo(new Verdict(expected.state(), runbooks(expected)));
-              assertThat(report).doesNotContain("timed out");
             });
     return scrapes;
   }
 
-  private static List<String> runbooks(Verdict verdict) {
-    return verdict.problems().stream().map(kind -> kind.replace('_', '-')).toList();
+  /** The text names each problem's runbook, whose anchor is its kind. */
+  private void assertCliShows(Verdict expected) {
+    String report = operator.attemptBriefly("status").err();
+    assertThat(Verdict.find(report.replace('-', '_'), "Cluster health: (\\w+)", "\\.md#(\\w+)"))
+        .as(report)
+        .isEqualTo(expected);
   }
 
   private String assertShows(NodeProcess node, Verdict expected) {

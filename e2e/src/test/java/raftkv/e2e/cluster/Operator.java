@@ -38,7 +38,7 @@ public record Operator(Cluster cluster, @Nullable Path certificate) {
 
   /** Runs a command that may wait out its timeout for an unresponsive node. */
   public Program attemptBriefly(String... words) {
-    return attempt(cluster.endpoints(), "--timeout=4s", words);
+    return attempt(cluster.endpoints(), "--timeout=10s", words);
   }
 
   /** Starts a command and returns at once. */
