@@ -47,7 +47,7 @@ class HealthReportTest {
                 .setNodeId(3)
                 .setWarning(isWarning)
                 .setDescription("node 3 is odd")
-                .setRunbook("manual.md"))
+                .setRunbook("the runbook"))
         .build();
   }
 
@@ -63,7 +63,7 @@ class HealthReportTest {
     assertThat(text.out()).hasLineCount(4);
     assertThat(text.err().lines())
         .containsExactly(
-            "Cluster health: degraded (so-so)", "  problem: node 3 is odd; see manual.md");
+            "Cluster health: degraded (so-so)", "  problem: node 3 is odd; see the runbook");
     assertThat(fixture.call("status", "-o", "json", "--timeout", "20s").out())
         .contains("\"health\":{\"state\":\"degraded\"", "{\"kind\":\"odd\",\"node_id\":3,");
   }
