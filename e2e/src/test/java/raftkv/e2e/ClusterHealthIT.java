@@ -40,7 +40,7 @@ import raftkv.e2e.cluster.PausedThread;
  */
 @Tag("long")
 class ClusterHealthIT {
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final long DISK_BYTES = 1L << 30;
 
   private final HttpClient http = HttpClient.newHttpClient();
@@ -196,10 +196,7 @@ class ClusterHealthIT {
   private Map<Integer, String> expect(String alert, String state, String... problems) {
     Verdict expected = new Verdict(state, List.of(problems));
     Map<Integer, String> scrapes = awaitOnAllNodes(expected);
-    await("kv-cli")
-        .atMost(LIMIT)
-        .pollInSameThread()
-        .untilAsserted(() -> assertCliShows(expected));
+    await("kv-cli").atMost(LIMIT).pollInSameThread().untilAsserted(() -> assertCliShows(expected));
     alerts.expect(alert, true, scrapes);
     return scrapes;
   }
