@@ -1,15 +1,19 @@
 package raftkv.e2e.differential;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import raftkv.proto.etcd.DeleteRangeRequest;
+import raftkv.proto.etcd.LeaseGrantRequest;
 import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.RequestOp;
 import raftkv.proto.etcd.TxnRequest;
+import raftkv.proto.etcd.WatchRequest;
 
 /** Differences between etcd and the product that the manual names. */
 final class NamedDifferences {
@@ -18,8 +22,11 @@ final class NamedDifferences {
 
   private static final String TOO_LARGE = "INVALID_ARGUMENT: etcdserver: request is too large";
 
+  private static final String TTL_TOO_LARGE = "OUT_OF_RANGE: etcdserver: too large lease TTL";
   private static final String DENIED = "PERMISSION_DENIED: etcdserver: permission denied";
   private static final String ANONYMOUS = "INVALID_ARGUMENT: etcdserver: user name is empty";
+
+  private static final ByteString OPEN_END = ByteString.copyFrom(new byte[1]);
 
   private static final Comparator<ByteString> BYTES =
       ByteString.unsignedLexicographicalComparator();
@@ -40,7 +47,10 @@ final class NamedDifferences {
   static boolean explain(Transcript etcd, Transcript product) {
     List<Step> steps = product.program().steps();
     for (int i = 0; i < steps.size(); i++) {
-      if (isStricter(steps.get(i), etcd.answers().get(i), product.answers().get(i))) {
+      List<String> expected = etcd.answers().get(i);
+      List<String> actual = product.answers().get(i);
+      if (isStricter(steps.get(i), expected, actual)
+          || (isDenied(expected) != isDenied(actual) && hasEmptyRange(steps.get(i).request()))) {
         // From there on the states differ, and with them the events of all watches.
         return true;
       }
@@ -75,6 +85,25 @@ final class NamedDifferences {
     return answer.size() == 1 && answer.get(0).startsWith(error);
   }
 
+  /** A denied watch has the text in its reason. */
+  private static boolean isDenied(List<String> answer) {
+    return answer.size() == 1 && answer.get(0).contains("etcdserver: permission denied");
+  }
+
+  /** Whether a range ends at or before its first key, anywhere in the request. */
+  private static boolean hasEmptyRange(Message request) {
+    FieldDescriptor end = request.getDescriptorForType().findFieldByName("range_end");
+    if (end != null) {
+      ByteString from =
+          (ByteString) request.getField(end.getContainingType().findFieldByName("key"));
+      ByteString to = (ByteString) request.getField(end);
+      return !to.isEmpty() && !to.equals(OPEN_END) && BYTES.compare(to, from) <= 0;
+    }
+    return request.getAllFields().values().stream()
+        .flatMap(value -> value instanceof List<?> all ? all.stream() : Stream.of(value))
+        .anyMatch(part -> part instanceof Message inner && hasEmptyRange(inner));
+  }
+
   private static boolean readsThePast(TxnRequest txn) {
     return Stream.of(txn.getSuccessList(), txn.getFailureList())
         .flatMap(List::stream)
@@ -86,6 +115,9 @@ final class NamedDifferences {
 
   /** Of several faults in one request, each server names the one that it finds first. */
   private static boolean isAnotherFault(Step step, List<String> expected, List<String> actual) {
+    if (step.request() instanceof LeaseGrantRequest) {
+      return failsWith(TTL_TOO_LARGE, actual) && isError(expected);
+    }
     boolean hasSeveralParts =
         step.request() instanceof TxnRequest txn
             ? hasSeveralOperations(txn)
@@ -99,6 +131,9 @@ final class NamedDifferences {
       case "LeaseLeases" -> failsWith(DENIED, actual);
       case "AuthStatus" -> failsWith(DENIED, expected) && !isError(actual);
       case "Txn" -> failsWith(ANONYMOUS, actual) && !step.toString().contains("key:");
+      case "Watch" ->
+          isDenied(actual)
+              && ((WatchRequest) step.request()).getCreateRequest().getRangeEnd().equals(OPEN_END);
       default -> false;
     };
   }
@@ -143,7 +178,7 @@ final class NamedDifferences {
     if (end.isEmpty()) {
       return key.equals(range.getKey());
     }
-    boolean isOpen = end.equals(ByteString.copyFrom(new byte[1]));
+    boolean isOpen = end.equals(OPEN_END);
     return BYTES.compare(range.getKey(), key) <= 0 && (isOpen || BYTES.compare(key, end) < 0);
   }
 }
