@@ -12,7 +12,7 @@ import raftkv.ports.Identity;
  * Maps a verified certificate to a caller. With an external CA only the CN counts, because that CA
  * has never checked any {@code raftkv://} URI (ADR 70).
  *
- * @param needsCertificate false if clients may connect without one; CNs then name no users
+ * @param needsCertificate false if clients may connect without one; CNs then name only operators
  * @param operators the CNs of operators; if empty, every caller is one while authentication is off
  * @param allowedNames the CNs that may make client calls, besides operators; if empty, all may
  */
@@ -48,13 +48,9 @@ public record CallerRules(
     }
     X500Principal subject = presented.getSubjectX500Principal();
     String name = Subjects.commonName(subject);
-    return new CallerIdentity(
-        true,
-        null,
-        Subjects.printable(subject),
-        needsCertificate ? name : null,
-        accessOf(name, presented.equals(own.chain().get(0))),
-        null);
+    Access access = accessOf(name, presented.equals(own.chain().get(0)));
+    String user = needsCertificate || access == Access.NAMED_OPERATOR ? name : null;
+    return new CallerIdentity(true, null, Subjects.printable(subject), user, access, null);
   }
 
   /** A node needs no entry to call itself, which it does when it starts. */

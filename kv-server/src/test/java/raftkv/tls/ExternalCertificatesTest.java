@@ -117,6 +117,7 @@ final class ExternalCertificatesTest {
 
     assertThat(caller(rules, "CN=root").user()).isNull();
     assertThat(caller(rules, "CN=admin").isNamedOperator()).isTrue();
+    assertThat(caller(rules, "CN=admin").user()).as("else anonymous with users").isEqualTo("admin");
     assertThat(anonymous.access()).isEqualTo(Access.CLIENT);
     assertThat(anonymous.mayBeMember()).isFalse();
   }
