@@ -19,6 +19,7 @@ final class CredentialsReader {
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final String BEARER = "Bearer ";
   private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
   private static final String WATCH = WatchGrpc.getWatchMethod().getFullMethodName();
 
@@ -26,13 +27,19 @@ final class CredentialsReader {
 
   static Authenticator.Call read(ServerCall<?, ?> call, Metadata headers, CallerIdentity caller) {
     String method = call.getMethodDescriptor().getFullMethodName();
-    String token = headers.get(TOKEN);
-    if (token == null) {
-      token = headers.get(AUTHORIZATION);
-    }
     SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     return new Authenticator.Call(
-        method, token == null ? "" : token, caller, () -> host(remote), expiry(method, call));
+        method, token(headers), caller, () -> host(remote), expiry(method, call));
+  }
+
+  /** etcd's clients send the bare token. Generic HTTP tools put a scheme before it. */
+  private static String token(Metadata headers) {
+    String value = headers.get(headers.containsKey(TOKEN) ? TOKEN : AUTHORIZATION);
+    if (value == null) {
+      return "";
+    }
+    boolean hasScheme = value.regionMatches(true, 0, BEARER, 0, BEARER.length());
+    return hasScheme ? value.substring(BEARER.length()) : value;
   }
 
   /**

@@ -100,6 +100,18 @@ class UsersTest {
   }
 
   @Test
+  void tokenMayHaveTheBearerScheme() throws IOException {
+    node.enable();
+    String token = node.newUser("ann", "readers").token();
+
+    for (String scheme : List.of("", "Bearer ", "bearer ")) {
+      assertThat(node.anonymous.withToken(scheme + token).httpError("KV/Range", KEY)).isEmpty();
+    }
+    assertThat(node.anonymous.withToken("Basic " + token).httpError("KV/Range", KEY))
+        .isEqualTo(INVALID_TOKEN);
+  }
+
+  @Test
   void losingARoleEndsTheWaitForALock() {
     node.enable();
     ApiClient user = node.newUser("ann", "readers", "writers");
