@@ -197,20 +197,23 @@ class LaunchersIT {
     }
   }
 
-  /** Scripts that print the ready message stand in for the nodes, so no port is used. */
+  @Test
+  void clusterKeepsRunningIfItsStatusNeedsALogin() throws IOException {
+    Path output = directory.resolve("output");
+    Process cluster = startFakeCluster(directory.resolve("home"), output, 5);
+    try {
+      awaitWords(output, "Ctrl-C stops them all");
+    } finally {
+      cluster.destroy();
+    }
+  }
+
   @Test
   void clusterSaysHowToStartALostNodeFromAnyDirectory() throws IOException {
-    Files.writeString(
-        telling.resolve("bin/java"),
-        "#!/bin/sh\ncase $* in *kv-server.jar*) echo ' ready: '; exec sleep 60 ;; esac\n");
     Path home = directory.resolve("a path");
-    copied("kv-cli", home);
-    Path server = copied("kv-server", home);
+    Path server = home.resolve("bin/kv-server");
     Path output = directory.resolve("output");
-    ProcessBuilder builder = new ProcessBuilder(server.resolveSibling("kv-cluster").toString());
-    builder.environment().put("JAVA_HOME", telling.toString());
-    builder.directory(directory.toFile()).redirectErrorStream(true);
-    Process cluster = builder.redirectOutput(output.toFile()).start();
+    Process cluster = startFakeCluster(home, output, 0);
     try {
       awaitWords(output, "Ctrl-C stops them all");
       String ids = Files.readString(output).replaceAll("(?s).*nodes 1, 2 and 3: ([0-9 ]+).*", "$1");
@@ -228,6 +231,26 @@ class LaunchersIT {
     } finally {
       cluster.destroy();
     }
+  }
+
+  /** Runs kv-cluster with scripts in place of the nodes and kv-cli, so no port is used. */
+  private Process startFakeCluster(Path home, Path output, int cliExitCode) throws IOException {
+    Files.writeString(
+        telling.resolve("bin/java"),
+        """
+        #!/bin/sh
+        case $* in
+          *kv-server.jar*) echo ' ready: '; exec sleep 60 ;;
+          *kv-cli.jar*) exit %d ;;
+        esac
+        """
+            .formatted(cliExitCode));
+    copied("kv-cli", home);
+    Path launcher = copied("kv-server", home).resolveSibling("kv-cluster");
+    ProcessBuilder builder = new ProcessBuilder(launcher.toString());
+    builder.environment().put("JAVA_HOME", telling.toString());
+    builder.directory(directory.toFile()).redirectErrorStream(true);
+    return builder.redirectOutput(output.toFile()).start();
   }
 
   private static void awaitWords(Path output, String words) {
