@@ -76,6 +76,7 @@ final class Style {
           font-size:.75rem;color:var(--dim)}
         .members .double{grid-column:span 2}}
       @media(max-width:34rem){body{padding:.75rem}th,td{padding-right:.6rem}
+        td:first-child{overflow-wrap:anywhere}
         .tiles{grid-template-columns:repeat(2,minmax(0,1fr));gap:.6rem}
         .charts{grid-template-columns:minmax(0,1fr);gap:.6rem}.card{padding:.65rem .75rem}}
       """;
