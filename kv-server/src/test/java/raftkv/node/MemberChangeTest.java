@@ -79,6 +79,15 @@ final class MemberChangeTest extends MemberCluster {
     assertThat(await(second).get().list().members()).hasSize(3);
   }
 
+  /** Only the leader may know the address: it could be the node that moved. */
+  @Test
+  void anAddressThatIsOnlyInTheLeadersOptionsIsCommitted() {
+    form(3);
+
+    assertThat(change(node(1), new Update(id(1), address(1))).changed()).isTrue();
+    assertThat(change(node(1), new Update(id(1), address(1))).changed()).isFalse();
+  }
+
   @Test
   void refusesAWrongAddress() {
     form(3);

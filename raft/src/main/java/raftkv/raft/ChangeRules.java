@@ -46,14 +46,17 @@ final class ChangeRules {
   }
 
   ChangeResult decide(MemberChange change, OptionalLong expectedIndex, long arrivalNanos) {
-    if (isSatisfied(change)) {
+    boolean isSatisfied = isSatisfied(change);
+    if (isSatisfied && !needsFirstRoster(change)) {
       return new ChangeResult.AlreadySo();
     }
     if (expectedIndex.isPresent() && expectedIndex.getAsLong() != roster.index()) {
       return new ChangeResult.Stale(membership);
     }
     NodeId id = change.node();
-    if (change instanceof MemberChange.Add add) {
+    if (isSatisfied) {
+      return list(id, Check.present(addressOf(id), "it is at the requested address"), false);
+    } else if (change instanceof MemberChange.Add add) {
       return add(add);
     } else if (!membership.isMember(id)) {
       return new Refused(Reason.NOT_A_MEMBER);
@@ -79,6 +82,15 @@ final class ChangeRules {
       return membership.removedAt(id) > 0;
     }
     return membership.isMember(id) && !membership.isReplica(id);
+  }
+
+  /**
+   * Whether the request sets an address that is not in the log yet. This leader's options may
+   * already have it, for example because it is the node that moved, but the others' do not.
+   */
+  private boolean needsFirstRoster(MemberChange change) {
+    return membership.roster() == null
+        && (change instanceof MemberChange.Update || change instanceof MemberChange.Replace);
   }
 
   private ChangeResult add(MemberChange.Add add) {
