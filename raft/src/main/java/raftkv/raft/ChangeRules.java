@@ -25,11 +25,15 @@ final class ChangeRules {
   /** The current roster. Before the first CONFIG entry, the voters whose addresses are known. */
   private final Roster roster;
 
+  /** Where this leader runs now, which differs from the roster if it has moved with its disk. */
+  private final @Nullable String ownAddress;
+
   ChangeRules(RaftNode node, Leader leader, Map<NodeId, String> startupAddresses) {
     this.node = node;
     this.leader = leader;
     this.followers = leader.followers();
     this.membership = leader.membership();
+    this.ownAddress = startupAddresses.get(node.self());
     Roster recorded = membership.roster();
     this.roster = recorded != null ? recorded : firstRoster(membership, startupAddresses);
   }
@@ -105,6 +109,9 @@ final class ChangeRules {
   }
 
   private ChangeResult replace(NodeId id, String address) {
+    if (id.equals(node.self()) && address.equalsIgnoreCase(ownAddress)) {
+      return listNewMachine(id, address, false);
+    }
     Progress progress = followers.of(id);
     if (progress == null || respondsAtOldAddress(progress)) {
       return new Refused(Reason.MEMBER_ALIVE);

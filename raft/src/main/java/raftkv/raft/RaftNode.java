@@ -137,8 +137,8 @@ public final class RaftNode {
    *
    * @param expectedIndex the configuration index that the requester saw, if the change depends on
    *     it (safety rule 13.12)
-   * @param startupAddresses the addresses of the current members, this node included; only the
-   *     first CONFIG entry uses them
+   * @param startupAddresses the addresses of the current members, this node included; the others'
+   *     are used only for the first CONFIG entry
    * @param arrivalNanos when the request arrived; a removal relies only on later responses (safety
    *     rule 13.7)
    */

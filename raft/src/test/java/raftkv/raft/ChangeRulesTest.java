@@ -40,6 +40,16 @@ class ChangeRulesTest {
     leader.hearAck(2, leader.view().lastIndex(), 1);
   }
 
+  @Test
+  void aLeaderThatHasMovedRecordsOnlyItsNewAddress() {
+    commit(add(3, "kv3:1"));
+    addresses = Map.of(id(1), "moved:1", id(2), "kv2:1");
+
+    assertThat(ask(new MemberChange.Replace(id(1), "other:1")))
+        .isEqualTo(refused(Reason.MEMBER_ALIVE));
+    commit(new MemberChange.Replace(id(1), "moved:1"));
+  }
+
   private static MemberChange add(int id, String address) {
     return new MemberChange.Add(id(id), address, false);
   }
