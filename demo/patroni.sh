@@ -49,6 +49,8 @@ if [ $from_etcd = yes ]; then find_etcd; fi
 create_work_directory
 # These nodes are killed before the optimizing compiler pays off.
 export KV_JAVA_OPTS=-XX:TieredStopAtLevel=1
+# On a busy machine, a cold kv-cli needs seconds for its TLS handshakes and login.
+export KV_TIMEOUT=30s
 
 # --- certificates and users
 
@@ -262,7 +264,7 @@ check_no_failover() {
   say "  Patroni switched to another node $(logged 'Selected new etcd server') times, including its starts"
 }
 
-leader_key() { as_patroni get ${prefix}leader --output json; }
+leader_key() { as_patroni get ${prefix}leader --output json || fail "the leader key was not read"; }
 
 # --- the demonstration
 
@@ -273,7 +275,7 @@ patroni_password=$(openssl rand -hex 16)
 create_certificates
 prepare_servers
 choose_endpoints
-configure_tls "$work/tls.crt" "$work/tls.key" "$work/ca.crt" 'tls-client-auth = no'
+configure_tls "$work/tls.crt" "$work/tls.key" "$work/ca.crt" --tls-client-auth no
 
 if [ $from_etcd = yes ]; then
   title 1 "start $(patroni --version) on etcd, and move it to three nodes"

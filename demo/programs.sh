@@ -93,12 +93,10 @@ choose_endpoints() {
 # endpoint_urls SCHEME
 endpoint_urls() { echo "$1://${KV_ENDPOINTS//,/,$1://}"; }
 
-# configure_tls CERT KEY CA [LINE...]: gives all nodes this certificate, a cluster secret, and further settings.
+# configure_tls CERT KEY CA [OPTION...]: gives all nodes this certificate, a cluster secret, and further options.
 configure_tls() {
   (umask 077 && openssl rand -hex 32 >"$work/cluster-secret")
-  printf '%s\n' "tls-cert = $1" "tls-key = $2" "tls-ca = $3" "cluster-secret-file = $work/cluster-secret" "${@:4}" \
-    >"$work/nodes.conf"
-  node_options=(--config "$work/nodes.conf")
+  node_options=(--tls-cert "$1" --tls-key "$2" --tls-ca "$3" --cluster-secret-file "$work/cluster-secret" "${@:4}")
   export KV_TLS_CA=$3
 }
 
