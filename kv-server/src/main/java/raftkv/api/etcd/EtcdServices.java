@@ -9,8 +9,8 @@ import raftkv.service.lock.LockService;
 
 /** All services of etcd's API on one node. */
 public final class EtcdServices {
-  /** The version of etcd whose API is served. Clients switch features on by it. */
-  public static final String VERSION = "3.5.21";
+  /** The version of etcd whose API is served. kubeadm 1.34 rejects any below 3.5.24. */
+  public static final String VERSION = "3.5.30";
 
   private EtcdServices() {}
 
