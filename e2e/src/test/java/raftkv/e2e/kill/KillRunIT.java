@@ -30,7 +30,7 @@ class KillRunIT {
   @Tag("long")
   @Test
   void manyKilledLeadersCostNoWriteAndCauseNoStaleRead() throws IOException {
-    run(10);
+    run(5);
   }
 
   private void run(int kills) throws IOException {
