@@ -68,7 +68,7 @@ class SeedsTest {
     total.add(run(Scenario.MEMBERS, 60));
     total.add(run(Scenario.USERS, 15));
     total.add(run(Scenario.ofLevel(2), 50));
-    total.add(run(Scenario.ofLevel(1), 50));
+    total.add(run(Scenario.ofLevel(1), 150));
 
     for (EventCounts.Kind kind : EventCounts.Kind.values()) {
       assertThat(total.of(kind)).as("%s happens in some seed", kind).isPositive();
