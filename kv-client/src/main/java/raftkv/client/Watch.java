@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The watch fails over without losing or repeating events. {@link #next} throws a {@link
  * KvException} with {@link KvException#COMPACTED} if the reader has fallen behind the retained
- * history, and also if the user has lost the permission or can no longer log in.
+ * history. It also fails if the user has lost the permission or can no longer log in.
  */
 public final class Watch implements AutoCloseable {
   /** Batches that are fetched before they are taken. */

@@ -188,7 +188,7 @@ enum AccessRules {
     return this == STATUS && caller.isProvenMember() ? Permit.PUBLIC : permit;
   }
 
-  /** Why the connection does not allow the method, whoever the user is; null if it does. */
+  /** Why the connection does not allow the method for any user; null if it does. */
   @Nullable String connectionRefusal(
       MethodDescriptor<?, ?> method, CallerIdentity caller, boolean authEnabled) {
     if (this != MEMBER && !caller.isAdmitted()) {
