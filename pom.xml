@@ -65,6 +65,8 @@
     <test.jvm>-Xmx768m -XX:+UseSerialGC ${test.jvm.compiler} ${test.jvm.newer}</test.jvm>
     <!-- Test classes that run at a time, each in a virtual machine of its own. Many of them wait. -->
     <test.forks>4</test.forks>
+    <!-- Tests provoke faults, so their output goes to target/*-reports/CLASS-output.txt. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- By their tag; profile "long" turns the two around. -->
     <test.groups/>
     <test.excluded.groups>long</test.excluded.groups>
@@ -500,6 +502,18 @@
         <test.groups>long</test.groups>
         <test.jvm.compiler/>
         <test.excluded.groups/>
+      </properties>
+    </profile>
+    <!-- Tests selected with -Dtest print to the console; the demonstrations rely on this. -->
+    <profile>
+      <id>selected-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
       </properties>
     </profile>
     <!-- Formatting, sizes, and Error Prone and NullAway as errors. Compiles into a directory of its own: in
