@@ -11,6 +11,7 @@
 
   <properties>
     <main.class>raftkv.bench.Main</main.class>
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>

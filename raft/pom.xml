@@ -9,6 +9,11 @@
   <artifactId>raft</artifactId>
   <description>The algorithm alone: no I/O, no threads, no clock</description>
 
+  <properties>
+    <!-- These tests never wait, so more JVMs would only add warm-up time. -->
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>

@@ -9,6 +9,11 @@
   <artifactId>simulation</artifactId>
   <description>A whole cluster in one thread: virtual time, disks and networks that fail, checkers</description>
 
+  <properties>
+    <!-- These tests never wait, so more JVMs would only add warm-up time. -->
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>raftkv</groupId>

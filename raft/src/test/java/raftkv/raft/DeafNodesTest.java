@@ -18,7 +18,7 @@ class DeafNodesTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aMajorityThatHearsEachOtherServes(boolean onlyTheLeaderIsDeaf) {
-    serves(onlyTheLeaderIsDeaf, 30);
+    serves(onlyTheLeaderIsDeaf, 10);
   }
 
   @Tag("long")

@@ -20,6 +20,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -54,10 +56,6 @@ class ExhaustiveSearchTest {
             () -> ExploreScenes.led(FAST),
             NONE.with(READ, 1).with(CAMPAIGN, 1)),
         new Scene(
-            "messages that come twice",
-            () -> ExploreScenes.led(FAST),
-            NONE.with(PROPOSE, 1).with(DUPLICATE, 1).with(CAMPAIGN, 1)),
-        new Scene(
             "removal in an election",
             () -> ExploreScenes.led(FAST),
             NONE.with(REMOVE, 1).with(CAMPAIGN, 1)),
@@ -67,9 +65,13 @@ class ExhaustiveSearchTest {
             NONE.with(ADD, 1).with(CRASH, 1).with(CAMPAIGN, 2)));
   }
 
-  /** Searches that take half a minute each. */
+  /** Searches that take up to a minute each. They run in parallel, so the longest comes first. */
   static List<Scene> largerScenes() {
     return List.of(
+        new Scene(
+            "old disk put back",
+            () -> ExploreScenes.led(FAST),
+            NONE.with(HEARTBEAT, 2).with(WIPE, 1).with(REMOUNT, 1).losing(3)),
         new Scene(
             "crash of a leader with a slow disk",
             () -> ExploreScenes.led(List.of(1)),
@@ -90,9 +92,9 @@ class ExhaustiveSearchTest {
             () -> ExploreScenes.led(FAST),
             NONE.with(PROPOSE, 1).with(WIPE, 1).with(CAMPAIGN, 1)),
         new Scene(
-            "old disk put back",
+            "messages that come twice",
             () -> ExploreScenes.led(FAST),
-            NONE.with(HEARTBEAT, 2).with(WIPE, 1).with(REMOUNT, 1).losing(3)),
+            NONE.with(PROPOSE, 1).with(DUPLICATE, 1).with(CAMPAIGN, 1)),
         new Scene(
             "founder adds a node and is removed by it",
             () -> ExploreScenes.ledWithSpares(1, 1),
@@ -145,6 +147,7 @@ class ExhaustiveSearchTest {
   @Tag("long")
   @ParameterizedTest
   @MethodSource("largerScenes")
+  @Execution(ExecutionMode.CONCURRENT)
   void staysSafeInEveryStateOfLargerScenes(Scene scene) {
     exploreAll(scene);
   }

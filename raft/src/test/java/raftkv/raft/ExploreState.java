@@ -1,13 +1,13 @@
 package raftkv.raft;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * One state of a cluster, and every event that may follow. The nodes run the production code.
@@ -22,7 +22,7 @@ final class ExploreState {
   private static final long A_WHILE_NANOS = 200_000_000;
   private static final int MAX_EXPIRIES = 12;
   private static final int MAX_APPENDS = 2;
-  private static final Map<Envelope, Long> DIGESTS = new HashMap<>();
+  private static final Map<Envelope, Long> DIGESTS = new ConcurrentHashMap<>();
 
   private final TestCluster cluster;
   private final ExploreBounds bounds;

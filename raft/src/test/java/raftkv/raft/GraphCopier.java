@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * enums, bytes, the JDK's immutable collections, lambdas) are shared.
  */
 final class GraphCopier {
-  private static final Map<Class<?>, List<Field>> FIELDS = new HashMap<>();
-  private static final Map<Class<?>, Constructor<?>> MAKERS = new HashMap<>();
+  private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
+  private static final Map<Class<?>, Constructor<?>> MAKERS = new ConcurrentHashMap<>();
 
   private final IdentityHashMap<Object, Object> copies = new IdentityHashMap<>();
 

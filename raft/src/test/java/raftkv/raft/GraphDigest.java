@@ -3,11 +3,11 @@ package raftkv.raft;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Computes a number that is equal for states that continue in the same way. It leaves out what
@@ -45,7 +45,7 @@ final class GraphDigest {
           "lastTicket",
           "loadableTo",
           "lastQuestion");
-  private static final Map<Class<?>, List<Field>> FIELDS = new HashMap<>();
+  private static final Map<Class<?>, List<Field>> FIELDS = new ConcurrentHashMap<>();
 
   private final IdentityHashMap<Object, Integer> seen = new IdentityHashMap<>();
   private long hash = 0x5851F42D4C957F2DL;

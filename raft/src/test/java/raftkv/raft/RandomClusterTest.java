@@ -2,6 +2,7 @@ package raftkv.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -13,8 +14,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RandomClusterTest {
   @Test
   void isSafeUnderFaultsAndLiveAfterThem() {
+    runWithFaults(Integer.getInteger("random.runs", 50));
+  }
+
+  @Test
+  void isSafeAndLiveWhileTheMembersChange() {
+    runWithMemberChanges(Integer.getInteger("random.runs", 30));
+  }
+
+  @Tag("long")
+  @Test
+  void isSafeAndLiveInHundredsOfRuns() {
+    runWithFaults(250);
+    runWithMemberChanges(100);
+  }
+
+  private static void runWithFaults(int runs) {
     long first = Long.getLong("random.seed", 1);
-    int runs = Integer.getInteger("random.runs", 250);
     System.out.println("random runs of the core from seed " + first);
 
     long committed = 0;
@@ -29,10 +45,8 @@ class RandomClusterTest {
     assertThat(lostDisks).as("runs lose disks").isGreaterThan(runs / 2);
   }
 
-  @Test
-  void isSafeAndLiveWhileTheMembersChange() {
+  private static void runWithMemberChanges(int runs) {
     long first = Long.getLong("random.seed", 1);
-    int runs = Integer.getInteger("random.runs", 100);
 
     long voterSets = 0;
     long lostDisks = 0;
