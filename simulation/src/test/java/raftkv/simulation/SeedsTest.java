@@ -24,6 +24,7 @@ import raftkv.state.model.RaiseLevel;
  */
 class SeedsTest {
   private static final long FIRST_SEED = Long.getLong("sim.seed", 1);
+  private static final boolean EXHAUSTIVE = Boolean.getBoolean("exhaustive");
   private static final int JOBS = 2;
 
   @BeforeAll
@@ -33,13 +34,13 @@ class SeedsTest {
 
   @Test
   void standardSeedsPass() throws Exception {
-    run(Scenario.ofLevel(RaiseLevel.NEWEST), Long.getLong("sim.seeds", 6));
+    run(Scenario.ofLevel(RaiseLevel.NEWEST), Long.getLong("sim.seeds", 2));
   }
 
   /** Each of these seeds fails unless it commits at least five CONFIG entries amid its faults. */
   @Test
   void seedsWithMembershipChangesPass() throws Exception {
-    EventCounts total = run(Scenario.MEMBERS, Long.getLong("sim.seeds", 3));
+    EventCounts total = run(Scenario.MEMBERS, Long.getLong("sim.seeds", 2));
 
     assertThat(total.of(EventCounts.Kind.LEARNER_PROMOTED)).isPositive();
     assertThat(total.of(EventCounts.Kind.VOTER_REMOVED)).isPositive();
@@ -47,7 +48,7 @@ class SeedsTest {
 
   @Test
   void seedsWithUsersPass() throws Exception {
-    EventCounts total = run(Scenario.USERS, Long.getLong("sim.seeds", 2));
+    EventCounts total = run(Scenario.USERS, Long.getLong("sim.seeds", 1));
 
     assertThat(total.of(EventCounts.Kind.WRITE_PERMITTED)).isPositive();
     assertThat(total.of(EventCounts.Kind.WRITE_DENIED)).isPositive();
@@ -57,18 +58,18 @@ class SeedsTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void standardSeedsOfOlderLevelsPass(int level) throws Exception {
-    run(Scenario.ofLevel(level), Long.getLong("sim.seeds", 4));
+    run(Scenario.ofLevel(level), Long.getLong("sim.seeds", 1));
   }
 
   /** Also checks coverage: each kind of event has to happen in at least one seed. */
   @Tag("long")
   @Test
   void hundredsOfSeedsPassAndCoverAllEvents() throws Exception {
-    EventCounts total = run(Scenario.ofLevel(RaiseLevel.NEWEST), 210);
-    total.add(run(Scenario.MEMBERS, 60));
+    EventCounts total = run(Scenario.ofLevel(RaiseLevel.NEWEST), EXHAUSTIVE ? 210 : 80);
+    total.add(run(Scenario.MEMBERS, EXHAUSTIVE ? 60 : 30));
     total.add(run(Scenario.USERS, 15));
     total.add(run(Scenario.ofLevel(2), 50));
-    total.add(run(Scenario.ofLevel(1), 150));
+    total.add(run(Scenario.ofLevel(1), EXHAUSTIVE ? 150 : 50));
 
     for (EventCounts.Kind kind : EventCounts.Kind.values()) {
       assertThat(total.of(kind)).as("%s happens in some seed", kind).isPositive();

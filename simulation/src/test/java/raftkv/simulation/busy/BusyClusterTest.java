@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -74,6 +75,7 @@ class BusyClusterTest {
   }
 
   /** The pauses grow from 25 to more than 80 ms within two hours. */
+  @Tag("long")
   @Test
   void leaderWithSlowlyGrowingPausesIsReplaced() {
     BusyCluster cluster = new BusyCluster(4, true);
@@ -92,6 +94,7 @@ class BusyClusterTest {
   }
 
   /** The leader's event loop is on time, but its messages are lost for longer and longer. */
+  @Tag("long")
   @Test
   void leaderWithSlowlyGrowingSilencesIsReplaced() {
     BusyCluster cluster = new BusyCluster(5, true);

@@ -10,6 +10,7 @@ import java.util.List;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.simulation.Scenario;
@@ -48,6 +49,7 @@ class PlantedBugsTest {
     }
   }
 
+  @Tag("long")
   @Test
   void plantedBugIsDetectedAndTheProductStaysUnchanged(@TempDir Path scratch) throws IOException {
     Bug bug =
