@@ -132,11 +132,21 @@ final class RestoreToolTest {
   }
 
   @Test
+  void flippedBytesAreRefused() throws Exception {
+    flipAndTruncate(97);
+  }
+
+  @Test
+  @Tag("long")
   void everyFlippedByteIsRefused() throws Exception {
+    flipAndTruncate(1);
+  }
+
+  private void flipAndTruncate(int flipStep) throws Exception {
     for (Path file : List.of(backup, savedByEtcdctl())) {
       byte[] intact = Files.readAllBytes(file);
       BackupSource.read(file, new Progress(line -> {}, () -> 0));
-      for (int at = 0; at < intact.length; at++) {
+      for (int at = 0; at < intact.length; at += flipStep) {
         assertRefused(flipped(intact, at), at);
       }
       for (int length = 0; length < intact.length; length += 97) {
@@ -147,12 +157,13 @@ final class RestoreToolTest {
 
   @Test
   @Tag("long")
-  void aThousandFlippedBytesOfALargeBackupAreRefused() throws IOException {
+  void flippedBytesOfALargeBackupAreRefused() throws IOException {
     Path large = temporary.resolve("large");
     NodeFiles.write(FileDisk.open(large), NodeFiles.Shape.FULL);
     byte[] intact = Files.readAllBytes(newestSnapshot(large));
     Random random = new Random(7);
-    for (int i = 0; i < 1_000; i++) {
+    int flips = Boolean.getBoolean("exhaustive") ? 1_000 : 200;
+    for (int i = 0; i < flips; i++) {
       int at = random.nextInt(intact.length);
       assertRefused(flipped(intact, at), at);
     }

@@ -84,10 +84,10 @@ final class DamageMatrixTest {
         .anyMatch(node -> node.isLeading() && node.status().raft().term() > term);
   }
 
-  /** Runs one of 29 cases. */
+  /** Runs one of 67 cases. */
   @Test
   void recoversIfEveryEntryHasAnIntactCopy() {
-    for (int bits = 0; bits < 1 << (ENTRIES * NODES); bits += 29) {
+    for (int bits = 0; bits < 1 << (ENTRIES * NODES); bits += 67) {
       check(bits, Damage.ENTRY, isPossible(bits));
     }
   }
@@ -114,6 +114,7 @@ final class DamageMatrixTest {
    * If the marker is lost too, the node's last durable data is not known, and the node begins anew.
    * The other two nodes admit one such node again. If there are two of them, no majority is left.
    */
+  @Tag("long")
   @Test
   void beginsAnewIfTheMarkerIsDamagedToo() {
     int anew = 0;

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,6 +70,7 @@ class ManyLeasesTest {
         .allMatch(bytes -> bytes <= (level == 2 ? MAX_ENTRY_BYTES : 16));
   }
 
+  @Tag("long")
   @Test
   void massExpiryIsSplitIntoBoundedEntries() {
     cluster.pass(TTL - 100);
@@ -80,6 +82,7 @@ class ManyLeasesTest {
     assertThat(entryBytes.values()).allMatch(bytes -> bytes <= MAX_ENTRY_BYTES);
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void renewalsOfSilentLeasesShareEntries(boolean atLeader) {
@@ -142,6 +145,7 @@ class ManyLeasesTest {
     assertThat(responses.stream().filter(Outcome::isDone).count()).isEqualTo(LEASES);
   }
 
+  @Tag("long")
   @Test
   void theCountdownContinuesAcrossARaiseAndLeaderChanges() {
     cluster.pass(7_000);

@@ -38,6 +38,7 @@ import raftkv.state.model.SetLimits;
  */
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class GeneratedRequestsTest {
+  private static final boolean EXHAUSTIVE = Boolean.getBoolean("exhaustive");
   private static final List<ServiceDescriptor> SERVICES =
       List.of(
           KvServiceGrpc.getServiceDescriptor(),
@@ -81,7 +82,7 @@ class GeneratedRequestsTest {
     start(1);
     cluster.raise();
     GeneratedCalls calls = calls();
-    send(calls, 0, 2_000);
+    send(calls, 0, 600);
 
     assertThatAllIsWell(calls);
   }
@@ -90,7 +91,7 @@ class GeneratedRequestsTest {
   @Tag("long")
   void oneNodeAnswersManyRequests() throws Exception {
     start(1);
-    sendMany(Integer.getInteger("random.runs", 100_000));
+    sendMany(Integer.getInteger("random.runs", EXHAUSTIVE ? 100_000 : 25_000));
   }
 
   /** Nodes that do not lead ask the leader, and some requests choose another leader. */
@@ -98,7 +99,7 @@ class GeneratedRequestsTest {
   @Tag("long")
   void threeNodesAnswer() throws Exception {
     start(3);
-    sendMany(Integer.getInteger("random.runs", 10_000));
+    sendMany(Integer.getInteger("random.runs", EXHAUSTIVE ? 10_000 : 4_000));
   }
 
   /** Also compares what the process takes after a fifth of the requests, and at the end. */

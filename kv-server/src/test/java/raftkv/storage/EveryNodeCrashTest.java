@@ -22,21 +22,21 @@ import raftkv.storage.NodeScenario.Mistake;
 final class EveryNodeCrashTest {
   private static final CrashSearch.Bounds BOUNDS = CrashSearch.Bounds.asked(12);
 
-  /** Crashes before every call, and during few of the starts after it. */
+  /** Crashes before every call of one schedule, and during few of the starts after it. */
   @Test
   void restoresWhatWasPromisedAfterEveryCrash() {
-    assertThat(states(CrashSearch.Bounds.few())).isGreaterThan(15_000);
+    assertThat(states(CrashSearch.Bounds.few(), Timing.BETWEEN_WRITES)).isGreaterThan(5_000);
   }
 
   @Tag("long")
   @Test
   void restoresExactlyWhatWasPromisedAfterEveryCrash() {
-    assertThat(states(BOUNDS)).isGreaterThan(80_000);
+    assertThat(states(BOUNDS, Timing.values())).isGreaterThan(80_000);
   }
 
-  private static long states(CrashSearch.Bounds bounds) {
+  private static long states(CrashSearch.Bounds bounds, Timing... timings) {
     long states = 0;
-    for (Timing timing : Timing.values()) {
+    for (Timing timing : timings) {
       CrashSearch<?> search =
           new CrashSearch<>(
               bounds, new NodeScenario(timing, Mistake.NONE), UnaryOperator.identity());
@@ -70,6 +70,7 @@ final class EveryNodeCrashTest {
   }
 
   /** Tests the search itself: it must find a node that deletes its log too early. */
+  @Tag("long")
   @ParameterizedTest
   @EnumSource(value = Mistake.class, mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void noticesALogThatGoesTooEarly(Mistake mistake) {

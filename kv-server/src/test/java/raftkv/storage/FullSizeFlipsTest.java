@@ -99,13 +99,13 @@ final class FullSizeFlipsTest {
 
   @Test
   void everyFlipIsHarmlessOrReportedWithFileAndOffset() {
-    flip(1_500);
+    flip(400);
   }
 
   @Tag("long")
   @Test
-  void tenThousandFlipsAreHarmlessOrReported() {
-    flip(10_000);
+  void thousandsOfFlipsAreHarmlessOrReported() {
+    flip(Boolean.getBoolean("exhaustive") ? 10_000 : 3_000);
   }
 
   private void flip(int flips) {

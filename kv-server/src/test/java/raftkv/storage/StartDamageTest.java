@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
@@ -44,11 +45,29 @@ final class StartDamageTest {
     assertThat(expected.get(3)).isEqualTo(50L);
   }
 
-  /** One bit of every written byte, and of every 64th byte of the zeros. */
+  @Test
+  void detectsFlippedBytesInEveryFile() {
+    flipBytes(11);
+
+    assertThat(refused).isGreaterThan(250);
+    assertThat(setAside).isGreaterThan(80);
+    assertThat(harmless).isPositive();
+  }
+
+  @Tag("long")
   @Test
   void detectsEveryFlippedByteOfEveryFile() {
+    flipBytes(1);
+
+    assertThat(refused).isGreaterThan(3_000);
+    assertThat(setAside).isGreaterThan(1_000);
+    assertThat(harmless).isGreaterThan(100);
+  }
+
+  /** Flips one bit at a time, skipping most of the zeros. */
+  private void flipBytes(int step) {
     for (Map.Entry<String, byte[]> file : intact.entrySet()) {
-      for (int at = 0; at < file.getValue().length; at++) {
+      for (int at = 0; at < file.getValue().length; at += step) {
         if (file.getValue()[at] != 0 || at % 64 == 0) {
           byte[] flipped = file.getValue().clone();
           flipped[at] ^= (byte) (1 << at % 8);
@@ -59,9 +78,6 @@ final class StartDamageTest {
     System.out.printf(
         "flips in small files: %d; %d harmless, %d snapshots set aside, %d refused%n",
         harmless + setAside + refused, harmless, setAside, refused);
-    assertThat(refused).isGreaterThan(3_000);
-    assertThat(setAside).isGreaterThan(1_000);
-    assertThat(harmless).isGreaterThan(100);
   }
 
   private void judge(String name, int at, byte[] contents) {

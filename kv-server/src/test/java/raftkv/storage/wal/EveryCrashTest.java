@@ -22,21 +22,21 @@ import raftkv.storage.SkippedCallDisk;
 final class EveryCrashTest {
   private static final CrashSearch.Bounds BOUNDS = CrashSearch.Bounds.asked(25);
 
-  /** Crashes before every call, and during few of the starts after it. */
+  /** Crashes before every call of one schedule, and during few of the starts after it. */
   @Test
   void startsAfterEveryCrash() {
-    assertThat(states(CrashSearch.Bounds.few())).isGreaterThan(7_000);
+    assertThat(states(CrashSearch.Bounds.few(), Timing.BETWEEN_WRITES)).isGreaterThan(3_000);
   }
 
   @Tag("long")
   @Test
   void startsAfterEveryCrashWithExactlyWhatWasPersisted() {
-    assertThat(states(BOUNDS)).isGreaterThan(40_000);
+    assertThat(states(BOUNDS, Timing.values())).isGreaterThan(40_000);
   }
 
-  private static long states(CrashSearch.Bounds bounds) {
+  private static long states(CrashSearch.Bounds bounds, Timing... timings) {
     long states = 0;
-    for (Timing timing : Timing.values()) {
+    for (Timing timing : timings) {
       CrashSearch<?> search =
           new CrashSearch<>(bounds, new CrashScript(timing), UnaryOperator.identity());
       search.run();

@@ -245,6 +245,7 @@ final class HealedLogTest {
    * Safety rules 6.2 and 6.6: a peer's snapshot covers the lost entries. The intact entries after
    * it stay, unless they conflict with it; the hard state stays. This holds after any power cut.
    */
+  @Tag("long")
   @Test
   void continuesAfterASnapshotThatCoversTheLostEntries() {
     String first = segments().get(0);

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.DiskFile;
 import raftkv.ports.EntryCodec;
@@ -99,6 +100,7 @@ final class LogIndexTest {
     assertThat(log.wal.indexBefore(400, Long.MAX_VALUE)).isZero();
   }
 
+  @Tag("long")
   @Test
   void repairsALogOfSeveralSegmentsDespiteAPowerCutAtAnyStep() throws IOException {
     List<LogEntry> written = entries(1, 14, 1, 3_000);

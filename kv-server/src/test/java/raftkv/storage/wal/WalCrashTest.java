@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.MemoryDisk.PowerCut;
@@ -50,6 +51,7 @@ final class WalCrashTest {
   }
 
   /** Cuts the last write at every byte, which no disk would do. */
+  @Tag("long")
   @Test
   void startsWithEverythingPersistedWhereverTheLastWriteIsCut() {
     int cuts = 0;

@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
@@ -43,6 +44,7 @@ final class WalDamageTest {
   }
 
   /** Every written byte, and every 64th byte of the zeros. */
+  @Tag("long")
   @Test
   void seesEveryFlippedByte() {
     for (String name : intact.keySet()) {
