@@ -14,4 +14,4 @@ case $* in
   *) echo "usage: demo/members.sh [--tls]" >&2; exit 2 ;;
 esac
 exec mvn -B -Plong verify -pl e2e -am -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false \
-  -Dit.test="MembersRunIT#$test" -Dfailsafe.failIfNoSpecifiedTests=false -Dcheckstyle.skip
+  -Dit.test="MembersRunIT#$test" -Dfailsafe.failIfNoSpecifiedTests=false -Dexhaustive=true -Dcheckstyle.skip

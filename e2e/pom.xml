@@ -128,6 +128,8 @@
                 <id>processes</id>
                 <configuration>
                   <excludedGroups>limits</excludedGroups>
+                  <!-- Starts with the package "kill", so that no fork ends alone with a long class. -->
+                  <runOrder>reversealphabetical</runOrder>
                 </configuration>
               </execution>
               <execution>

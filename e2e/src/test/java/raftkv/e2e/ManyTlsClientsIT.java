@@ -35,7 +35,7 @@ class ManyTlsClientsIT {
     try (Cluster cluster = Cluster.of(3, directory)) {
       cluster.nodes().forEach(certificates::install);
       cluster.useTls(certificates.client("client-web"));
-      cluster.startAll();
+      cluster.nodes().forEach(node -> node.startWithHeap("192m"));
       cluster.awaitHealthy();
       Process crowd = connect(cluster, certificates.of("client-web"));
       try (BufferedReader answers = crowd.inputReader(StandardCharsets.UTF_8);

@@ -130,6 +130,7 @@ class ReplicationIT {
     cluster.nodes().forEach(node -> assertHolds(node, 100, index));
   }
 
+  @Tag("long")
   @Test
   void minorityRefusesWritesAndLinearizableReads() {
     putKeys(1, 10);

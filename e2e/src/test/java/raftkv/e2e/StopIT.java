@@ -55,6 +55,7 @@ class StopIT {
     }
   }
 
+  @Tag("long")
   @Test
   void followerEndsWithinTwoSecondsAndTheLeaderStays() {
     try (Cluster cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS)) {

@@ -98,7 +98,6 @@ public final class Cluster implements AutoCloseable {
     int port = Installation.freePorts(1).get(0);
     Path data = directory.resolve("node" + id + "-" + port);
     NodeProcess node = new NodeProcess(id, port, data, List.of(), moreOptions);
-    node.markShortLived();
     created.add(node);
     reconnect();
     return node;

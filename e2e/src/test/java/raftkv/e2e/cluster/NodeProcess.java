@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeProcess {
   private static final long END_SECONDS = 20;
   private static final String HEAP = "192m";
+  private static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
 
   private final int id;
   private final int port;
@@ -37,7 +38,6 @@ public final class NodeProcess {
   private List<String> programOptions = List.of();
   private int openFiles;
   private int runs;
-  private boolean shortLived;
 
   /**
    * Creates a node without starting it.
@@ -114,12 +114,18 @@ public final class NodeProcess {
     return command;
   }
 
-  /** Starts the node and returns at once. */
+  /**
+   * Starts the node and returns at once. It runs without the optimizing compiler, which would take
+   * most of the CPU time of its short life.
+   */
   public void start() {
-    startWithHeap(System.getenv().getOrDefault("KV_HEAP", HEAP));
+    startWith(
+        Map.of(
+            "KV_HEAP", System.getenv().getOrDefault("KV_HEAP", HEAP),
+            "KV_JAVA_OPTS", System.getenv().getOrDefault("KV_JAVA_OPTS", QUICK_COMPILER)));
   }
 
-  /** Starts the node with a heap of the given size, such as {@code 64m}. */
+  /** Starts the node with the compilers of production and a heap such as {@code 64m}. */
   public void startWithHeap(String heap) {
     startWith(Map.of("KV_HEAP", heap));
   }
@@ -136,9 +142,6 @@ public final class NodeProcess {
       command.addAll(0, List.of("sh", "-c", limited, Integer.toString(openFiles)));
     }
     ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
-    if (shortLived) {
-      builder.environment().putIfAbsent("KV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-    }
     builder.environment().putAll(environment);
     builder.redirectErrorStream(true).redirectOutput(consoleFile().toFile());
     try {
@@ -146,11 +149,6 @@ public final class NodeProcess {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  /** Turns off the optimizing compiler, for a node that stops before it would pay off. */
-  void markShortLived() {
-    shortLived = true;
   }
 
   /** Whether the process exists. A paused process counts as running. */

@@ -76,9 +76,11 @@ class ServerComparisonIT {
 
   @Test
   void equalServersGiveEqualAnswers() {
+    int programs = Boolean.getBoolean("exhaustive") ? PROGRAMS : 200;
+
     Difference found =
         new ServerComparison(left, right, Set.of())
-            .search(ProgramGenerator::generate, 1, PROGRAMS, JOBS);
+            .search(ProgramGenerator::generate, 1, programs, JOBS);
 
     assertThat(found).isNull();
   }

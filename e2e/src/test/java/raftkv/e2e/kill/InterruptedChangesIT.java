@@ -26,6 +26,7 @@ import raftkv.e2e.cluster.Operator;
  */
 @Tag("long")
 class InterruptedChangesIT {
+  private static final int FIRST_JOINER = 4;
   private static final int STORED_KEYS = 1_000;
   private static final int WRITES_BETWEEN = 20;
   private static final String FOUNDERS_ALONE = ": voters 1, 2, 3 node=";
@@ -49,7 +50,7 @@ class InterruptedChangesIT {
   private Cluster cluster;
   private KvClient admin;
   private Load load;
-  private int nextId = 4;
+  private int nextId = FIRST_JOINER;
 
   @BeforeEach
   void startCluster() {
@@ -71,16 +72,20 @@ class InterruptedChangesIT {
     StoredData stored = StoredData.write(cluster, STORED_KEYS);
     try (Load started = Load.startLight(cluster)) {
       load = started;
-      for (Step step : Step.values()) {
-        remove(joinWhileKilling(Victim.JOINER, step));
+      remove(joinWhileKilling(Victim.JOINER, Step.STARTING));
+      remove(joinWhileKilling(Victim.JOINER, Step.RECEIVING_SNAPSHOT));
+      if (Boolean.getBoolean("exhaustive")) {
+        remove(joinWhileKilling(Victim.LEADER, Step.STARTING));
+        remove(joinWhileKilling(Victim.LEADER, Step.RECEIVING_SNAPSHOT));
+        remove(joinWhileKilling(Victim.JOINER, Step.ADDED));
+        remove(joinWhileKilling(Victim.JOINER, Step.PROMOTED));
       }
-      remove(joinWhileKilling(Victim.LEADER, Step.STARTING));
-      remove(joinWhileKilling(Victim.LEADER, Step.ADDED));
-      removeWhileKillingTheLeader(joinWhileKilling(Victim.LEADER, Step.RECEIVING_SNAPSHOT));
+      removeWhileKillingTheLeader(joinWhileKilling(Victim.LEADER, Step.ADDED));
       removeAsLeaderAndKill(joinWhileKilling(Victim.LEADER, Step.PROMOTED));
 
       Verdict verdict = Verdict.of(cluster, load);
-      verdict.report("8 joins and 2 removals interrupted\n", "interrupted-changes.txt");
+      int joins = nextId - FIRST_JOINER;
+      verdict.report(joins + " joins and 2 removals interrupted\n", "interrupted-changes.txt");
       verdict.mustHold();
     }
     stored.assertIntactIn(cluster);

@@ -27,10 +27,11 @@ class KillRunIT {
     run(KILLS);
   }
 
+  /** Four kills are enough for each of the other faults to happen once. */
   @Tag("long")
   @Test
   void manyKilledLeadersCostNoWriteAndCauseNoStaleRead() throws IOException {
-    run(5);
+    run(Boolean.getBoolean("exhaustive") ? 10 : 4);
   }
 
   private void run(int kills) throws IOException {

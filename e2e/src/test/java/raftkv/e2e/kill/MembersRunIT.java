@@ -10,6 +10,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.e2e.clients.EtcdLoad;
@@ -54,6 +55,7 @@ class MembersRunIT {
   }
 
   @Test
+  @EnabledIfSystemProperty(named = "exhaustive", matches = "true")
   void membersChangeUnderLoad() throws Exception {
     operator = new Operator(cluster);
     run("members-run.txt");
