@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 import static raftkv.e2e.cluster.HttpSocket.request;
 import static raftkv.e2e.limits.MonitoredCluster.DATA;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -147,10 +149,15 @@ class HttpLimitsIT {
   void responseSizeWithinAndBeyondTheBudget() throws IOException {
     Bulk.fill(CLUSTER.connect(Api.ETCD), DATA, 520, 100_000);
 
-    String fitting = http().post(RANGE, range(450)).body();
+    JsonObject fitting =
+        JsonParser.parseString(http().post(RANGE, range(450)).body()).getAsJsonObject();
 
-    assertThat(fitting.length()).isGreaterThan(450 * 100_000 / 3 * 4);
-    assertThat(fitting.substring(fitting.length() - 100)).endsWith("\"count\":\"450\"}\n");
+    assertThat(fitting.get("count").getAsString()).isEqualTo("450");
+    assertThat(fitting.getAsJsonArray("kvs").asList())
+        .map(kv -> Base64.getDecoder().decode(kv.getAsJsonObject().get("value").getAsString()))
+        .map(value -> value.length)
+        .hasSize(450)
+        .containsOnly(100_000);
     assertThat(statusOf(request(RANGE, range(520)))).isEqualTo(429);
   }
 
