@@ -13,6 +13,7 @@ import io.grpc.StatusRuntimeException;
 import java.io.InputStream;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.Causes;
 
 /**
  * Refuses requests that cannot be parsed, for every method. The caller gets an error with details,
@@ -76,7 +77,7 @@ final class MessageGuard {
         Status fault = malformed.getStatus();
         Throwable cause = malformed.getCause();
         return new Received<>(
-            null, cause == null ? fault : fault.withDescription(cause.getMessage()));
+            null, cause == null ? fault : fault.withDescription(Causes.message(cause)));
       }
     }
   }
@@ -175,7 +176,7 @@ final class MessageGuard {
         return;
       }
       if (!passedOn && call.method.getType().clientSendsOneMessage()) {
-        refuse(Status.INTERNAL.withDescription("no message came"));
+        refuse(Status.INTERNAL.withDescription("the call has no request message"));
       } else {
         handler.onHalfClose();
       }

@@ -25,6 +25,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.CallerIdentity;
+import raftkv.ports.Causes;
 import raftkv.raft.NodeId;
 import raftkv.tls.CallerRules;
 import raftkv.tls.IdentityCheck;
@@ -181,11 +182,10 @@ final class NodeTls implements AutoCloseable {
       }
       warnings.warn(
           "refused plain text",
-          refused.remoteAddress() + " does not use TLS, which this port needs");
+          refused.remoteAddress() + " connected without TLS, which this port requires");
     } else if (cause instanceof SSLException || cause instanceof CertificateException) {
       warnings.warn(
-          "refused a TLS connection",
-          refused.remoteAddress() + ": " + Causes.innermost(cause).getMessage());
+          "refused a TLS connection", refused.remoteAddress() + ": " + Causes.rootMessage(cause));
     }
   }
 

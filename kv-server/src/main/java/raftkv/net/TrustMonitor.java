@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.Causes;
 import raftkv.tls.IdentityCheck;
 import raftkv.tls.Subjects;
 
@@ -60,8 +61,8 @@ final class TrustMonitor {
                 "closed a connection",
                 "the certificate of "
                     + holder
-                    + " has expired, or its CA was removed: "
-                    + Causes.innermost(untrusted).getMessage());
+                    + " ended: it has expired, or its CA was removed: "
+                    + Causes.rootMessage(untrusted));
             connections.forEach(each -> each.eventLoop().execute(() -> Connections.cutOff(each)));
           }
         });

@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
-import raftkv.net.Causes;
+import raftkv.ports.Causes;
 import raftkv.raft.NodeId;
 
 /** Describes in a word or two why a link failed, for the operator. */
@@ -61,11 +61,11 @@ final class LinkFailure {
       return "no answer";
     }
     if (cause instanceof ConnectException) {
-      String message = String.valueOf(cause.getMessage());
+      String message = Causes.message(cause);
       return message.contains("refused") ? "refused" : message.toLowerCase(Locale.ROOT);
     }
     if (cause instanceof SSLException) {
-      return "TLS: " + Causes.innermost(cause).getMessage();
+      return "TLS: " + Causes.rootMessage(cause);
     }
     String message = cause.getMessage();
     if (message != null && TLS_ALERT.matcher(message).find()) {

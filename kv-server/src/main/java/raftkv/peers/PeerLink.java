@@ -304,7 +304,8 @@ final class PeerLink {
   private void onClosed(Status status) {
     String refusal = LinkFailure.refusal(status);
     if (refusal != null) {
-      warnings.warn(LinkFailure.subject(status, peer), String.valueOf(status.getDescription()));
+      String reason = Objects.requireNonNullElse(status.getDescription(), refusal);
+      warnings.warn(LinkFailure.subject(status, peer), reason);
     }
     fail(refusal == null ? LinkFailure.words(status) : refusal);
   }

@@ -7,6 +7,7 @@ import org.apache.logging.log4j.LogManager;
 import org.jspecify.annotations.Nullable;
 import raftkv.admin.Tools;
 import raftkv.node.contract.NodeFailure;
+import raftkv.ports.Causes;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.server.runtime.MachineClock;
@@ -86,7 +87,7 @@ public final class Main {
   /** Ends a start that has failed, with one line on standard error. */
   private static void refuse(ExitCode code, Throwable failure) {
     if (PHASE.compareAndSet(Phase.RUNNING, Phase.FAILED)) {
-      System.err.println("kv-server: " + failure.getMessage());
+      System.err.println("kv-server: " + Causes.message(failure));
       LogSetup.flush();
       ProcessEnd.halt(code.code());
     }
@@ -98,7 +99,8 @@ public final class Main {
    */
   private static void threadFailed(Thread thread, Throwable thrown) {
     ExitCode code = thrown instanceof OutOfMemoryError ? ExitCode.MEMORY : ExitCode.INVARIANT;
-    LogManager.getLogger("raftkv.server").error("thread {} ends", thread.getName(), thrown);
+    LogManager.getLogger("raftkv.server")
+        .error("uncaught exception in thread {}", thread.getName(), thrown);
     if (PHASE.get() == Phase.STOPPING) {
       return; // The thread may have used something that is closed already.
     }

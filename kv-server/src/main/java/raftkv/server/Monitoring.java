@@ -18,6 +18,7 @@ import raftkv.api.CallMetrics;
 import raftkv.health.HealthMonitor;
 import raftkv.health.LocalFacts;
 import raftkv.net.http.HttpHandler;
+import raftkv.ports.Causes;
 import raftkv.ports.Disk;
 import raftkv.ports.DurationHistogram;
 import raftkv.ports.ExitCode;
@@ -101,7 +102,7 @@ final class Monitoring implements AutoCloseable {
     } catch (IOException | IllegalArgumentException e) {
       String address = http.port() + " on " + http.listen();
       throw new StartFailure(
-          ExitCode.UNAVAILABLE, "--http-port " + address + " cannot be used: " + e.getMessage());
+          ExitCode.UNAVAILABLE, "--http-port " + address + " cannot be used: " + Causes.message(e));
     }
   }
 

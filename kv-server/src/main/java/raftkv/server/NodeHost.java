@@ -16,6 +16,7 @@ import raftkv.health.Observation;
 import raftkv.net.NettyLoop;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
+import raftkv.ports.Causes;
 import raftkv.ports.ExitCode;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.ValueStore;
@@ -219,7 +220,7 @@ final class NodeHost implements AutoCloseable {
               + " on "
               + config.listen()
               + " cannot be used: "
-              + cause.getMessage());
+              + Causes.message(cause));
     }
   }
 

@@ -6,6 +6,7 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.nio.BufferUnderflowException;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,15 @@ class LinkFailureTest {
     refused.initCause(new CertificateException("the certificate is of node 3, not of node 2"));
 
     assertThat(words(refused)).isEqualTo("TLS: the certificate is of node 3, not of node 2");
+  }
+
+  @Test
+  void causeWithoutAMessageIsStillDescribed() {
+    SSLHandshakeException refused = new SSLHandshakeException("Insufficient buffer");
+    refused.initCause(new BufferUnderflowException());
+
+    assertThat(words(refused)).isEqualTo("TLS: Insufficient buffer");
+    assertThat(words(new ConnectException())).isEqualTo("java.net.connectexception");
   }
 
   @Test

@@ -24,6 +24,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.Causes;
 
 /** Converts the JSON objects of a request body to protobuf's wire format. Thread-safe. */
 final class RequestParser {
@@ -51,7 +52,7 @@ final class RequestParser {
     try {
       text = StandardCharsets.UTF_8.newDecoder().decode(body);
     } catch (CharacterCodingException invalid) {
-      throw new MalformedRequest("the body is not UTF-8");
+      throw new MalformedRequest("the request body is not valid UTF-8");
     }
     int max = streaming ? MAX_REQUESTS : 1;
     List<byte[]> requests = new ArrayList<>();
@@ -109,7 +110,7 @@ final class RequestParser {
       return message(json, type);
     } catch (IOException | IllegalStateException malformed) {
       // Gson's further lines, and its advice, are for programmers who use it.
-      String reason = String.valueOf(malformed.getMessage()).lines().findFirst().orElse("");
+      String reason = Causes.message(malformed).lines().findFirst().orElse("");
       throw new MalformedRequest("malformed JSON: " + reason.replace(GSON_ADVICE, "syntax error"));
     }
   }
@@ -130,7 +131,8 @@ final class RequestParser {
       } else {
         OneofDescriptor oneof = field.getContainingOneof();
         if (oneof != null && !seen.add(oneof)) {
-          throw new MalformedRequest("'" + name + "' excludes another field of the request");
+          throw new MalformedRequest(
+              "'" + name + "' cannot be combined with another field of its oneof");
         }
         field(json, field, wire);
       }

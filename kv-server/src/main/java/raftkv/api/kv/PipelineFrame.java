@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.Causes;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.PipelineRequest;
 
@@ -95,7 +96,7 @@ record PipelineFrame(
                 ? stream.readNBytes(stream.available())
                 : stream.readAllBytes());
       } catch (IOException | StatusRuntimeException undecodable) {
-        return new PipelineFrame(List.of(), List.of(), String.valueOf(undecodable.getMessage()));
+        return new PipelineFrame(List.of(), List.of(), Causes.message(undecodable));
       }
     }
   }

@@ -1,6 +1,7 @@
 package raftkv.node.contract;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.Causes;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 
@@ -15,7 +16,7 @@ import raftkv.ports.StorageFailure;
 public record NodeFailure(ExitCode exitCode, String sentence, @Nullable Throwable cause) {
   /** Converts an exception that reached the top of the loop. */
   public static NodeFailure of(Throwable thrown) {
-    String sentence = thrown.getMessage() == null ? thrown.toString() : thrown.getMessage();
+    String sentence = Causes.message(thrown);
     if (thrown instanceof StorageFailure storage) {
       return new NodeFailure(storage.exitCode(), sentence, thrown);
     }
