@@ -128,7 +128,7 @@ class MemberMistakesIT {
 
     foreign.kill();
     foreign.join(cluster.endpoints());
-    foreign.awaitLine("--join", "another cluster");
+    foreign.awaitLine("--join", "a different cluster");
     try (KvClient own = Cluster.connectTo(foreign);
         KvClient ours = cluster.connect()) {
       assertThat(own.get("foreign").entry()).isNotNull();

@@ -195,7 +195,7 @@ enum AccessRules {
       return caller + " is not in --tls-allowed-names";
     }
     return switch (this) {
-      case NOBODY -> method.getFullMethodName() + " is open to nobody";
+      case NOBODY -> method.getFullMethodName() + " is not available to any caller";
       case MEMBER -> caller.mayBeMember() ? null : needs(method, caller, "a node's");
       case OPERATOR_WITH_QUORUM, OPERATOR, OWN_ACCOUNT ->
           authEnabled || caller.isOperatorWithoutAuth()

@@ -102,11 +102,11 @@ public final class BackupStream<T> {
     try {
       begin(outcome);
     } catch (RuntimeException fault) {
-      LOG.error("a backup cannot begin", fault);
+      LOG.error("cannot start a backup", fault);
       close();
       client.onError(
           Status.INTERNAL
-              .withDescription("a fault of this node: it cannot make the answer, see its log")
+              .withDescription("internal error; see the node's log")
               .asRuntimeException());
     }
   }
@@ -134,7 +134,7 @@ public final class BackupStream<T> {
         loop.schedule(
             () -> {
               if (!closed && offset == sent) {
-                fail(Refusal.notReady("sending a backup that is not read"));
+                fail(Refusal.notReady("the client has stopped reading the backup"));
               } else if (!closed) {
                 watch(offset);
               }

@@ -87,10 +87,7 @@ public final class Errors {
   /** The error of a call that cannot be answered because of a fault of this program. */
   private StatusRuntimeException fault(RuntimeException fault) {
     log.fault(fault);
-    return new ErrorStatus(
-            Code.INTERNAL,
-            "INTERNAL",
-            "a fault of this node: it cannot make the answer, see its log")
+    return new ErrorStatus(Code.INTERNAL, "INTERNAL", "internal error; see the node's log")
         .with("outcome", "UNKNOWN")
         .build();
   }
@@ -124,7 +121,8 @@ public final class Errors {
             : new ErrorStatus(
                 Code.INVALID_ARGUMENT,
                 "MALFORMED_MESSAGE",
-                "the request cannot be read (text has to be UTF-8): " + fault.getDescription());
+                "cannot parse the request (strings must be valid UTF-8): "
+                    + fault.getDescription());
     return status
         .with("outcome", othersUndecided ? "UNKNOWN" : "NOT_APPLIED")
         .field("request")
@@ -155,8 +153,7 @@ public final class Errors {
 
   /** The error of an unknown method. */
   StatusRuntimeException unknownMethod(String method) {
-    return new ErrorStatus(
-            Code.UNIMPLEMENTED, "METHOD_UNKNOWN", "this node has no method " + method)
+    return new ErrorStatus(Code.UNIMPLEMENTED, "METHOD_UNKNOWN", "unknown method " + method)
         .with("outcome", "NOT_APPLIED")
         .build();
   }

@@ -37,7 +37,7 @@ final class RefusalLog {
   /** Logs why a call cannot be answered, or counts it for the next line. */
   synchronized void fault(RuntimeException fault) {
     if (isDue()) {
-      LOG.warn("cannot answer a call because of a fault of this program{}", others(), fault);
+      LOG.warn("internal error while handling a call{}", others(), fault);
     }
   }
 
@@ -53,7 +53,7 @@ final class RefusalLog {
   }
 
   private String others() {
-    String others = unlogged == 0 ? "" : " (and " + unlogged + " others since the last such line)";
+    String others = unlogged == 0 ? "" : " (and " + unlogged + " similar messages suppressed)";
     unlogged = 0;
     return others;
   }

@@ -143,8 +143,8 @@ final class Connections extends ChannelInboundHandlerAdapter
     warnings.warn(
         "refused a connection",
         clients
-            + " clients are connected, which is the limit of open files of this process"
-            + " (ulimit -n)");
+            + " clients are connected, the most that the open file limit allows: raise it (ulimit"
+            + " -n)");
   }
 
   private boolean becomesClient(Connection connection) {

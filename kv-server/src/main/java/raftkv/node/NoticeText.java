@@ -51,14 +51,14 @@ final class NoticeText {
     if (notice instanceof Notice.DoesNotCount does) {
       return "does not count: incarnation "
           + does.own()
-          + " is not the one that the log names; follows and stores, takes no part in votes and "
-          + "commits until it is admitted";
+          + " is not registered in the log; this node replicates, but does not vote or count toward"
+          + " a quorum until the leader admits it";
     } else if (notice instanceof Notice.Counts counts) {
-      return "counts: the log names incarnation " + counts.own();
+      return "counts: this node is a voter, with incarnation " + counts.own();
     } else if (notice instanceof Notice.Superseded superseded) {
-      return "an older volume is in place: the log names another incarnation than "
+      return "an older volume is in place: the data directory is outdated, and its incarnation "
           + superseded.old()
-          + " by now; going on as "
+          + " was superseded; rejoining as "
           + superseded.drawn();
     } else if (notice instanceof Notice.Admitting admitting) {
       return "admitting member "
@@ -69,16 +69,16 @@ final class NoticeText {
     } else if (notice instanceof Notice.MajorityLost lost) {
       return "no leader can ever be elected: members "
           + TextFormat.list(lost.lost())
-          + " have lost their data, and those that are left are no majority; mount an old data"
-          + " directory of theirs again, or give up what is stored and start all members empty";
+          + " have lost their data, and the rest are not a quorum; remount their data directories,"
+          + " or rebuild the cluster with kv-server restore";
     } else if (notice instanceof Notice.ClusterFormed formed) {
       return "cluster formed with id " + formed.clusterId();
     } else if (notice instanceof Notice.TransferStarted started) {
-      return "handing leadership over to " + started.target();
+      return "transferring leadership to " + started.target();
     } else if (notice instanceof Notice.TransferSent sent) {
       return "asked " + sent.target() + " to take over leadership";
     } else if (notice instanceof Notice.TransferFailed failed) {
-      return "leadership stays here: " + failed.target() + " did not take over in time";
+      return "leadership transfer failed: " + failed.target() + " did not take over in time";
     }
     return null;
   }

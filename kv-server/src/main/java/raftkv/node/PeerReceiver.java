@@ -75,7 +75,7 @@ final class PeerReceiver implements Transport.Receiver {
   @Override
   public void logAsked(NodeId from, LogQuestion question, Consumer<LogPage> answer) {
     if (!inbox.offerRequest(QUESTION_BYTES, () -> snapshots.pages.answer(from, question, answer))) {
-      answer.accept(new LogPage.Unanswered("the queue of requests is full"));
+      answer.accept(new LogPage.Unanswered("is overloaded"));
     }
   }
 

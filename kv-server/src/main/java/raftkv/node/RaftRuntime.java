@@ -451,7 +451,10 @@ public final class RaftRuntime {
         ports.machine().appliedIndex());
     if (!EntryCodec.isIntact(entry)) {
       throw new StorageFailure(
-          ExitCode.DAMAGED, "entry " + entry + " was damaged in memory before it was applied");
+          ExitCode.DAMAGED,
+          "entry "
+              + entry
+              + " was corrupted in memory before it was applied: check this machine's RAM");
     }
     try {
       return ports.machine().apply(entry);

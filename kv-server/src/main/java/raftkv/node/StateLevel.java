@@ -116,7 +116,9 @@ final class StateLevel {
       raises.removeIf(raise -> raise.level() <= reached);
       isFinished = false;
       LOG.info(
-          "the state has level {}: programs that do not know it are refused {}", reached, place());
+          "the state has level {}: versions that do not support this format level are refused {}",
+          reached,
+          place());
     }
     int now = highestInLog();
     if (now != required) {
@@ -206,9 +208,9 @@ final class StateLevel {
     }
     int next = machine.level() + 1;
     if (!context.raft.hasAppliedFirstEntry() || !context.mayGiveResults()) {
-      return "the leader's state is not complete yet";
+      return "the leader is not ready yet";
     } else if (!raises.isEmpty()) {
-      return "the raise to level " + highestInLog() + " is not committed yet";
+      return "the upgrade to level " + highestInLog() + " is not committed yet";
     }
     long held = Long.MAX_VALUE;
     for (MemberLevel member : context.raft.memberLevels()) {
@@ -220,15 +222,15 @@ final class StateLevel {
     long delay = hasData && !isFinished ? context.config.upgradeDelayNanos() : 0;
     return held >= delay
         ? ""
-        : "all programs know level "
+        : "all members support level "
             + newestOfAll()
-            + ", which follows in "
+            + "; the upgrade starts in "
             + TextFormat.seconds(delay - held);
   }
 
   private static String obstacle(NodeId node, int newestLevel) {
     return newestLevel == 0
-        ? "node " + node + " does not answer, and its program may be an older one"
+        ? "node " + node + " does not respond, and may run an older version"
         : "node " + node + " runs a program that knows level " + newestLevel;
   }
 

@@ -78,10 +78,10 @@ final class FetchLogCodec {
         case NO_ANCHOR -> new LogPage.NoAnchor();
         case COMPACTED -> compacted(response.getCompacted());
         case NOT_READY -> new LogPage.Unanswered(response.getNotReady().getDetail());
-        case RESULT_NOT_SET -> new LogPage.Unanswered("an answer of an unknown kind");
+        case RESULT_NOT_SET -> new LogPage.Unanswered("unknown response type");
       };
     } catch (BadPeerMessage bad) {
-      return new LogPage.Unanswered("bad answer: " + bad.getMessage());
+      return new LogPage.Unanswered("bad response: " + bad.getMessage());
     }
   }
 

@@ -88,9 +88,9 @@ final class ForwardServer {
       int sizeBytes = write.getCommand().size();
       Budget ofPeer = inFlightOf(from);
       if (write.getRemainingNanos() <= 0) {
-        refuse(id, Refusal.notReady("no time is left"));
+        refuse(id, Refusal.notReady("the request's deadline has passed"));
       } else if (!ofPeer.begin(sizeBytes)) {
-        refuse(id, Refusal.overloaded("writes under way from node " + from));
+        refuse(id, Refusal.overloaded("writes in flight from node " + from));
       } else {
         receiver.forwarded(
             from,

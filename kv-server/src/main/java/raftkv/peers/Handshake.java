@@ -106,7 +106,8 @@ final class Handshake {
   @Nullable String refusal(Hello hello, @Nullable NodeId expected) {
     int self = settings.self().value();
     if (hello.getReceiver() != self) {
-      return "node %d was taken for node %d by node %d: an address is outdated, or mixed up in --peers"
+      return ("node %d was dialled as node %d by node %d: an address is outdated, or mixed up in"
+              + " --peers")
           .formatted(self, hello.getReceiver(), hello.getSender());
     }
     if (expected != null && hello.getSender() != expected.value()) {
@@ -123,7 +124,8 @@ final class Handshake {
   }
 
   static String wrongNode(int answered, NodeId expected) {
-    return "node %d answered where node %s was expected: an address is outdated, or mixed up in --peers"
+    return ("node %d responded where node %s was expected: an address is outdated, or mixed up in"
+            + " --peers")
         .formatted(answered, expected);
   }
 
@@ -177,8 +179,8 @@ final class Handshake {
   }
 
   private static String tooOld(int needed, int node, int known) {
-    return ("the cluster's data has level %d, and node %d runs a program that knows level %d: install"
-            + " a newer version there")
+    return ("the cluster's data has format level %d, but node %d supports only level %d: install a"
+            + " newer version there")
         .formatted(needed, node, known);
   }
 
@@ -188,7 +190,8 @@ final class Handshake {
     if (ours == null || theirs == null || ours.equals(theirs)) {
       return null;
     }
-    return "node %d belongs to cluster %s, node %s to cluster %s: its data is of another cluster"
+    return ("node %d belongs to cluster %s, node %s to cluster %s: check their --data-dir and"
+            + " --peers")
         .formatted(sender, theirs, settings.self(), ours);
   }
 
@@ -215,6 +218,7 @@ final class Handshake {
     }
     return different.isEmpty()
         ? null
-        : "node %d has other times: %s".formatted(hello.getSender(), String.join(", ", different));
+        : "node %d has different timeouts: %s"
+            .formatted(hello.getSender(), String.join(", ", different));
   }
 }

@@ -288,6 +288,6 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
   }
 
   private String peerName() {
-    return hello == null ? "a caller that said no Hello" : "node " + sender();
+    return hello == null ? "an unidentified peer" : "node " + sender();
   }
 }

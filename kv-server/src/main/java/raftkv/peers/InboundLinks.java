@@ -113,7 +113,7 @@ final class InboundLinks {
       return null;
     }
     NodeAddress address = holder.address();
-    return "another process is running as node %s%s: each node needs an id of its own"
+    return "another process is running as node %s%s: each node needs a unique --id"
         .formatted(process.node(), address == null ? "" : " at " + address);
   }
 

@@ -147,7 +147,8 @@ final class SenderCheck {
       Status refusal =
           sender == UNNAMED || isCaller(sender)
               ? rule.refusal(caller)
-              : PeerRules.denied(caller + " sent a message in the name of node " + sender);
+              : PeerRules.denied(
+                  "refused a message: " + caller + " sent it in the name of node " + sender);
       if (refusal == null) {
         super.onMessage(message);
       } else {

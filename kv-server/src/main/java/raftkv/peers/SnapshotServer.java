@@ -41,7 +41,7 @@ final class SnapshotServer {
   }
 
   void warn(NodeId sender, String sentence) {
-    links.warn("refused a snapshot of node " + sender, sentence);
+    links.warn("refused a snapshot from node " + sender, sentence);
   }
 
   /** Why an offer is refused, or null. */

@@ -59,7 +59,8 @@ public record Identity(String cluster, Role role, String name) {
       throw new IllegalArgumentException(
           "'"
               + cluster
-              + "' is not a cluster's name: use up to 63 small letters, digits and hyphens");
+              + "' is not a valid cluster name: use up to 63 lowercase letters, digits and"
+              + " hyphens");
     }
     if (role == Role.NODE && !isNodeId(name)) {
       throw new IllegalArgumentException(
@@ -67,7 +68,9 @@ public record Identity(String cluster, Role role, String name) {
     }
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "'" + name + "' is not a name: use up to 64 letters, digits, dots, hyphens, underscores");
+          "'"
+              + name
+              + "' is not a valid name: use up to 64 letters, digits, dots, hyphens, underscores");
     }
   }
 

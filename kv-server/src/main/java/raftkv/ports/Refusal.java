@@ -137,12 +137,14 @@ public record Refusal(
 
   /** The node does not lead, and the client did not allow it to forward the write. */
   public static Refusal notLeader() {
-    return notApplied(Reason.NOT_LEADER, "this node does not lead: ask the leader named here");
+    return notApplied(
+        Reason.NOT_LEADER, "this node is not the leader: send the request to the leader");
   }
 
   /** No leader accepted the request within the deadline. */
   public static Refusal noLeader() {
-    return notApplied(Reason.NO_LEADER, "no leader was found in time: is a majority up?");
+    return notApplied(
+        Reason.NO_LEADER, "timed out waiting for a leader: check that a quorum is up");
   }
 
   /** The node is forming a cluster, recovering, a learner or stopping, and it reached no leader. */
@@ -153,7 +155,7 @@ public record Refusal(
 
   /** A queue or budget is full. */
   public static Refusal overloaded(String limit) {
-    return notApplied(Reason.OVERLOADED, "too much at once: " + limit).with("limit", limit);
+    return notApplied(Reason.OVERLOADED, "capacity limit reached: " + limit).with("limit", limit);
   }
 
   /**
@@ -162,7 +164,7 @@ public record Refusal(
   public static Refusal diskFull() {
     return notApplied(
         Reason.DISK_FULL,
-        "the disks are full: this write was not applied; delete keys, or make room");
+        "the disks are full: this write was not applied; delete keys, or free disk space");
   }
 
   /** The data has reached the limit that the leader's heap sets. Waiting does not help. */
@@ -184,7 +186,7 @@ public record Refusal(
   public static Refusal diverged(Fence fence) {
     return notApplied(
             Reason.STATE_DIVERGED,
-            "the state of this replica differs from the others: it gives no results")
+            "this node's state has diverged from the other members': use another node")
         .with("index", fence.index())
         .with("own_hash", fence.own().toString())
         .with("majority_hash", fence.majority().toString());
@@ -222,19 +224,20 @@ public record Refusal(
   public static Refusal dropped() {
     return notApplied(
         Reason.PROPOSAL_DROPPED,
-        "another entry was committed in place of this write: it was not applied, send it again");
+        "another entry was committed in place of this write: it was not applied, so retry it");
   }
 
   /** There is no such lease, or it has ended. */
   public static Refusal leaseNotFound(long lease) {
-    return notApplied(Reason.LEASE_NOT_FOUND, "there is no lease " + lease + ", or it has ended")
+    return notApplied(Reason.LEASE_NOT_FOUND, "lease " + lease + " does not exist or has expired")
         .with("number", lease);
   }
 
   /** The state has not reached the level that the request needs. */
   public static Refusal levelTooLow() {
     return notApplied(
-        Reason.LEVEL_TOO_LOW, "this needs level 2 of the cluster's data, which has level 1");
+        Reason.LEVEL_TOO_LOW,
+        "this request needs a newer format level: finish upgrading the cluster");
   }
 
   /** The command does not fit into one log entry. */
@@ -261,9 +264,9 @@ public record Refusal(
   public static Refusal unknown(Cause cause, boolean identified) {
     String sentence =
         identified
-            ? "nobody can say whether this write was applied: send the same client_id and seq_num"
-                + " again, or ask GetRequestOutcome"
-            : "nobody can say whether this write was applied: read before writing again";
+            ? "the outcome of this write is unknown: retry with the same client_id and seq_num, or"
+                + " call GetRequestOutcome"
+            : "the outcome of this write is unknown: read the key before retrying";
     return new Refusal(Reason.OUTCOME_UNKNOWN, Fate.UNKNOWN, sentence)
         .with("retrySafe", Boolean.toString(identified))
         .with("cause", cause.name());
@@ -284,7 +287,7 @@ public record Refusal(
 
   /** Only the hashes between these two indexes are kept. */
   public static Refusal compacted(long oldest, long applied) {
-    return notApplied(Reason.COMPACTED, "the hash at that index is not kept any more")
+    return notApplied(Reason.COMPACTED, "the hash at that index is no longer retained")
         .with("oldest_index", oldest)
         .with("current_index", applied);
   }
@@ -292,7 +295,8 @@ public record Refusal(
   /** No member can take over leadership, or the named one cannot. */
   public static Refusal noTarget() {
     return notApplied(
-        Reason.NO_TARGET, "no such member counts, is in contact with the leader and may lead");
+        Reason.NO_TARGET,
+        "no eligible target: the new leader must be a healthy voter in contact with the leader");
   }
 
   /** The new leader did not take over in time. */

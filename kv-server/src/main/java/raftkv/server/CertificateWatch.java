@@ -63,7 +63,7 @@ final class CertificateWatch {
         user.accept(found);
         used = found;
         warnedDays = Integer.MAX_VALUE;
-        LOG.info("uses a new certificate, which ends on {}", used.end());
+        LOG.info("uses a new certificate, which expires on {}", used.end());
       }
     } catch (TlsFault wrong) {
       report(wrong.sentence());
@@ -79,7 +79,10 @@ final class CertificateWatch {
     faults = sentence.equals(fault) ? faults + 1 : 1;
     fault = sentence;
     if (faults == 2) {
-      LOG.warn("goes on with its old certificate, which ends on {}: {}", used.end(), sentence);
+      LOG.warn(
+          "goes on with its old certificate, which expires on {}; the reload failed: {}",
+          used.end(),
+          sentence);
     }
   }
 
@@ -88,7 +91,10 @@ final class CertificateWatch {
     int threshold = days <= LATE_DAYS ? LATE_DAYS : EARLY_DAYS;
     if (days <= EARLY_DAYS && threshold < warnedDays) {
       warnedDays = threshold;
-      LOG.warn("the certificate of this node ends in {} days, on {}: renew it", days, used.end());
+      LOG.warn(
+          "the certificate of this node ends in {} days, on {}: renew it before it expires",
+          days,
+          used.end());
     }
   }
 }

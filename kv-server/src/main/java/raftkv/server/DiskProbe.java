@@ -30,9 +30,12 @@ final class DiskProbe {
       double millis = medianNanos(disk) / 1e6;
       String text = String.format(Locale.ROOT, "%.2f ms", millis);
       if (millis > SLOW_MILLIS) {
-        LOG.warn("slow disk: a write is durable after {}; each change waits for a majority", text);
+        LOG.warn(
+            "slow disk: a write is durable after {} (fsync latency), which delays every commit; use"
+                + " a faster disk",
+            text);
       } else {
-        LOG.info("disk: a write is durable after {}", text);
+        LOG.info("disk: a write is durable after {} (fsync latency)", text);
       }
     } catch (IOException e) {
       LOG.warn("cannot measure fsync latency: {}", e.toString());

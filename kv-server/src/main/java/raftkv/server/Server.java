@@ -90,8 +90,8 @@ public final class Server {
         } else if (thrown instanceof OutOfMemoryError) {
           code = ExitCode.MEMORY;
         }
-        LOG.error("thread {} ends: {}", threadName, thrown.toString(), thrown);
-        failures.accept(new NodeFailure(code, "thread " + threadName + " ended", thrown));
+        LOG.error("uncaught exception in thread {}: {}", threadName, thrown.toString(), thrown);
+        failures.accept(new NodeFailure(code, "thread " + threadName + " failed", thrown));
       };
     }
   }
@@ -308,8 +308,8 @@ public final class Server {
     }
     if (!new NodeAddress(config.listen(), config.port()).isLoopback()) {
       LOG.warn(
-          "no TLS: anyone who can reach {} has full access unless authentication is on, and"
-              + " so has anyone who can read the traffic",
+          "no TLS: traffic is unencrypted, and anyone who can reach {} has full access unless"
+              + " authentication is enabled",
           config.listen());
     }
   }

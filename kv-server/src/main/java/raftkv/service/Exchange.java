@@ -124,7 +124,7 @@ final class Exchange<A> {
     Allowance allowance = responder.allowance();
     boolean parked = allowance == null || allowance.tryPark(responder.requestBytes());
     if (!parked) {
-      responder.refuse(Refusal.overloaded("requests that wait for a large response"));
+      responder.refuse(Refusal.overloaded("requests waiting for a large response"));
     }
     return parked;
   }

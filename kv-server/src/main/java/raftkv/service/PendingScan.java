@@ -78,7 +78,7 @@ record PendingScan<H, A>(
 
   private void load(Draft<A> draft) {
     if (scheduler.loader.isOverloaded()) {
-      exchange.responder.refuse(Refusal.overloaded("reads that wait for the disk"));
+      exchange.responder.refuse(Refusal.overloaded("pending disk reads"));
     } else if (exchange.reserve(draft.bytes(), this::startOver)) {
       scheduler.loader.load(draft.entries(), values -> exchange.run(() -> onLoaded(draft, values)));
     }

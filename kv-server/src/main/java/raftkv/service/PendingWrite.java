@@ -33,7 +33,7 @@ record PendingWrite<A>(
 
   private void proposeUnlessLate() {
     if (scheduler.requests.nowNanos() - request.deadlineNanos() >= 0) {
-      exchange.responder.refuse(Refusal.overloaded("responses that clients have not read"));
+      exchange.responder.refuse(Refusal.overloaded("memory for unread responses"));
     } else {
       propose();
     }

@@ -532,7 +532,8 @@ public final class KvStateMachine implements StateMachine {
       case CONFIG -> applyConfig(Roster.decode(entry.body()), entry.index());
       case MEMBERS ->
           throw new StorageFailure(
-              ExitCode.NEWER_FORMAT, "entry " + entry + ": this kind is not known to this version");
+              ExitCode.NEWER_FORMAT,
+              "entry " + entry + ": this entry type is not known to this version");
     };
   }
 

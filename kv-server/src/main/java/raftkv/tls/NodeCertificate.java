@@ -69,7 +69,7 @@ public record NodeCertificate(
       return "the certificate has no raftkv:// identity";
     }
     String cluster = identity.cluster();
-    return who.cluster().equals(cluster) ? null : who + " is not of cluster " + cluster;
+    return who.cluster().equals(cluster) ? null : who + " does not belong to cluster " + cluster;
   }
 
   private @Nullable String nodeRefusal(X509Certificate presented, @Nullable NodeId expected) {
@@ -79,9 +79,9 @@ public record NodeCertificate(
       return refusal;
     }
     if (expected != null && !who.isNode(expected)) {
-      return who + " answered where node " + expected + " was expected";
+      return who + " responded where node " + expected + " was expected";
     }
-    return who.role() == Identity.Role.NODE ? null : who + " answered where a node was expected";
+    return who.role() == Identity.Role.NODE ? null : who + " responded where a node was expected";
   }
 
   private static @Nullable String hostRefusal(X509Certificate presented, @Nullable String host) {

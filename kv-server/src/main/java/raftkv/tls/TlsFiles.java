@@ -38,7 +38,7 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
     List<X509Certificate> trusted = PemFiles.readCertificates(authorities);
     X509Certificate own = chain.get(0);
     if (!Pem.isKeyOf(secret, own)) {
-      throw new TlsFault(key + " is not the key of " + certificate);
+      throw new TlsFault(key + " does not match the certificate " + certificate);
     }
     checkTime(own);
     Identity identity = Identity.of(own);
@@ -94,7 +94,7 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
       read.callers().recheck(read.chain().toArray(new X509Certificate[0]), true);
     } catch (CertificateException untrusted) {
       throw new TlsFault(
-          "%s is not from an authority in %s, or an intermediate CA is missing or has expired"
+          "%s is not signed by a CA in %s, or an intermediate CA is missing or has expired"
               .formatted(certificate, authorities));
     }
   }
@@ -103,13 +103,14 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
     try {
       own.checkValidity();
     } catch (CertificateExpiredException ended) {
-      throw new TlsFault(certificate + " ended on " + own.getNotAfter().toInstant() + ": renew it");
+      throw new TlsFault(
+          certificate + " expired on " + own.getNotAfter().toInstant() + ": renew it");
     } catch (CertificateNotYetValidException early) {
       throw new TlsFault(
           certificate
               + " is not valid before "
               + own.getNotBefore().toInstant()
-              + ": is this machine's clock right?");
+              + ": check this machine's clock");
     }
   }
 }

@@ -110,7 +110,7 @@ final class AccessRulesTest {
         KvServiceGrpc.getPutMethod().toBuilder().setFullMethodName("kv.v1.KvService/New").build();
 
     assertThat(AccessRules.of(added).connectionRefusal(added, with(Role.OPERATOR, "alice"), true))
-        .contains("open to nobody");
+        .contains("not available to any caller");
   }
 
   private static CallerIdentity with(Role role, String name) {

@@ -160,7 +160,7 @@ class BadCallsTest {
             () -> service.kv.put(PutRequest.newBuilder().setKey(LONG).build()));
 
     assertThat(thrown.getStatus().getDescription())
-        .isEqualTo("key has 1025 bytes, at most 1024 are allowed");
+        .isEqualTo("key is too large: 1025 bytes, limit 1024");
   }
 
   private static Arguments put(String reason, String field, Consumer<PutRequest.Builder> change) {

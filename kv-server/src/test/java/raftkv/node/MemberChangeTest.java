@@ -352,7 +352,7 @@ final class MemberChangeTest extends MemberCluster {
     String sentence = refused(new Remove(id(3)), Reason.LEVEL_TOO_LOW).sentence();
 
     assertThat(sentence)
-        .contains("node 3 does not answer", "start a blank, upgraded node under its id");
+        .contains("node 3 does not respond", "start a blank, upgraded node under its id");
     assertThat(list().configuration().changeBlocker()).isEqualTo(sentence);
     awaitRole(start(create(3)), MemberRole.VOTER);
     assertThat(change(node(1), new Remove(id(3))).changed()).isTrue();

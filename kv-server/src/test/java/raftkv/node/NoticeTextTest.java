@@ -53,9 +53,9 @@ class NoticeTextTest {
     assertThat(words(new Notice.Admitting(TWO, new Incarnation(1, 2))))
         .startsWith("admitting member 2");
     assertThat(words(new Notice.MajorityLost(List.of(ONE, TWO))))
-        .contains("members 1, 2 have lost their data", "mount an old data directory");
+        .contains("members 1, 2 have lost their data", "remount their data directories");
     assertThat(words(new Notice.ClusterFormed(new ClusterId(1, 2)))).startsWith("cluster formed");
-    assertThat(words(new Notice.TransferStarted(TWO))).isEqualTo("handing leadership over to 2");
+    assertThat(words(new Notice.TransferStarted(TWO))).isEqualTo("transferring leadership to 2");
     assertThat(words(new Notice.TransferSent(TWO))).contains("asked 2");
     assertThat(words(new Notice.TransferFailed(TWO))).contains("2 did not take over");
   }

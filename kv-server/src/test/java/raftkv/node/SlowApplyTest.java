@@ -45,7 +45,7 @@ class SlowApplyTest {
     Answer<Outcome<Written>> patient = leader.write("patient=1");
 
     assertThat(cluster.await(expired))
-        .isEqualTo(Outcome.refused(Refusal.overloaded("entries that wait to be applied")));
+        .isEqualTo(Outcome.refused(Refusal.overloaded("entries waiting to be applied")));
     assertThat(cluster.await(patient)).matches(Outcome::isDone);
     assertThat(leader.machine.get("expired")).isNull();
   }

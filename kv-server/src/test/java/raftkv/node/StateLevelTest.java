@@ -96,7 +96,7 @@ class StateLevelTest {
 
     ClusterNode leader = cluster.leaderNow();
     assertThat(leader.machine.level()).isEqualTo(1);
-    assertThat(leader.status().levelHeldBack()).startsWith("node 3 does not answer");
+    assertThat(leader.status().levelHeldBack()).startsWith("node 3 does not respond");
   }
 
   /** Until then, the old version can come back. */
@@ -109,7 +109,7 @@ class StateLevelTest {
     cluster.pass(50_000);
     assertThat(cluster.leaderNow().machine.level()).isEqualTo(1);
     assertThat(cluster.leaderNow().status().levelHeldBack())
-        .startsWith("all programs know level 2");
+        .startsWith("all members support level 2");
     cluster.pass(10_000);
 
     awaitLevel(cluster, 2);

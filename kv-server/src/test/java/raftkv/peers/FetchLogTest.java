@@ -68,7 +68,7 @@ class FetchLogTest {
       assertThat(one.fetchLog(2, QUESTION))
           .isInstanceOfSatisfying(
               LogPage.Unanswered.class,
-              answer -> assertThat(answer.reason()).startsWith("bad answer"));
+              answer -> assertThat(answer.reason()).startsWith("bad response"));
     }
   }
 

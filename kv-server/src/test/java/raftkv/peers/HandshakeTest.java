@@ -24,16 +24,16 @@ class HandshakeTest {
 
   static Stream<Arguments> differences() {
     return Stream.of(
-        different("node 1 was taken for node 3 by node 2", hello -> hello.setReceiver(3)),
-        different("node 3 answered where node 2 was expected", hello -> hello.setSender(3)),
+        different("node 1 was dialled as node 3 by node 2", hello -> hello.setReceiver(3)),
+        different("node 3 responded where node 2 was expected", hello -> hello.setSender(3)),
         different(
             "node 2 has members [1, 2], node 1 has members [1, 2, 3]",
             hello -> hello.clearMembers().addMembers(1).addMembers(2)),
         different(
-            "the cluster's data has level 2, and node 1 runs a program that knows level 1",
+            "the cluster's data has format level 2, but node 1 supports only level 1",
             hello -> hello.setMinProtocol(2).setMaxProtocol(3)),
         different(
-            "its data is of another cluster",
+            "check their --data-dir and --peers",
             hello -> hello.setClusterId(WireBytes.ofClusterId(new ClusterId(2, 2)))));
   }
 
@@ -82,7 +82,7 @@ class HandshakeTest {
     newer.requireLevel(2);
 
     String sentence =
-        "the cluster's data has level 2, and node 1 runs a program that knows level 1: install a"
+        "the cluster's data has format level 2, but node 1 supports only level 1: install a"
             + " newer version there";
     assertThat(old.refusal(newer.hello(new NodeId(1), 1), TWO)).isEqualTo(sentence);
     assertThat(newer.refusal(old.hello(TWO, 1), new NodeId(1))).isEqualTo(sentence);

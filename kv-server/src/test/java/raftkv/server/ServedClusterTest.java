@@ -218,7 +218,7 @@ class ServedClusterTest {
             Status.Code.INVALID_ARGUMENT,
             "VALUE_TOO_LARGE");
 
-    assertThat(details).contains("fieldViolations", "at most 1572864 are allowed");
+    assertThat(details).contains("fieldViolations", "limit 1572864");
     call(1, KV + "Put", "{'key':'big','value':'" + "x".repeat(3 << 19) + "'}");
     assertThat(text(call(2, KV + "Get", "{'key':'big'}"), "value")).hasSize(3 << 19);
   }

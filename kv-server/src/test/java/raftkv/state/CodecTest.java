@@ -249,10 +249,10 @@ final class CodecTest {
     assertThat(limits.contradictionWith(limits)).isNull();
     assertThat(limits.contradictionWith(KvLimits.DEFAULTS))
         .isEqualTo(
-            "this cluster has max sessions 500, the options of this node say 10000: the limits of"
-                + " a cluster are fixed when it forms, start without that option");
+            "this cluster has max sessions 500, but this node is configured with 10000: this"
+                + " limit is fixed when the cluster forms, so remove that option");
     assertThatThrownBy(() -> KvLimits.DEFAULTS.withMaxSessions(3))
-        .hasMessage("max sessions is 3, allowed are 4 to 1048576");
+        .hasMessage("max sessions is 3, but must be from 4 to 1048576");
   }
 
   private static void refusesCuts(Bytes body, Function<Bytes, Object> decoder) {

@@ -246,7 +246,7 @@ final class KvStateMachineTest {
     KvCommand put = new Put(null, longKey, KvValue.text("v"));
 
     assertThat(log.machine.examine(CommandCodec.encode(put)).refusal().sentence())
-        .isEqualTo("key has 1025 bytes, at most 1024 are allowed");
+        .isEqualTo("key is too large: 1025 bytes, limit 1024");
     assertThat(log.machine.examine(Bytes.wrap(putBytes())).refusal()).isNull();
   }
 

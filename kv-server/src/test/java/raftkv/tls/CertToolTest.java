@@ -116,7 +116,7 @@ final class CertToolTest {
         "init --nodes 1=https://kv_1:9001   | 'kv_1' cannot be in a certificate",
         "init --nodes 1=10.0.0.256          | '10.0.0.256' cannot be in a certificate",
         "init --nodes 1=9001                | '9001' cannot be in a certificate",
-        "init --nodes 1=a --cluster A_B     | 'A_B' is not a cluster's name",
+        "init --nodes 1=a --cluster A_B     | 'A_B' is not a valid cluster name",
         "init --nodes 1=a --days 0          | --days 0 is not between",
         "init --nodes 1=a more              | unexpected arguments after 'init'",
         "init --nodes 1=a --colour red      | Unknown option",
@@ -148,7 +148,7 @@ final class CertToolTest {
     TestCertificates.Result run = TestCertificates.run(CERTS, "client", "../web");
 
     assertThat(run.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(run.err()).contains("'../web' is not a name");
+    assertThat(run.err()).contains("'../web' is not a valid name");
   }
 
   private static X509Certificate certificate(String file) throws TlsFault {

@@ -31,7 +31,8 @@ final class TlsFilesTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "node1/tls.crt      | node3/tls.key      | node1/ca.crt       | is not the key of",
+        "node1/tls.crt      | node3/tls.key      | node1/ca.crt       | does not match the"
+            + " certificate",
         "node1/tls.crt      | node1/none         | node1/ca.crt       | does not exist",
         "node1/tls.crt      | node1/tls.crt      | node1/ca.crt       | has no private key",
         "node1/tls.key      | node1/tls.key      | node1/ca.crt       | has no certificate",
@@ -39,8 +40,7 @@ final class TlsFilesTest {
             + " 1",
         "client-web/tls.crt | client-web/tls.key | node1/ca.crt       | is not a node's"
             + " certificate",
-        "node1/tls.crt      | node1/tls.key      | rogue/node2/ca.crt | is not from an authority"
-            + " in",
+        "node1/tls.crt      | node1/tls.key      | rogue/node2/ca.crt | is not signed by a CA in",
       },
       quoteCharacter = '"')
   void filesThatDoNotFitAreRefusedInOneSentence(
@@ -69,7 +69,7 @@ final class TlsFilesTest {
                     temporary.resolve("tls.crt"),
                     temporary.resolve("tls.key"),
                     CERTS.resolve("node1/ca.crt"))))
-        .contains("ended on")
+        .contains("expired on")
         .contains("renew it");
   }
 

@@ -133,7 +133,7 @@ class InterruptedChangesIT {
   private void removeAsLeaderAndKill(NodeProcess node) {
     makeLeader(node);
     CompletableFuture<?> removal = startRemoval(node);
-    node.awaitLine("handing leadership over");
+    node.awaitLine("transferring leadership to");
     node.kill();
     awaitRemoval(node, removal);
   }

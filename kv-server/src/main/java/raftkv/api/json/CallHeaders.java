@@ -51,7 +51,10 @@ record CallHeaders(Metadata metadata, @Nullable Long timeoutNanos) {
   private static long nanos(String timeout) throws MalformedRequest {
     Matcher parts = TIMEOUT.matcher(timeout);
     if (!parts.matches()) {
-      throw new MalformedRequest("invalid Grpc-Timeout '" + timeout + "': use 5S or 500m, say");
+      throw new MalformedRequest(
+          "invalid Grpc-Timeout '"
+              + timeout
+              + "': expected a number and a unit, such as 5S or 500m");
     }
     TimeUnit unit =
         switch (parts.group(2)) {

@@ -68,8 +68,8 @@ final class CompareAndSetMethod
           throw new InvalidRequest(
               "CONDITION_MISSING",
               "condition",
-              "one of expected_value, expected_value_bytes, expected_mod_index, expected_absent is"
-                  + " needed");
+              "one of expected_value, expected_value_bytes, expected_mod_index or expected_absent"
+                  + " is required");
     };
   }
 

@@ -30,7 +30,7 @@ record KeySelection(@Nullable String key, @Nullable String prefix, String from, 
   /** Returns the named keys. Refuses a request that names none, so that it does not mean all. */
   KeyRange required(RequestFields fields) {
     InvalidRequest.unless(
-        !isEmpty(), "KEYS_MISSING", "keys", "the keys are missing: give a prefix, or from and to");
+        !isEmpty(), "KEYS_MISSING", "keys", "no keys selected: set a prefix, or from and to");
     return range(fields);
   }
 
@@ -61,7 +61,7 @@ record KeySelection(@Nullable String key, @Nullable String prefix, String from, 
         to.isEmpty() || Arrays.compareUnsigned(KvEntry.exact(first), KvEntry.exact(end)) <= 0,
         "RANGE_INVALID",
         "to",
-        "to is in front of from, in the order of their bytes");
+        "invalid range: 'to' sorts before 'from' in byte order");
     return KeyRange.between(first, to.isEmpty() ? null : end);
   }
 }

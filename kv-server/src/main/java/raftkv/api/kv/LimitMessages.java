@@ -25,7 +25,7 @@ final class LimitMessages {
         request.getUnknownFields().asMap().isEmpty(),
         "LIMIT_INVALID",
         "limits",
-        "this version does not know one of the limits");
+        "one of the limits is not supported by this version");
     Map<Limit, Long> values = new TreeMap<>();
     for (Limit limit : Limit.values()) {
       if (request.hasField(field(limit))) {

@@ -108,7 +108,10 @@ final class MemberCalls {
 
   private static NodeId nodeId(int id) {
     InvalidRequest.unless(
-        MemberFields.isNodeId(id), "NODE_ID_INVALID", "node_id", "a node id is 1 to " + NodeId.MAX);
+        MemberFields.isNodeId(id),
+        "NODE_ID_INVALID",
+        "node_id",
+        "node_id must be between 1 and " + NodeId.MAX);
     return new NodeId(id);
   }
 

@@ -51,7 +51,7 @@ record PageToken(long atIndex, Bytes lastKey) {
             && (atIndex == 0 || atIndex == token.atIndex),
         "PAGE_TOKEN_INVALID",
         "page_token",
-        "page_token is not one of these pages");
+        "page_token is invalid, or belongs to a different query");
     return token;
   }
 

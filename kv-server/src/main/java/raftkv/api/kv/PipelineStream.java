@@ -148,7 +148,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     return new InvalidRequest(
         "TOO_MANY_CALLS",
         "calls",
-        "a message of " + count + " calls, at most " + StreamBudget.MAX_CALLS + " are allowed");
+        "too many calls in one message: " + count + "; the limit is " + StreamBudget.MAX_CALLS);
   }
 
   private long answerBy(PipelineCall call, long now) {
@@ -163,8 +163,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
   private void begin(PipelineCall call, long answerBy) {
     DataMethod<?, ?> method = METHODS.get(call.getCallCase());
     if (method == null) {
-      InvalidRequest missing =
-          new InvalidRequest("CALL_MISSING", "call", "one of the calls is needed");
+      InvalidRequest missing = new InvalidRequest("CALL_MISSING", "call", "call is not set");
       refuse(call.getId(), call.getSerializedSize(), pipelines.errors().invalid(missing));
     } else {
       begin(method, call, answerBy);

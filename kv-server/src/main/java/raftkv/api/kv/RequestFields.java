@@ -39,7 +39,7 @@ final class RequestFields {
       case ROUTING_UNSPECIFIED, ROUTING_ANY -> WriteRequest.Routing.ANY;
       case ROUTING_LEADER_ONLY -> WriteRequest.Routing.LEADER_ONLY;
       case UNRECOGNIZED ->
-          throw new InvalidRequest("ROUTING_UNKNOWN", "routing", "routing is not known here");
+          throw new InvalidRequest("ROUTING_UNKNOWN", "routing", "unknown value for routing");
     };
   }
 
@@ -54,7 +54,7 @@ final class RequestFields {
       case CONSISTENCY_UNSPECIFIED, CONSISTENCY_LINEARIZABLE -> linearizable(read);
       case UNRECOGNIZED ->
           throw new InvalidRequest(
-              "CONSISTENCY_UNKNOWN", "read.consistency", "read.consistency is not known here");
+              "CONSISTENCY_UNKNOWN", "read.consistency", "unknown value for read.consistency");
     };
   }
 
@@ -64,7 +64,7 @@ final class RequestFields {
         read.getMinIndex() == 0 && read.getMaxStalenessMs() == 0,
         "READ_OPTIONS_INVALID",
         "read.consistency",
-        "min_index and max_staleness_ms are for CONSISTENCY_STALE");
+        "min_index and max_staleness_ms require CONSISTENCY_STALE");
     return new ReadRequest.Linearizable();
   }
 
@@ -98,7 +98,7 @@ final class RequestFields {
         asked >= 0 && asked <= max,
         "PAGE_SIZE_INVALID",
         "page_size",
-        "page_size is " + asked + ", allowed are 0 to " + max);
+        "page_size is " + asked + ", but must be between 0 and " + max);
     return asked == 0 ? Math.min(DEFAULT_PAGE, max) : asked;
   }
 
@@ -120,7 +120,7 @@ final class RequestFields {
         "ttl_ms",
         "ttl_ms is "
             + Long.toUnsignedString(ttl)
-            + ", allowed are 1 to "
+            + ", but must be between 1 and "
             + GrantLease.MAX_TTL_MILLIS);
     return ttl;
   }
@@ -146,7 +146,7 @@ final class RequestFields {
           seqNum == 0 && ackSeq == null && sessionStart == null,
           "CLIENT_ID_MISSING",
           "client_id",
-          "seq_num, ack_seq and session_start mean nothing without client_id");
+          "seq_num, ack_seq and session_start require client_id");
       return null;
     }
     Bytes id =
@@ -156,7 +156,7 @@ final class RequestFields {
             "client_id",
             RequestIdentity.MAX_CLIENT_ID_BYTES);
     InvalidRequest.unless(
-        seqNum != 0, "SEQ_NUM_MISSING", "seq_num", "client_id needs a seq_num, from 1");
+        seqNum != 0, "SEQ_NUM_MISSING", "seq_num", "client_id requires a seq_num of at least 1");
     InvalidRequest.unlessNumber(seqNum, "seq_num");
     if (sessionStart != null) {
       InvalidRequest.unlessNumber(sessionStart, "session_start");
@@ -164,7 +164,7 @@ final class RequestFields {
     if (ackSeq != null) {
       InvalidRequest.unlessNumber(ackSeq, "ack_seq");
       InvalidRequest.unless(
-          ackSeq < seqNum, "ACK_SEQ_INVALID", "ack_seq", "ack_seq must be below seq_num");
+          ackSeq < seqNum, "ACK_SEQ_INVALID", "ack_seq", "ack_seq must be less than seq_num");
     }
     return new RequestIdentity(
         id,

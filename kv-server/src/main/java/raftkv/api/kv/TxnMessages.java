@@ -71,7 +71,7 @@ final class TxnMessages {
                 throw new InvalidRequest(
                     "OPERATION_MISSING",
                     "operation",
-                    "an operation is one of put, delete, get, list and txn");
+                    "an operation must set one of put, delete, get, list or txn");
           });
     }
     return steps;
@@ -107,8 +107,8 @@ final class TxnMessages {
           throw new InvalidRequest(
               "CONDITION_MISSING",
               "if",
-              "a condition has one of value, value_bytes, create_index, mod_index, version,"
-                  + " lease_id and absent");
+              "a condition must set one of value, value_bytes, create_index, mod_index, version,"
+                  + " lease_id or absent");
     };
   }
 
@@ -119,7 +119,7 @@ final class TxnMessages {
       case RELATION_GREATER -> Relation.GREATER;
       case RELATION_LESS -> Relation.LESS;
       case UNRECOGNIZED ->
-          throw new InvalidRequest("RELATION_UNKNOWN", "relation", "relation is not known here");
+          throw new InvalidRequest("RELATION_UNKNOWN", "relation", "unknown value for relation");
     };
   }
 
@@ -135,7 +135,7 @@ final class TxnMessages {
         condition.getRelationValue() == 0,
         "RELATION_INVALID",
         "relation",
-        "a condition with absent has no relation");
+        "relation cannot be combined with absent");
     Relation relation = condition.getAbsent() ? Relation.EQUAL : Relation.NOT_EQUAL;
     return Compare.number(keys, Property.VERSION, relation, 0);
   }
@@ -147,7 +147,7 @@ final class TxnMessages {
         !put.getKeepValue() || !hasValue,
         "VALUE_AMBIGUOUS",
         "keep_value",
-        "a put has a value or keep_value, not both");
+        "keep_value cannot be combined with a value");
     KvValue value =
         put.getDataCase() == PutOperation.DataCase.BYTES_VALUE
             ? fields.bytes(put.getBytesValue(), "value_bytes")

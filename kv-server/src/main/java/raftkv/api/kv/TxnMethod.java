@@ -36,7 +36,7 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
           !request.hasRead(),
           "READ_OPTIONS_INVALID",
           "read",
-          "read is for transactions without put and delete");
+          "read options apply only to read-only transactions");
       write(txn, request, data, answerBy, caller);
       return;
     }

@@ -215,7 +215,7 @@ public final class ReplicaCheck {
     context.lowerFence();
     context.updateAbilities();
     LOG.warn(
-        "fence lifted: the state was replaced by the majority's node={} term={}",
+        "fence lifted: this node's state was replaced with the majority's node={} term={}",
         context.self(),
         context.raft.term());
   }
@@ -260,8 +260,8 @@ public final class ReplicaCheck {
     Fence before = context.doubt();
     if (before == null) {
       LOG.error(
-          "two replicas differ and no majority says which one is right: not serving index={} "
-              + "own={} other={} node={} term={}",
+          "state diverged: two replicas differ and neither has a majority; not serving until the"
+              + " other members are up index={} own={} other={} node={} term={}",
           fence.index(),
           fence.own(),
           fence.majority(),
@@ -298,7 +298,7 @@ public final class ReplicaCheck {
     if (doubt != null && agreed.index() >= doubt.index()) {
       context.doubt(null);
       LOG.warn(
-          "a majority has this replica's state: serving again node={} term={}",
+          "a majority has confirmed this replica's state: serving again node={} term={}",
           context.self(),
           context.raft.term());
     }
@@ -309,7 +309,7 @@ public final class ReplicaCheck {
     if (machine.appliedIndex() >= warnedIndex) {
       warnedIndex = machine.appliedIndex() + interval();
       LOG.warn(
-          "state of {} differs from the majority's node={} term={}",
+          "state diverged on nodes {}: their hash differs from the majority's node={} term={}",
           TextFormat.list(agreed.others()),
           context.self(),
           context.raft.term());

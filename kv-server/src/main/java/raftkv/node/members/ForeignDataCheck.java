@@ -46,7 +46,7 @@ final class ForeignDataCheck {
             context.wake();
           } else if (other != null && !other.equals(own)) {
             LOG.error(
-                "cannot join: this node's data belongs to another cluster than the node at {}:"
+                "cannot join: this node's data belongs to a different cluster than the node at {}:"
                     + " correct --join, or start with an empty data directory node={}",
                 address,
                 context.self());

@@ -77,7 +77,8 @@ final class MemberRefusals {
                   Reason.QUORUM_AT_RISK,
                   "node "
                       + node
-                      + " leads, and no other voter can take over: check them with kv-cli status");
+                      + " is the leader, and no other voter can take over: check them with kv-cli"
+                      + " status");
           case NOT_CAUGHT_UP -> notCaughtUp(node, view);
         };
     return refusal.with(CAUSE, refused.reason().name());

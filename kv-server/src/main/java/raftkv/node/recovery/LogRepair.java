@@ -87,7 +87,7 @@ final class LogRepair {
   @Nullable String take(LogQuestion question, LogPage.Entries page) {
     for (LogEntry entry : page.entries()) {
       if (entry.index() < question.fromIndex() || entry.index() > question.anchor().index()) {
-        return "entry " + entry.position() + " was not asked for";
+        return "entry " + entry.position() + " was not requested";
       }
       LogSpan next = certain.from(entry.index());
       boolean fits =
@@ -96,7 +96,7 @@ final class LogRepair {
                   ? next.term() == entry.term()
                   : next.term() >= entry.term());
       if (!fits) {
-        return "entry " + entry.position() + " contradicts this log";
+        return "entry " + entry.position() + " conflicts with this node's log";
       }
     }
     List<LogEntry> missing =

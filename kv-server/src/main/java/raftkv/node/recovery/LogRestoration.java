@@ -167,7 +167,7 @@ public final class LogRestoration {
     }
     CoveringSnapshot underWay = arriving;
     if (underWay != null && underWay.isStalled()) {
-      LOG.warn("the snapshot from {} has stopped arriving {}", underWay.from(), place());
+      LOG.warn("the snapshot transfer from {} has stalled {}", underWay.from(), place());
       giveUp(underWay);
     }
     sources.discover(transport, this::peer);
@@ -207,7 +207,11 @@ public final class LogRestoration {
         return;
       }
       if (refusal != null) {
-        LOG.warn("node {} sent entries that do not fit this log: {} {}", node, refusal, place());
+        LOG.warn(
+            "node {} sent entries that do not match this node's log: {} {}",
+            node,
+            refusal,
+            place());
         peer.said = new LogPage.Unanswered(refusal);
       } else if (repair.isWhole()) {
         finish(new Result.Healed(repair.healed()));
@@ -252,7 +256,7 @@ public final class LogRestoration {
     if (ended || repair.isWhole() || repair.found().hardStateLost()) {
       return new SnapshotAnswer.Declined("recovering");
     } else if (arriving != null) {
-      return new SnapshotAnswer.Declined("another snapshot arrives");
+      return new SnapshotAnswer.Declined("another snapshot is being received");
     } else if (!isNamed && end.index() < repair.anchor().index()) {
       return new SnapshotAnswer.Declined("it does not reach " + repair.anchor());
     }
@@ -296,7 +300,8 @@ public final class LogRestoration {
     }
     if (outcome instanceof Result.Anew anew) {
       LOG.warn(
-          "begins anew behind {}, under a new identity that has to be admitted: {} {}",
+          "begins anew behind {}: the log cannot be repaired, so this node rejoins as a non-voter"
+              + " until the leader admits it: {} {}",
           anew.log().last(),
           anew.reason(),
           place());
@@ -321,11 +326,11 @@ public final class LogRestoration {
 
   private String words(@Nullable LogPage said) {
     if (said == null) {
-      return "has not answered yet";
+      return "has not responded yet";
     } else if (said instanceof LogPage.Entries some) {
       return repair.question(some.nextIndex()) == null ? "lacks them too" : "is sending them";
     } else if (said instanceof LogPage.NoAnchor) {
-      return "has another log";
+      return "has a different log";
     } else if (said instanceof LogPage.Compacted compacted) {
       return compacted.snapshot() == null
           ? "has them only in a snapshot"

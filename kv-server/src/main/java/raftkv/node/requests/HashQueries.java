@@ -44,7 +44,7 @@ public final class HashQueries {
     } else if (context.open()) {
       waiting.add(new Waiting(request, wanted, answer));
     } else {
-      answer.accept(Outcome.refused(Refusal.overloaded("requests that wait for an answer")));
+      answer.accept(Outcome.refused(Refusal.overloaded("pending requests")));
     }
   }
 

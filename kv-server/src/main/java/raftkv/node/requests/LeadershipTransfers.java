@@ -37,7 +37,7 @@ public final class LeadershipTransfers {
       return;
     }
     if (!context.open()) {
-      answer.accept(Outcome.refused(Refusal.overloaded("requests that wait for an answer")));
+      answer.accept(Outcome.refused(Refusal.overloaded("pending requests")));
       return;
     }
     TransferResult result = context.raft.transferLeadership(target);

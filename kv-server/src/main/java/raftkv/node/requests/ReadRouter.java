@@ -63,7 +63,7 @@ public final class ReadRouter {
       return;
     }
     if (!context.open()) {
-      call.answer(Outcome.refused(Refusal.overloaded("requests that wait for an answer")));
+      call.answer(Outcome.refused(Refusal.overloaded("pending requests")));
       return;
     }
     call.deadline(context.deadlines.at(call.deadlineNanos(), () -> onDeadline(call)));
@@ -197,7 +197,7 @@ public final class ReadRouter {
       return Outcome.refused(Refusal.notReady(NodeContext.REPLAYING));
     }
     return stale == null
-        ? Outcome.refused(Refusal.notReady("recovering: applying what is committed"))
+        ? Outcome.refused(Refusal.notReady("recovering: applying committed entries"))
         : Outcome.refused(Refusal.futureIndex(awaited, machine.appliedIndex()));
   }
 

@@ -56,13 +56,13 @@ final class WriteAdmission {
   /** Returns what this node has to work off before it proposes anything, or null. */
   @Nullable String backlog() {
     if (ports.log().unwrittenBytes() > context.config.maxUnwrittenBytes()) {
-      return "bytes on their way to the disk";
+      return "bytes waiting to be written to disk";
     }
     if (context.applyLags() || hasPausedBacklog()) {
-      return "entries that wait to be applied";
+      return "entries waiting to be applied";
     }
     if (context.isThrottled()) {
-      return "log that a member has to catch up on";
+      return "replication lag of a member";
     }
     return snapshotOverdue.getAsBoolean() ? "log behind the last snapshot" : null;
   }

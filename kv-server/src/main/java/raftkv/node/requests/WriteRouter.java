@@ -40,7 +40,7 @@ import raftkv.raft.RaftConfig;
  */
 public final class WriteRouter {
   private static final Refusal NO_ROOM_AT_LEADER =
-      Refusal.overloaded("writes under way to the leader");
+      Refusal.overloaded("writes in flight to the leader");
 
   /** From this level on, every member recognizes a marked write that it has proposed already. */
   private static final int RESEND_LEVEL = 3;
@@ -114,7 +114,7 @@ public final class WriteRouter {
       return;
     }
     if (!context.open()) {
-      call.answer(Outcome.refused(Refusal.overloaded("requests that wait for an answer")));
+      call.answer(Outcome.refused(Refusal.overloaded("pending requests")));
       return;
     }
     call.deadline(context.deadlines.at(call.request.deadlineNanos(), () -> onDeadline(call)));
@@ -219,7 +219,7 @@ public final class WriteRouter {
       pending.add(accepted.position(), call);
       ledTerm = accepted.position().term();
     } else if (result instanceof ProposeResult.Overloaded) {
-      hold(call, answer, "proposals that wait to be committed");
+      hold(call, answer, "uncommitted proposals");
     } else if (result instanceof ProposeResult.DiskFull) {
       finish(call, admission.shortage());
     } else {
@@ -278,7 +278,7 @@ public final class WriteRouter {
    */
   private boolean mayWait(WriteCall call) {
     if (!call.wasForwarded() && !waiting.hasRoomFor(call)) {
-      finish(call, Refusal.overloaded("bytes of writes that wait for a leader"));
+      finish(call, Refusal.overloaded("bytes of writes waiting for a leader"));
     }
     return !call.isDone();
   }

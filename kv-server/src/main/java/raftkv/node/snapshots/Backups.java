@@ -41,7 +41,7 @@ public final class Backups {
   /** Takes a snapshot, unless the newest one is new enough, and opens it. */
   public void begin(SnapshotRequest request, Consumer<Outcome<Backup>> answer) {
     if (open >= MAX_OPEN) {
-      answer.accept(Outcome.refused(Refusal.overloaded("backups that are being sent")));
+      answer.accept(Outcome.refused(Refusal.overloaded("concurrent backups")));
       return;
     }
     open++;

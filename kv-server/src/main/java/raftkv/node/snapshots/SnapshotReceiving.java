@@ -154,7 +154,7 @@ final class SnapshotReceiving {
       return false;
     }
     LOG.info(
-        "abandoned the snapshot from {}, because {} sends a new one {}",
+        "abandoned the snapshot from {}, because {} is sending a new one {}",
         arrival.from,
         from,
         place());
@@ -330,7 +330,7 @@ final class SnapshotReceiving {
       inbox.onLoop(
           () -> {
             if (!over && !finishing) {
-              LOG.info("the snapshot from {} broke off {}", from, place());
+              LOG.info("the snapshot transfer from {} was interrupted {}", from, place());
               giveUp();
             }
           });

@@ -144,10 +144,10 @@ public final class Snapshotter {
     } else if (fence != null) {
       answer.accept(Outcome.refused(Refusal.diverged(fence)));
     } else if (waiters.await(request, answer)) {
-      waiters.obstacle(applied.isZero() ? "nothing is applied yet" : "it is being written");
+      waiters.obstacle(applied.isZero() ? "nothing is applied yet" : "a snapshot is being written");
       want();
     } else {
-      answer.accept(Outcome.refused(Refusal.overloaded("requests that wait for an answer")));
+      answer.accept(Outcome.refused(Refusal.overloaded("pending requests")));
     }
   }
 
@@ -303,7 +303,7 @@ public final class Snapshotter {
       unconfirmed = null;
       notBeforeNanos = context.now() + policy().retryNanos();
       wanted = true;
-      waiters.obstacle("no majority has told that it has the same state");
+      waiters.obstacle("waiting for a majority to confirm the state's hash");
       context.deadlines.at(notBeforeNanos, () -> {});
     }
   }
@@ -341,7 +341,7 @@ public final class Snapshotter {
                   new Refusal(
                       Refusal.Reason.DISK_FULL,
                       Refusal.Fate.NOT_APPLIED,
-                      "there is no room for a snapshot"))
+                      "not enough disk space for a snapshot"))
               : Outcome.refused(
                   Refusal.overloaded("a node's files: " + waits.shortage().condition())));
     } else if (saved instanceof Saved.Differs differs) {
@@ -356,7 +356,7 @@ public final class Snapshotter {
   private void warnOf(Shortage shortage) {
     if (!lacksRoom) {
       lacksRoom = true;
-      LOG.warn("no snapshot can be written: {}; trying again {}", shortage.condition(), place());
+      LOG.warn("cannot write a snapshot: {}; retrying {}", shortage.condition(), place());
     }
   }
 

@@ -41,7 +41,10 @@ public final class CapacityWatch {
     if (now != null) {
       lastShortNanos = context.now();
       if (now != before) {
-        LOG.warn("{}: not leading, and no writes until that is over {}", name(now), place());
+        LOG.warn(
+            "{}: this node does not lead or accept writes until this is resolved {}",
+            name(now),
+            place());
         change(now);
       }
     } else if (before != null && context.now() - lastShortNanos >= settledNanos(before)) {

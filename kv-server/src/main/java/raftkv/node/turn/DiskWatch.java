@@ -60,13 +60,13 @@ public final class DiskWatch {
       return;
     }
     if (!context.isDiskHung() && isAnyPeerAhead()) {
-      LOG.warn("disk hangs for {}: not leading until it answers {}", age(), place());
+      LOG.warn("disk hangs for {}: giving up leadership until it responds {}", age(), place());
       reported = true;
       context.diskHangs(true);
       context.updateAbilities();
       context.raft.transferLeadership(null);
     } else if (!reported) {
-      LOG.warn("disk hangs for {}, and no peer is known to have a better one {}", age(), place());
+      LOG.warn("disk hangs for {}, but no peer is known to have a faster disk {}", age(), place());
       reported = true;
     }
   }

@@ -195,7 +195,7 @@ public final class Inbox implements LogStore.Listener {
   /** Queues a request, or refuses it on the calling thread if the queue is full. */
   public <T> void submit(int sizeBytes, Consumer<Outcome<T>> answer, Runnable request) {
     if (!offerRequest(sizeBytes, request)) {
-      answer.accept(Outcome.refused(Refusal.overloaded("the queue of requests")));
+      answer.accept(Outcome.refused(Refusal.overloaded("queued requests")));
     }
   }
 

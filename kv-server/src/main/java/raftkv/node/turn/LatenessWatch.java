@@ -84,11 +84,13 @@ public final class LatenessWatch {
     }
     saidNanos = longest;
     if (isAsConfigured) {
-      LOG.info("machines are less busy: election timeouts are as configured {}", place());
+      LOG.info(
+          "machines are less busy: election timeouts are back to their configured values {}",
+          place());
     } else {
       LOG.info(
-          "machines are busy: election timeouts of up to {} instead of {}, this node's loop wakes"
-              + " {} late {}",
+          "machines are busy: election timeouts of up to {} instead of {}, this node's event loop"
+              + " runs {} late {}",
           TextFormat.millis(longest),
           TextFormat.millis(elections.timeoutMaxNanos()),
           TextFormat.millis(delays.thirdLongest()),
@@ -116,7 +118,8 @@ public final class LatenessWatch {
               && peer.latenessNanos() < elections.heartbeatNanos();
       if (isBetter) {
         LOG.info(
-            "this node's loop has woken late for {} s, that of {} has not: handing over {}",
+            "this node's loop has woken late for {} s, but that of {} has not: transferring"
+                + " leadership {}",
             LATE_SECONDS,
             peer.node(),
             place());

@@ -393,6 +393,7 @@ public final class NodeContext {
     }
     return view.counts() || view.clusterId() == null || members.isReplica(self())
         ? null
-        : "this node's data is new: it follows, does not count, and reaches no leader";
+        : "this node's data is new: it does not count toward a quorum yet, and has no contact with"
+            + " a leader";
   }
 }

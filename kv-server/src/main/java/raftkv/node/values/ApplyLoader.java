@@ -132,7 +132,7 @@ public final class ApplyLoader {
     if (!during.failed && context.now() >= nextWarningNanos) {
       nextWarningNanos = context.now() + WARNING_NANOS;
       LOG.warn(
-          "apply waits at index {}: {} node={}",
+          "apply is blocked at index {}: {} node={}",
           blockedIndex,
           read.failures.get(0),
           context.self());

@@ -102,7 +102,9 @@ final class Scrub {
     }
     Fence mismatch = step.mismatch;
     if (mismatch != null && !context.isFenced()) {
-      LOG.error("the scrub found an entry that does not match its hash node={}", context.self());
+      LOG.error(
+          "the scrub found an entry that does not match its hash: check this machine's RAM node={}",
+          context.self());
       onWrongHash.accept(mismatch);
     }
   }

@@ -85,7 +85,7 @@ public final class Values {
     }
     Bytes lostKey = ports.machine().findValueRead(command, repair::isLost);
     return lostKey == null
-        ? Refusal.overloaded("values that are being repaired")
+        ? Refusal.overloaded("values awaiting repair")
         : new ValueUnavailable("no intact copy", true).ofKey(lostKey.toByteArray()).refusal();
   }
 }

@@ -81,7 +81,7 @@ final class Lines {
   }
 
   static Refusal tooManyKeys() {
-    return Refusal.overloaded("keys under the names of locks and elections");
+    return Refusal.overloaded("keys of locks and elections");
   }
 
   /** Advances a task soon. One delete can wake thousands, so they are spread over turns. */

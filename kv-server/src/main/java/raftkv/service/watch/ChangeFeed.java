@@ -84,7 +84,7 @@ public final class ChangeFeed extends Subscriber {
 
   @Override
   void fail(RuntimeException failure) {
-    LOG.warn("a listener for changes failed", failure);
-    end(Refusal.notReady("an internal error, see the log"));
+    LOG.warn("a change listener failed", failure);
+    end(Refusal.notReady("internal error; see the node's log"));
   }
 }

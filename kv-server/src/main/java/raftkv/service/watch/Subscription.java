@@ -264,7 +264,7 @@ public final class Subscription extends Subscriber {
     allowance.retain(true);
     ValueLoader loader = registry.service.loader();
     if (loader.isOverloaded()) {
-      end(Refusal.overloaded("reads that wait for the disk"));
+      end(Refusal.overloaded("pending disk reads"));
     } else if (streamed) {
       loader.verify(entries, values -> onLoaded(messages, values));
     } else {

@@ -61,7 +61,7 @@ public interface KvAnswer {
       return new Refusal(
               Reason.SEQ_NUM_REUSED,
               Fate.NOT_APPLIED,
-              "this seq_num was used with another payload: take a new one")
+              "this seq_num was already used for a different request: use a new one")
           .with("index", index)
           .withField("seq_num");
     }
@@ -84,7 +84,7 @@ public interface KvAnswer {
       return new Refusal(
               Reason.SEQ_NUM_TOO_OLD,
               Fate.UNKNOWN,
-              "this seq_num is below what is remembered: nobody can say whether it was applied")
+              "this seq_num is older than the session's retained results: its outcome is unknown")
           .with("highest", highest)
           .with("floor", floor);
     }
@@ -107,7 +107,7 @@ public interface KvAnswer {
       return new Refusal(
               Reason.SEQ_NUM_AHEAD,
               Fate.NOT_APPLIED,
-              "this seq_num is beyond the session's window: wait for earlier answers")
+              "this seq_num is beyond the session's window: wait for earlier responses")
           .with("floor", floor)
           .with("window", window);
     }
@@ -130,7 +130,7 @@ public interface KvAnswer {
       return new Refusal(
               Reason.SESSION_EXPIRED,
               Fate.UNKNOWN,
-              "this client_id is not known and may have been forgotten: take a fresh one, with"
+              "the session of this client_id is unknown or has expired: use a new client_id, with"
                   + " session_start "
                   + currentIndex)
           .with("current_index", currentIndex);
@@ -149,7 +149,7 @@ public interface KvAnswer {
       return new Refusal(
               Reason.ANSWER_FORGOTTEN,
               Fate.APPLIED,
-              "this write was applied before; its answer is not kept any more")
+              "this write was already applied, but its result is no longer retained")
           .with("index", index);
     }
 
@@ -171,7 +171,7 @@ public interface KvAnswer {
       return new Refusal(
               Reason.CANCELLED_BY_CLIENT,
               Fate.NOT_APPLIED,
-              "this seq_num was cancelled: it never takes effect")
+              "this seq_num was cancelled: it will never be applied")
           .with("index", index);
     }
 
@@ -191,8 +191,8 @@ public interface KvAnswer {
               Reason.WRONG_SESSION_KIND,
               Fate.NOT_APPLIED,
               kind == SessionKind.WINDOWED
-                  ? "this session began with ack_seq: every write of it needs one"
-                  : "this session began without ack_seq: no write of it may have one")
+                  ? "this session was opened with ack_seq: all its writes must set it"
+                  : "this session was opened without ack_seq: its writes must not set it")
           .withField("ack_seq");
     }
 

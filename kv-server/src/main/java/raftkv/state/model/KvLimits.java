@@ -181,7 +181,7 @@ public record KvLimits(
     return equals(options)
         ? null
         : firstDifference(options)
-            + ": the limits of a cluster are fixed when it forms, start without that option";
+            + ": this limit is fixed when the cluster forms, so remove that option";
   }
 
   private String firstDifference(KvLimits options) {
@@ -211,12 +211,17 @@ public record KvLimits(
   }
 
   private static String difference(String name, long agreed, long asked) {
-    return "this cluster has " + name + " " + agreed + ", the options of this node say " + asked;
+    return "this cluster has "
+        + name
+        + " "
+        + agreed
+        + ", but this node is configured with "
+        + asked;
   }
 
   private static void inRange(long value, long min, long max, String name) {
     MalformedInput.unless(
         value >= min && value <= max,
-        name + " is " + value + ", allowed are " + min + " to " + max);
+        name + " is " + value + ", but must be from " + min + " to " + max);
   }
 }

@@ -23,28 +23,33 @@ public final class Rejection extends Exception {
     /** A transaction has too many conditions or operations. The number is the maximum. */
     TOO_MANY_OPERATIONS(
         Refusal.Reason.TOO_MANY_OPERATIONS,
-        "a transaction has too many conditions or operations, the maximum is"),
+        "too many conditions or operations in the transaction; the limit is"),
     /** A put that keeps the value or the lease found no key. */
-    KEY_NOT_FOUND(Refusal.Reason.KEY_NOT_FOUND, "there is no key whose value or lease could stay"),
+    KEY_NOT_FOUND(
+        Refusal.Reason.KEY_NOT_FOUND,
+        "cannot keep the value or lease of a key that does not exist"),
     /** The number is the lease. */
     LEASE_NOT_FOUND(Refusal.Reason.LEASE_NOT_FOUND, "there is no lease"),
     /** The number is the lease. */
     LEASE_EXISTS(Refusal.Reason.LEASE_EXISTS, "there is already a lease"),
     /** The number is the maximum. */
-    TOO_MANY_LEASES(Refusal.Reason.TOO_MANY_LEASES, "there are too many leases, the maximum is"),
+    TOO_MANY_LEASES(Refusal.Reason.TOO_MANY_LEASES, "too many leases; the limit is"),
     /** A lease would get too many keys. The number is the maximum. */
-    LEASE_FULL(Refusal.Reason.LEASE_FULL, "the lease has too many keys, the maximum is"),
+    LEASE_FULL(Refusal.Reason.LEASE_FULL, "too many keys attached to the lease; the limit is"),
     /** A command touches too many keys. The number is the maximum. */
     TOO_MANY_KEYS(
-        Refusal.Reason.TOO_MANY_KEYS, "one request would touch too many keys, the maximum is"),
+        Refusal.Reason.TOO_MANY_KEYS, "the request would touch too many keys; the limit is"),
     /** The number is the size of the answer. */
     ANSWER_TOO_LARGE(
         Refusal.Reason.ANSWER_TOO_LARGE,
-        "the answer would be too large: ask for fewer entries; its size in bytes is"),
+        "the response would be too large: request fewer entries; its size in bytes is"),
     /** The number is the oldest index that can be read. */
-    COMPACTED(Refusal.Reason.COMPACTED, "this index is compacted already, the oldest one is"),
+    COMPACTED(
+        Refusal.Reason.COMPACTED,
+        "the requested index has been compacted; the oldest available is"),
     /** The number is the index of the newest change. */
-    FUTURE_INDEX(Refusal.Reason.FUTURE_INDEX, "this index is not reached yet, the newest one is"),
+    FUTURE_INDEX(
+        Refusal.Reason.FUTURE_INDEX, "the requested index is in the future; the current index is"),
     /** A transaction compares, sorts or rewrites too many bytes. The number is the maximum. */
     TOO_MUCH_DATA(
         Refusal.Reason.TOO_MANY_KEYS,

@@ -20,7 +20,7 @@ public enum SizeLimit {
 
   /** Returns the error sentence for a field that is too large. */
   public static String sentence(String field, long sizeBytes, long maxBytes) {
-    return field + " has " + sizeBytes + " bytes, at most " + maxBytes + " are allowed";
+    return field + " is too large: " + sizeBytes + " bytes, limit " + maxBytes;
   }
 
   /** The code in files and messages. */

@@ -119,7 +119,7 @@ final class LogRestorationTest {
 
     assertThat(outcomes).isEmpty();
     assertThat(condition())
-        .isEqualTo("recovering: entries 3-4 are lost: node 2 has another log, node 3 no link");
+        .isEqualTo("recovering: entries 3-4 are lost: node 2 has a different log, node 3 no link");
 
     answers(THREE, question -> new LogPage.Entries(List.of(entry(3, 2), entry(4, 4)), 6));
     time.pass(6_000 * MILLI);
@@ -274,7 +274,7 @@ final class LogRestorationTest {
 
     assertThat(outcomes).isEmpty();
     assertThat(condition())
-        .contains("entries 3-4 are lost", "entry 4@5 contradicts", "entry 2@1 was not asked for");
+        .contains("entries 3-4 are lost", "entry 4@5 conflicts", "entry 2@1 was not requested");
   }
 
   /** Safety rule 6.5: a damaged node answers only other damaged nodes. */

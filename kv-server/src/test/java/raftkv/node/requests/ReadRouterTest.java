@@ -178,7 +178,7 @@ class ReadRouterTest {
 
     assertThat(read.isThere()).isTrue();
     assertThat(read.get())
-        .isEqualTo(Outcome.refused(Refusal.notReady("recovering: applying what is committed")));
+        .isEqualTo(Outcome.refused(Refusal.notReady("recovering: applying committed entries")));
     assertThat(context.openRequests()).isZero();
   }
 

@@ -46,7 +46,7 @@ class PasswordsTest {
     assertThat(flood).filteredOn(each -> each.get().equals("waiting")).hasSize(17);
 
     AtomicReference<String> other = start("ann", "right", "other", 5);
-    assertThat(flood.get(16).get()).contains("too much at once");
+    assertThat(flood.get(16).get()).contains("capacity limit reached");
     loop.drainWorker();
 
     assertThat(other).hasValue("true");
@@ -61,7 +61,8 @@ class PasswordsTest {
     }
     loop.drainWorker();
 
-    assertThat(logins.remove(Passwords.MAX_ATTEMPTS_PER_CHECK).get()).contains("too much at once");
+    assertThat(logins.remove(Passwords.MAX_ATTEMPTS_PER_CHECK).get())
+        .contains("capacity limit reached");
     assertThat(logins).allMatch(each -> each.get().equals("true"));
     assertThat(hashed).hasSize(1);
   }
