@@ -157,7 +157,7 @@ class DiskFaultsIT {
 
     assertThat(old.exitCode()).isEqualTo(WRITE_FAILED);
     assertThat(Duration.between(began, Instant.now())).isLessThan(Duration.ofSeconds(5));
-    assertThat(String.join("\n", old.console())).containsAnyOf("force of", "write of");
+    assertThat(String.join("\n", old.console())).containsAnyOf("fsync of", "write of");
     cluster.awaitLeaderOtherThan(old);
     assertThat(client.get("a").found()).isTrue();
     assertThat(client.get("b").found()).isTrue();

@@ -43,7 +43,7 @@ final class DirectoryIdentity {
       DataDirectory.Owner owner = DataDirectory.ownerOf(disk);
       if (owner == null && !holdsData) {
         throw new Tool.WrongFile(
-            directory + " is not a data directory: it has no identity and no log");
+            directory + " is not a data directory: it has no identity file and no WAL");
       }
       print(owner, printer);
       return new Identified(owner);
@@ -59,7 +59,7 @@ final class DirectoryIdentity {
   private static void print(DataDirectory.@Nullable Owner owner, Printer printer) {
     if (owner == null) {
       printer.fault(
-          DumpLine.damage(IDENTITY, 0, "the file is missing, but there is a log"),
+          DumpLine.damage(IDENTITY, 0, "the file is missing, but the directory has a WAL"),
           ExitCode.IDENTITY);
       return;
     }

@@ -55,7 +55,7 @@ final class DirectorySource implements RestoreSource {
     if (fence != null) {
       throw new StorageFailure(
           ExitCode.DAMAGED,
-          source + " has a state that differs from the majority's since index " + fence.index());
+          source + (" is fenced: its state diverged from the majority's at index " + fence.index()) + "; use another node's directory");
     }
     DataDirectory opened = DataDirectory.open(disk, ownerOf(source, disk).node(), notes);
     progress.begin("loading the index", 0);
@@ -64,7 +64,7 @@ final class DirectorySource implements RestoreSource {
     LogEnd end = state.applyLog(uncommitted);
     Membership members = state.machine().membership();
     if (members == null) {
-      throw new StorageFailure(ExitCode.IDENTITY, "nothing in this directory is committed");
+      throw new StorageFailure(ExitCode.IDENTITY, "the directory has no committed entries");
     }
     state.report = new Survivor(opened.node(), members, end, state.last().index()).report();
     return state;
@@ -191,7 +191,7 @@ final class DirectorySource implements RestoreSource {
     try {
       byte[] value = directory.values().read(handle);
       if (!entry.hasValue(Bytes.wrap(value))) {
-        throw new ValueUnavailable("the value does not match its entry's hash", true);
+        throw new ValueUnavailable("hash mismatch between the value and its index entry", true);
       }
       return value;
     } catch (ValueUnavailable failure) {

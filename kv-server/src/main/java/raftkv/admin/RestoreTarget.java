@@ -84,7 +84,7 @@ final class RestoreTarget implements AutoCloseable {
         values.sync();
       }
       if (copiedBytes != selection.valueBytes()) {
-        throw new StorageFailure(ExitCode.UNAVAILABLE, "the source changed while it was read");
+        throw new StorageFailure(ExitCode.UNAVAILABLE, "the source changed while being read");
       }
       progress.begin("writing the index", 0);
       BackupFile.write(

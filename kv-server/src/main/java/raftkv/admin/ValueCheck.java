@@ -50,7 +50,7 @@ final class ValueCheck {
           if (!machine.hash().equals(machine.recomputeHash()) && !hashIncomplete) {
             printer.accept(
                 DumpLine.damage(
-                    VerifyTool.LOG, 0, "the state's hash differs from that of its contents"));
+                    VerifyTool.LOG, 0, "state hash mismatch: the recorded hash does not match the contents"));
           }
         });
     endPass();
@@ -120,7 +120,7 @@ final class ValueCheck {
     remember(handle);
     try {
       if (!entry.hasValue(Bytes.wrap(files.read(handle)))) {
-        report(entry, handle.location(), use, "the value does not match its entry's hash");
+        report(entry, handle.location(), use, "hash mismatch between the value and its index entry");
       }
     } catch (ValueUnavailable failure) {
       Replay.requireDamage(failure);

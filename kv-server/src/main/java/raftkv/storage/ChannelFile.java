@@ -46,7 +46,7 @@ final class ChannelFile implements DiskFile {
       }
       int count = Math.min(buffers.length - first, MAX_GATHER);
       if (channel.write(buffers, first, count) == 0) {
-        throw new IOException("the disk takes no more bytes");
+        throw new IOException("short write: no bytes were written");
       }
     }
   }

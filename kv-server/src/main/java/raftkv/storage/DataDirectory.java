@@ -217,11 +217,11 @@ public final class DataDirectory implements AutoCloseable {
         disk.forceDirectory(); // a process that was killed may not have forced it
         return found;
       }
-      refuseIf(holdsData, disk, "is damaged, but there is a log");
+      refuseIf(holdsData, disk, "is damaged");
       warnings.accept(
-          disk.describe(IDENTITY) + " was damaged and has been recreated, since there is no log");
+          disk.describe(IDENTITY) + " was damaged and has been recreated, since the directory holds no data");
     } else {
-      refuseIf(holdsData, disk, "is missing, but there is a log");
+      refuseIf(holdsData, disk, "is missing");
     }
     Identity fresh = new Identity(node, null);
     write(disk, fresh);
@@ -256,7 +256,7 @@ public final class DataDirectory implements AutoCloseable {
     if (holdsData) {
       throw new StorageFailure(
           ExitCode.IDENTITY,
-          disk.describe(IDENTITY) + " " + state + ": the log could belong to another node");
+          disk.describe(IDENTITY) + " " + state + ": cannot verify that the data in this directory belongs to this node");
     }
   }
 

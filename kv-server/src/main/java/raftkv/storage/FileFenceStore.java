@@ -103,7 +103,7 @@ public final class FileFenceStore implements FenceStore {
       return disk.exists(NAME) ? read(disk) : null;
     } catch (IOException cause) {
       throw new StorageFailure(
-          ExitCode.UNAVAILABLE, disk.describe(NAME) + ": cannot be read: " + cause, cause);
+          ExitCode.UNAVAILABLE, disk.describe(NAME) + " cannot be read: " + cause, cause);
     }
   }
 
@@ -113,13 +113,13 @@ public final class FileFenceStore implements FenceStore {
       int length = file.read(buffer, 0);
       boolean whole = length == SIZE_BYTES && file.sizeBytes() == SIZE_BYTES;
       if (!whole || buffer.getInt(0) != MAGIC || !isIntact(buffer)) {
-        throw new StorageFailure(ExitCode.DAMAGED, disk.describe(NAME) + ": damaged at offset 0");
+        throw new StorageFailure(ExitCode.DAMAGED, disk.describe(NAME) + " is damaged at offset 0");
       }
     }
     if (buffer.getInt(4) != FORMAT) {
       throw new StorageFailure(
           ExitCode.NEWER_FORMAT,
-          disk.describe(NAME) + ": format " + buffer.getInt(4) + ", known here is " + FORMAT);
+          disk.describe(NAME) + (" has format " + buffer.getInt(4) + ", but this version supports up to " + FORMAT));
     }
     return new Fence(
         buffer.getLong(8),
@@ -159,7 +159,7 @@ public final class FileFenceStore implements FenceStore {
         return;
       }
       if (which == Attempt.FIRST) {
-        warnings.accept(sentence + "; trying again");
+        warnings.accept(sentence + "; retrying");
       }
       later.accept(() -> worker.execute(() -> attempt(what, change, done, Attempt.LATER)));
       return;

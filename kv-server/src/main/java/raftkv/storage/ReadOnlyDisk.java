@@ -83,7 +83,7 @@ public final class ReadOnlyDisk implements Disk {
   }
 
   private static IOException refused() {
-    return new IOException("this directory is only read");
+    return new IOException("the directory is opened read-only");
   }
 
   private record ReadOnlyFile(FileChannel channel, IntConsumer onRead) implements DiskFile {

@@ -125,7 +125,7 @@ final class CertificateAuthority {
         Files.deleteIfExists(directory);
       }
     } catch (IOException | GeneralSecurityException failed) {
-      throw new TlsFault("no certificate can be made: " + failed.getMessage());
+      throw new TlsFault("cannot create a certificate: " + failed.getMessage());
     }
   }
 
@@ -163,7 +163,7 @@ final class CertificateAuthority {
     Path program = Path.of(System.getProperty("java.home"), "bin", "keytool");
     if (!Files.isExecutable(program)) {
       throw new TlsFault(
-          program + " is missing: set JAVA_HOME to a complete Java, which has keytool");
+          program + " is missing: set JAVA_HOME to a Java installation that includes keytool");
     }
     List<String> command = new ArrayList<>(List.of(program.toString()));
     // A short-lived Java starts fastest with these.
@@ -178,7 +178,7 @@ final class CertificateAuthority {
       }
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
-      throw new TlsFault("interrupted while keytool ran");
+      throw new TlsFault("interrupted while waiting for keytool");
     }
   }
 }

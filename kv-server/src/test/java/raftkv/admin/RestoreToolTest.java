@@ -215,7 +215,7 @@ final class RestoreToolTest {
     Files.delete(backup);
     assertRefused(ExitCode.UNAVAILABLE, "does not exist", with(rest, absent, "--id", "1"));
     Files.writeString(backup, "key1 value1\n".repeat(20));
-    assertRefused(ExitCode.DAMAGED, "no intact snapshot", with(rest, absent, "--id", "1"));
+    assertRefused(ExitCode.DAMAGED, "invalid snapshot header", with(rest, absent, "--id", "1"));
 
     assertThat(full.resolve("notes")).hasContent("mine");
     assertThat(Path.of(absent)).doesNotExist();

@@ -113,12 +113,12 @@ final class ToolsTest {
 
     assertThat(log.code).isEqualTo(ExitCode.DAMAGED);
     assertThat(log.faults())
-        .containsExactly(FIRST + ":" + entry + " DAMAGE entry of the batch: checksum differs");
+        .containsExactly(FIRST + ":" + entry + " DAMAGE cannot decode an entry of the batch: checksum differs");
     assertThat(log.out).filteredOn(line -> line.contains(" entry index=")).hasSize(49);
     assertThat(file.code).isEqualTo(ExitCode.DAMAGED);
     assertThat(file.faults())
         .containsExactly(
-            snapshot.getFileName() + ":118 DAMAGE at offset 118: the checksum of chunk 1 differs");
+            snapshot.getFileName() + ":118 DAMAGE at offset 118: checksum mismatch in chunk 1");
     assertThat(all.code).isEqualTo(ExitCode.DAMAGED);
     assertThat(all.faults()).hasSize(2).last().asString().contains(FIRST, "offset " + record);
     assertThat(all.out.get(all.out.size() - 1)).contains("faults=2 not intact");
@@ -131,8 +131,7 @@ final class ToolsTest {
     assertThat(run("wal-dump", directory.toString()).faults())
         .containsExactly(
             FIRST
-                + (":" + record + " DAMAGE forced data is damaged, as the record at ")
-                + (record + 512 + " shows"));
+                + (":" + record + " DAMAGE corrupt data, not a torn write: the record at offset ") + (record + 512 + " shows that it was fsynced"));
     flip(directory.resolve(FIRST), record + 20);
 
     Path last = lastEntered();
@@ -148,7 +147,7 @@ final class ToolsTest {
     Files.delete(directory.resolve("segment-0000000002.wal"));
     assertThat(run("wal-dump", directory.toString()).faults().get(0))
         .isEqualTo(
-            "segment-0000000002.wal:0 DAMAGE the file is missing, and the log continues there");
+            "segment-0000000002.wal:0 DAMAGE the file is missing, but the WAL continues in it");
   }
 
   @Test
@@ -205,7 +204,7 @@ final class ToolsTest {
     Run missing = run("verify", directory.toString());
     assertThat(missing.code).isEqualTo(ExitCode.IDENTITY).isEqualTo(statusOfAStart());
     assertThat(missing.faults())
-        .containsExactly("identity:0 DAMAGE the file is missing, but there is a log");
+        .containsExactly("identity:0 DAMAGE the file is missing, but the directory has a WAL");
   }
 
   private ExitCode statusOfAStart() {

@@ -134,7 +134,7 @@ final class DataDirectoryTest {
     refused(
         ONE,
         ExitCode.IDENTITY,
-        "disk/identity is missing, but there is a log: the log could belong to another node");
+        "disk/identity is missing: cannot verify that the data in this directory belongs to this node");
   }
 
   @Test
@@ -144,7 +144,7 @@ final class DataDirectoryTest {
     refused(
         ONE,
         ExitCode.IDENTITY,
-        "disk/identity is missing, but there is a log: the log could belong to another node");
+        "disk/identity is missing: cannot verify that the data in this directory belongs to this node");
   }
 
   @Test
@@ -169,8 +169,8 @@ final class DataDirectoryTest {
       refused(
           ONE,
           ExitCode.IDENTITY,
-          "disk/identity is damaged, but there is a log:"
-              + " the log could belong to another node");
+          "disk/identity is damaged:"
+              + " cannot verify that the data in this directory belongs to this node");
     }
   }
 
@@ -180,7 +180,7 @@ final class DataDirectoryTest {
 
     assertThat(open(ONE).node()).isEqualTo(ONE);
     assertThat(warnings)
-        .containsExactly("disk/identity was damaged and has been recreated, since there is no log");
+        .containsExactly("disk/identity was damaged and has been recreated, since the directory holds no data");
   }
 
   /**

@@ -91,7 +91,7 @@ final class FileDiskTest implements DiskConformance {
 
     assertThat(inTheWay.exitCode()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(inTheWay)
-        .hasMessage("data directory " + file + " cannot be used: a file of that name exists");
+        .hasMessage("data directory " + file + " cannot be used: file already exists");
     assertThat(below.exitCode()).isEqualTo(ExitCode.UNAVAILABLE);
   }
 
@@ -130,7 +130,7 @@ final class FileDiskTest implements DiskConformance {
 
     assertThatThrownBy(() -> ChannelFile.writeFully(channel, new ByteBuffer[] {buffer("a")}))
         .isInstanceOf(IOException.class)
-        .hasMessage("the disk takes no more bytes");
+        .hasMessage("short write: no bytes were written");
   }
 
   /**

@@ -141,7 +141,7 @@ class FileFenceStoreTest {
     assertThat(told).isEmpty();
     assertThat(warnings)
         .containsExactly(
-            "disk/fence cannot be written: No space left on device (IOException); trying again");
+            "disk/fence cannot be written: No space left on device (IOException); retrying");
     disk.guard(call -> {});
     later.remove(0).run();
 

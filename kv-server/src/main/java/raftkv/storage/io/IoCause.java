@@ -20,7 +20,7 @@ public final class IoCause {
       return cause.getMessage() + " does not exist";
     }
     if (cause instanceof FileAlreadyExistsException) {
-      return "a file of that name exists";
+      return "file already exists";
     }
     if (cause instanceof ClosedByInterruptException) {
       return "the writing thread was interrupted";

@@ -86,9 +86,9 @@ public final class BackupFile {
     throw saved instanceof Saved.RanOut lacks
         ? new StorageFailure(
             ExitCode.UNAVAILABLE,
-            "no snapshot can be written to "
+            "cannot write a snapshot to "
                 + (values.disk().describe("") + ": " + lacks.shortage().condition()))
-        : new StorageFailure(ExitCode.INVARIANT, "the state differs from what was written");
+        : new StorageFailure(ExitCode.INVARIANT, "state hash mismatch in the snapshot just written");
   }
 
   /** Verifies a self-contained snapshot and etcd's trailer, if it has one, in a single pass. */
@@ -106,7 +106,7 @@ public final class BackupFile {
     int padding = (int) (-length & (BLOCK_BYTES - 1));
     digest.update(bytes(file, length, padding));
     if (!Arrays.equals(digest.digest(), bytes(file, length + padding, DIGEST_BYTES))) {
-      throw new DamagedSnapshot(length + padding, "the checksum at the end differs");
+      throw new DamagedSnapshot(length + padding, "SHA-256 checksum mismatch");
     }
     return reading.finish();
   }

@@ -40,7 +40,7 @@ final class DamagedSnapshot extends Exception {
     return new DamagedSnapshot(
         Reason.DAMAGED,
         footer.offset(),
-        "the state's hash is " + found + ", the footer says " + footer.hash(),
+        "state hash mismatch: computed " + found + ", but the footer has " + footer.hash(),
         found);
   }
 

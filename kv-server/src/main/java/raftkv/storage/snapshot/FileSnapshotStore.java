@@ -269,13 +269,13 @@ public final class FileSnapshotStore implements SnapshotStore {
       try {
         delete(old);
       } catch (IOException e) {
-        warnings.accept("an old snapshot cannot be deleted: " + IoCause.of(e));
+        warnings.accept("cannot delete an old snapshot: " + IoCause.of(e));
       }
     }
     try {
       values.sweep();
     } catch (IOException e) {
-      warnings.accept("an unused value file cannot be deleted: " + IoCause.of(e));
+      warnings.accept("cannot delete an unused value file: " + IoCause.of(e));
     }
   }
 
@@ -309,7 +309,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         quarantine.deleteOlder(newest.meta().lastIncluded().index());
       }
     } catch (IOException e) {
-      warnings.accept("a damaged snapshot cannot be renamed: " + e.getMessage());
+      warnings.accept("cannot quarantine a damaged snapshot: " + e.getMessage());
     }
   }
 }

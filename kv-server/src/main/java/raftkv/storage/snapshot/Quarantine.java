@@ -36,7 +36,7 @@ final class Quarantine {
             + disk.describe(name)
             + " is damaged "
             + what
-            + "; a node sets it aside as "
+            + "; a node quarantines it as "
             + quarantined);
   }
 
@@ -56,7 +56,7 @@ final class Quarantine {
         }
       }
     } catch (IOException e) {
-      warnings.accept("an old damaged snapshot cannot be deleted: " + IoCause.of(e));
+      warnings.accept("cannot delete an old quarantined snapshot: " + IoCause.of(e));
     }
   }
 

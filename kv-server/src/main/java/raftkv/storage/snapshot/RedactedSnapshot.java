@@ -69,7 +69,7 @@ final class RedactedSnapshot {
     ChunkHeader chunk = ChunkHeader.decode(take(ChunkHeader.HEAD_BYTES).toByteArray());
     long maxBytes = file.sizeBytes() - SnapshotFooter.SIZE_BYTES - readBytes;
     if (chunk.length() < 1 || chunk.length() > Math.min(maxBytes, ChunkHeader.MAX_BYTES)) {
-      throw new DamagedSnapshot(header.length, "the first chunk has an impossible length");
+      throw new DamagedSnapshot(header.length, "invalid length of the first chunk");
     }
     Bytes state = withoutSecrets(take(chunk.length()), header.length);
     return Bytes.wrap(

@@ -84,7 +84,7 @@ public final class SnapshotDump implements SnapshotParser.Parts {
               .with("what", String.valueOf(damaged.getMessage())));
     } catch (IOException unreadable) {
       lines.accept(
-          DumpLine.damage(name, reading.offset(), "it cannot be read: " + unreadable.getMessage()));
+          DumpLine.damage(name, reading.offset(), "read failed: " + unreadable.getMessage()));
     }
   }
 

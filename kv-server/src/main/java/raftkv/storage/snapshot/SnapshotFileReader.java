@@ -55,7 +55,7 @@ final class SnapshotFileReader implements AutoCloseable {
       throws IOException, DamagedSnapshot {
     ByteBuffer buffer = ByteBuffer.allocate(length);
     if (file.read(buffer, offset) != length) {
-      throw new DamagedSnapshot(file.sizeBytes(), "the file is cut short");
+      throw new DamagedSnapshot(file.sizeBytes(), "the file is truncated");
     }
     return buffer.array();
   }

@@ -34,13 +34,13 @@ record SnapshotFooter(int chunks, int fileChecksum, long stateBytes, StateHash h
   static SnapshotFooter decode(byte[] bytes, long offset) throws DamagedSnapshot {
     ByteBuffer in = ByteBuffer.wrap(bytes);
     if (in.getInt(0) != 0 || in.getInt(CHECKSUM_OFFSET) != checksum(bytes)) {
-      throw new DamagedSnapshot(offset, "there is neither an intact chunk nor a footer");
+      throw new DamagedSnapshot(offset, "invalid chunk header or footer");
     }
     StateHash hash = new StateHash(in.getLong(20), in.getLong(28));
     SnapshotFooter footer =
         new SnapshotFooter(in.getInt(4), in.getInt(8), in.getLong(12), hash, in.getLong(36));
     if (footer.offset != offset) {
-      throw new DamagedSnapshot(offset, "the footer belongs to offset " + footer.offset);
+      throw new DamagedSnapshot(offset, "misplaced footer: it was written at offset " + footer.offset);
     }
     return footer;
   }

@@ -81,12 +81,12 @@ record SnapshotHeader(SnapshotMeta meta) {
     ByteBuffer in = ByteBuffer.wrap(fixed);
     if (in.getInt(0) != MAGIC
         || in.getInt(CHECKSUM_OFFSET) != checksum(fixed, 0, CHECKSUM_OFFSET)) {
-      throw new DamagedSnapshot(0, "there is no intact snapshot header");
+      throw new DamagedSnapshot(0, "invalid snapshot header: bad magic number or checksum");
     }
     int format = Short.toUnsignedInt(in.getShort(FORMAT_OFFSET));
     if (format > FORMAT_WITH_ROSTER) {
       throw DamagedSnapshot.newer(
-          "it has format " + format + ", this version knows formats up to " + FORMAT_WITH_ROSTER);
+          "the snapshot has format " + format + ", but this version supports up to " + FORMAT_WITH_ROSTER);
     }
     int bytes = in.getInt(MEMBERSHIP_BYTES_OFFSET);
     int rosterBytes = in.getInt(ROSTER_BYTES_OFFSET);
@@ -94,7 +94,7 @@ record SnapshotHeader(SnapshotMeta meta) {
         format == formatFor(rosterBytes)
             && areSizesPossible((long) bytes - rosterBytes, rosterBytes);
     if (!possible || in.getLong(8) < 1 || in.getLong(16) < 1) {
-      throw new DamagedSnapshot(0, "the header has impossible values");
+      throw new DamagedSnapshot(0, "invalid snapshot header: a field is out of range");
     }
     return bytes;
   }
@@ -113,7 +113,7 @@ record SnapshotHeader(SnapshotMeta meta) {
   static SnapshotHeader decode(byte[] fixed, byte[] membership) throws DamagedSnapshot {
     ByteBuffer in = ByteBuffer.wrap(fixed);
     if (in.getInt(44) != checksum(membership, 0, membership.length)) {
-      throw new DamagedSnapshot(FIXED_BYTES, "the checksum of the membership differs");
+      throw new DamagedSnapshot(FIXED_BYTES, "checksum mismatch in the membership");
     }
     int voterBytes = membership.length - in.getInt(ROSTER_BYTES_OFFSET);
     List<Membership.Named> voters = voters(ByteBuffer.wrap(membership, 0, voterBytes));
@@ -128,7 +128,7 @@ record SnapshotHeader(SnapshotMeta meta) {
     while (in.hasRemaining()) {
       int node = Byte.toUnsignedInt(in.get());
       if (node == 0) {
-        throw new DamagedSnapshot(FIXED_BYTES, "the membership has a node 0");
+        throw new DamagedSnapshot(FIXED_BYTES, "invalid node id 0 in the membership");
       }
       Incarnation incarnation = new Incarnation(in.getLong(), in.getLong());
       voters.add(new Membership.Named(new NodeId(node), incarnation, in.get() != 0));
@@ -140,7 +140,7 @@ record SnapshotHeader(SnapshotMeta meta) {
     try {
       return Roster.decode(Bytes.wrap(membership, offset, membership.length - offset));
     } catch (MalformedBody malformed) {
-      String what = "the list of members: " + malformed.getMessage();
+      String what = "cannot decode the member list: " + malformed.getMessage();
       throw malformed.isNewerFormat()
           ? DamagedSnapshot.newer(what)
           : new DamagedSnapshot(FIXED_BYTES + offset, what);

@@ -94,7 +94,7 @@ final class SnapshotParser {
     int at = 0;
     while (at < piece.length()) {
       if (expected == Expected.NOTHING) {
-        throw new DamagedSnapshot(offset, "there are bytes after the footer");
+        throw new DamagedSnapshot(offset, "unexpected data after the footer");
       }
       int count = Math.min(part.length - filled, piece.length() - at);
       System.arraycopy(piece.array(), piece.offset() + at, part, filled, count);
@@ -111,7 +111,7 @@ final class SnapshotParser {
     SnapshotHeader first = header;
     SnapshotFooter last = footer;
     if (first == null || last == null) {
-      throw new DamagedSnapshot(offset + filled, "the file is cut short");
+      throw new DamagedSnapshot(offset + filled, "the file is truncated");
     }
     StateImage image;
     try {
@@ -126,7 +126,7 @@ final class SnapshotParser {
         image.index() == first.meta().lastIncluded().index()
             && image.membership().equals(first.meta().membership());
     if (!same) {
-      throw new DamagedSnapshot(0, "the header does not fit the state");
+      throw new DamagedSnapshot(0, "the header's index or membership does not match the state");
     }
     return new Verified(new SnapshotFile(first.meta(), last.hash(), offset), image);
   }
@@ -173,7 +173,7 @@ final class SnapshotParser {
     if (chunk.length() < 0
         || chunk.length() > ChunkHeader.MAX_BYTES
         || chunk.number() != chunks + 1) {
-      throw new DamagedSnapshot(offset, "there is neither an intact chunk nor a footer");
+      throw new DamagedSnapshot(offset, "invalid chunk header or footer");
     }
     head = taken;
     expect(Expected.STATE, taken, chunk.length());
@@ -184,7 +184,7 @@ final class SnapshotParser {
     long at = offset - ChunkHeader.HEAD_BYTES;
     Bytes state = Bytes.wrap(taken);
     if (chunk.checksum() != ChunkHeader.checksum(head, state)) {
-      throw new DamagedSnapshot(at, "the checksum of chunk " + chunk.number() + " differs");
+      throw new DamagedSnapshot(at, "checksum mismatch in chunk " + chunk.number());
     }
     try {
       reader.take(state);
@@ -203,7 +203,7 @@ final class SnapshotParser {
       throw new DamagedSnapshot(offset, "chunks are missing");
     }
     if (found.fileChecksum() != (int) whole.getValue()) {
-      throw new DamagedSnapshot(offset, "the checksum of the whole file differs");
+      throw new DamagedSnapshot(offset, "file checksum mismatch");
     }
     footer = found;
     parts.footer(found);

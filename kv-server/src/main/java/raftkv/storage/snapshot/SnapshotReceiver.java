@@ -61,7 +61,7 @@ final class SnapshotReceiver implements Incoming {
   void begin(StateReader checker, @Nullable StateCapture present) {
     long reusable = present == null ? 0 : files.totalBytes();
     if (disk.freeSpaceBytes() < offered.sizeBytes() - reusable) {
-      refusal = "there is no disk space for its " + offered.sizeBytes() + " bytes";
+      refusal = "not enough disk space for its " + offered.sizeBytes() + " bytes";
       return;
     }
     try {
@@ -100,12 +100,12 @@ final class SnapshotReceiver implements Incoming {
     try {
       receivedBytes += piece.length();
       if (receivedBytes > offered.sizeBytes()) {
-        refusal = "more bytes arrived than were offered";
+        refusal = "received more bytes than the sender announced";
         return;
       }
       reading.take(piece);
     } catch (DamagedSnapshot damaged) {
-      refusal = "what came is damaged " + damaged.getMessage();
+      refusal = "the received data is damaged " + damaged.getMessage();
     } catch (UncheckedIOException e) {
       afterError(e);
     }
@@ -121,18 +121,18 @@ final class SnapshotReceiver implements Incoming {
     CheckpointWriter out = output;
     SnapshotParser reading = parser;
     if (reading == null || refusal != null || out == null || receivedBytes == 0) {
-      return new Received.Refused(refusal == null ? "nothing of it arrived" : refusal);
+      return new Received.Refused(refusal == null ? "no data was received" : refusal);
     }
     try {
       SnapshotParser.Verified verified = reading.finish();
       if (!verified.file().equals(offered)) {
-        return new Received.Refused("another snapshot arrived than was offered");
+        return new Received.Refused("the received snapshot is not the one that the sender announced");
       }
       StoredSnapshot stored = out.finish(offered.hash());
       whenNamed.named(stored);
       return new Received.Durable(stored.file());
     } catch (DamagedSnapshot damaged) {
-      return new Received.Refused("what came is damaged " + damaged.getMessage());
+      return new Received.Refused("the received data is damaged " + damaged.getMessage());
     } catch (IOException | UncheckedIOException e) {
       afterError(e);
       return failure == null
@@ -149,7 +149,7 @@ final class SnapshotReceiver implements Incoming {
     String file = disk.describe(unfinished);
     Shortage shortage = Shortages.of(error);
     if (shortage != null) {
-      refusal = "it cannot be written to " + file + ": " + shortage.condition();
+      refusal = "cannot write " + file + ": " + shortage.condition();
     } else {
       failure =
           new StorageFailure(

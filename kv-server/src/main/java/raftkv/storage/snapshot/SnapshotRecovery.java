@@ -72,9 +72,9 @@ public final class SnapshotRecovery {
     } catch (IOException e) {
       throw new StorageFailure(
           ExitCode.UNAVAILABLE,
-          "the snapshots in "
+          "cannot open the snapshots "
               + directory.disk().describe(DataDirectory.SNAPSHOT_PREFIX + "*")
-              + (" could not be opened: " + IoCause.of(e)),
+              + (": " + IoCause.of(e)),
           e);
     }
   }
@@ -150,7 +150,7 @@ public final class SnapshotRecovery {
   private static void checkPlace(SnapshotFile file, LogPosition named) throws DamagedSnapshot {
     LogPosition found = file.meta().lastIncluded();
     if (!found.equals(named)) {
-      throw new DamagedSnapshot(0, "the header says " + found);
+      throw new DamagedSnapshot(0, "the header's position " + found + " does not match the file name");
     }
   }
 
@@ -174,7 +174,7 @@ public final class SnapshotRecovery {
       throw new StorageFailure(
           ExitCode.IDENTITY,
           disk.describe(SnapshotNames.of(file.meta().lastIncluded()))
-              + (" belongs to cluster " + theirs + ", this directory to " + cluster));
+              + (" belongs to cluster " + theirs) + (", but the data directory belongs to " + cluster));
     }
   }
 }

@@ -151,7 +151,7 @@ final class SnapshotSaver {
     return new Saved.Failed(
         new StorageFailure(
             ExitCode.WRITE_FAILED,
-            file + " differs from what was written: " + damaged.getMessage()));
+            file + " failed verification after it was written: " + damaged.getMessage()));
   }
 
   private Saved afterError(IOException error) {

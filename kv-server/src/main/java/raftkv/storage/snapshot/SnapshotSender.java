@@ -118,7 +118,7 @@ final class SnapshotSender implements SnapshotSource {
       boolean newer = found.reason() == DamagedSnapshot.Reason.NEWER_FORMAT;
       return newer ? afterFailure(found.getMessage()) : afterDamage(found.getMessage());
     } catch (IOException e) {
-      String sentence = "it cannot be read: " + IoCause.of(e);
+      String sentence = "read failed: " + IoCause.of(e);
       return Shortages.of(e) == null ? afterDamage(sentence) : afterFailure(sentence);
     }
   }
@@ -168,7 +168,7 @@ final class SnapshotSender implements SnapshotSource {
         expanded = new ExpandedCheckpoint(opened, file, checker, values);
       } else if (open.sizeBytes() != file.sizeBytes()) {
         throw new DamagedSnapshot(
-            Math.min(open.sizeBytes(), file.sizeBytes()), "the size of the file has changed");
+            Math.min(open.sizeBytes(), file.sizeBytes()), "the file size has changed");
       }
     }
     return open;
@@ -177,14 +177,14 @@ final class SnapshotSender implements SnapshotSource {
   /** Checks the whole file before its last bytes are sent. */
   private void finish(SnapshotFileReader from) throws DamagedSnapshot {
     if (!from.finish().file().equals(file)) {
-      throw new DamagedSnapshot(0, "it is not the snapshot that was stored");
+      throw new DamagedSnapshot(0, "the file no longer holds the snapshot that was saved");
     }
     verified = true;
   }
 
   private static void checkThere(Bytes piece, int wanted) throws DamagedSnapshot {
     if (piece.length() != wanted) {
-      throw new DamagedSnapshot(0, "the file became shorter");
+      throw new DamagedSnapshot(0, "the file was truncated while being read");
     }
   }
 

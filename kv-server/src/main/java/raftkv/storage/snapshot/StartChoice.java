@@ -69,11 +69,11 @@ public sealed interface StartChoice {
   record Damage(@Nullable SnapshotMeta snapshot, LogPosition base) implements StartChoice {
     /** Describes the gap, for the operator. */
     public String sentence() {
-      return "the log begins after "
+      return "the WAL starts after "
           + base
           + ", "
           + (snapshot == null
-              ? "and there is no valid snapshot"
+              ? "but there is no valid snapshot"
               : "but the newest valid snapshot ends at " + snapshot.lastIncluded());
     }
 

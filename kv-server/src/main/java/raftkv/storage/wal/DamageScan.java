@@ -64,7 +64,7 @@ final class DamageScan {
       }
     }
     if (closed) {
-      lose(Segments.name(last + 1) + ": the segment is missing, and the log continues there");
+      lose(Segments.name(last + 1) + ": the segment is missing, but the WAL continues in it");
       endIsLost = true;
     }
     return log.fragments(state, endIsLost, salvaged);
@@ -94,7 +94,7 @@ final class DamageScan {
     if (header != null && own) {
       enter(segment, header, first);
     } else if (first || segment.wasEntered() || entersLater) {
-      lose(segment.file() + " at offset 0: its header is lost");
+      lose(segment.file() + " at offset 0: invalid segment header");
       // The hard state in this header is lost too, unless a later record is intact.
       endIsLost |= first;
       chainIsLost = true;
@@ -102,7 +102,7 @@ final class DamageScan {
     }
     int end = follow(segment, entersLater);
     if (!closed && segment.mayHideForcedDataAfter(end)) {
-      lose(segment.file() + " from offset " + end + ": records cannot be read");
+      lose(segment.file() + " from offset " + end + ": invalid or unreadable records");
       endIsLost = true;
     }
   }
@@ -111,7 +111,7 @@ final class DamageScan {
     if (first) {
       log.resetTo(header.state().last());
     } else if (header.chain() != chain || header.firstRecord() != nextRecord) {
-      lose(segment.file() + " at offset 0: records before it are lost");
+      lose(segment.file() + " at offset 0: the preceding records are missing");
     }
     afterLoss();
     log.segmentBeginsAfter(header.state().last());
@@ -136,7 +136,8 @@ final class DamageScan {
         return offset;
       }
       if (!chains) {
-        lose(segment.file() + " at offset " + offset + ": records up to offset " + record.offset());
+        String extent = ": invalid records up to offset " + record.offset();
+        lose(segment.file() + " at offset " + offset + extent);
       }
       if (!take(segment, record, entersLater)) {
         // A torn record proves that the records before it were forced, and nothing else is left of
@@ -184,8 +185,7 @@ final class DamageScan {
         segment.file()
             + " at offset "
             + record.offset()
-            + (": " + (record.payload().entries() - entries.size()) + " entries of a batch up to ")
-            + record.state().last());
+            + (": " + (record.payload().entries() - entries.size()) + " corrupt entries") + (" in the batch that ends at " + record.state().last()));
     change(record);
     entries.forEach(log::appendUncertain);
     accept(record);

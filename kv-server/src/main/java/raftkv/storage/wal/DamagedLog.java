@@ -107,7 +107,7 @@ public final class DamagedLog {
     try {
       HealedLogWriter.write(directory, config, unusedNumber(), healed);
     } catch (IOException e) {
-      throw Segments.notWritten("the healed log could not be written", e);
+      throw Segments.notWritten("cannot write the repaired WAL", e);
     }
     return LogRecovery.recover(directory, config, warnings);
   }

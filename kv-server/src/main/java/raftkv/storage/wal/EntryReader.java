@@ -59,7 +59,7 @@ final class EntryReader implements LogSource {
     }
     if (entries.isEmpty()) {
       throw Segments.damaged(
-          disk.describe(name), run.offsetOf(0), "entry " + span.first() + " cannot be read");
+          disk.describe(name), run.offsetOf(0), "entry " + span.first() + " is corrupt or unreadable");
     }
     return entries;
   }

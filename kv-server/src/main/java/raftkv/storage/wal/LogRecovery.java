@@ -99,7 +99,7 @@ public final class LogRecovery {
 
   private static StorageFailure notOpened(DataDirectory directory, IOException cause) {
     String files = directory.disk().describe(DataDirectory.SEGMENT_PREFIX + "*");
-    return Segments.notWritten("the log in " + files + " could not be opened", cause);
+    return Segments.notWritten("cannot open the WAL " + files, cause);
   }
 
   private RecoveredLog run() throws IOException {
@@ -171,9 +171,9 @@ public final class LogRecovery {
       throw Segments.damaged(
           disk.describe(Segments.name(1)),
           0,
-          "the file is missing, though this node is a member of cluster "
+          "the file is missing, although this node is a member of cluster "
               + directory.clusterId()
-              + "; to give up its data, remove the whole directory");
+              + "; to discard its data, remove the whole directory");
     }
     Segments.prepare(disk, 1, config.segmentSizeBytes());
     return new Tail(1, config.segmentSizeBytes(), LogReplay.End.OF_NOTHING, null);
@@ -205,7 +205,7 @@ public final class LogRecovery {
     throw Segments.damaged(
         disk.describe(Segments.name(missing)),
         0,
-        "the file is missing, and the log continues there");
+        "the file is missing, but the WAL continues in it");
   }
 
   /**
@@ -219,10 +219,10 @@ public final class LogRecovery {
     replay.checkComplete(segment);
     if (!WalConfig.isSegmentSize(segment.sizeBytes())) {
       throw Segments.damaged(
-          segment.file(), segment.sizeBytes(), "the file is shorter than a segment can be");
+          segment.file(), segment.sizeBytes(), "invalid segment size: the file may be truncated");
     }
     if (before == null && (segment.number() > 1 || directory.clusterId() != null)) {
-      throw Segments.damaged(segment.file(), 0, "the log's first segment has no header");
+      throw Segments.damaged(segment.file(), 0, "the first WAL segment has no valid header");
     }
     int sizeBytes = segment.sizeBytes();
     if (sizeBytes != config.segmentSizeBytes()) {
@@ -234,10 +234,7 @@ public final class LogRecovery {
 
   private void refuseForcedDamage(SegmentImage segment, int offset, int proof) {
     if (proof >= 0) {
-      throw Segments.damaged(
-          segment.file(),
-          offset,
-          "forced data is damaged, as the record at offset " + proof + " shows");
+      throw Segments.damaged(segment.file(), offset, Segments.notTorn(proof));
     }
   }
 
@@ -247,7 +244,7 @@ public final class LogRecovery {
       SegmentImage later = readSegment(number);
       if (later.wasEntered()) {
         throw Segments.damaged(
-            segment.file(), offset, "forced data is damaged, as " + later.file() + " shows");
+            segment.file(), offset, "corrupt data, not a torn write: the WAL continues in " + later.file());
       }
     }
   }
@@ -258,13 +255,13 @@ public final class LogRecovery {
     if (!header.node().equals(node)) {
       throw new StorageFailure(
           ExitCode.IDENTITY,
-          segment.file() + " was written by node " + header.node() + ", this is node " + node);
+          segment.file() + " was written by node " + header.node() + ", but this is node " + node);
     }
     if (cluster != null && header.cluster() != null && !cluster.equals(header.cluster())) {
       throw new StorageFailure(
           ExitCode.IDENTITY,
           segment.file()
-              + (" belongs to cluster " + header.cluster() + ", this directory to " + cluster));
+              + (" belongs to cluster " + header.cluster()) + (", but the data directory belongs to " + cluster));
     }
     if (header.number() != segment.number()) {
       throw Segments.damaged(segment.file(), 0, "its header belongs to segment " + header.number());

@@ -57,7 +57,7 @@ final class LogReplay {
       state = header.state();
       nextRecord = header.firstRecord();
     } else if (header.chain() != chain || header.firstRecord() != nextRecord) {
-      throw Segments.damaged(segment.file(), 0, "it does not follow the segment before it");
+      throw Segments.damaged(segment.file(), 0, "the segment does not continue the previous one");
     }
     if (leftover) {
       terms.reset(header.state().last());
@@ -239,14 +239,14 @@ final class LogReplay {
   /** Called after the last segment: refuses a log whose beginning was truncated. */
   void checkComplete(SegmentImage last) {
     if (leftover) {
-      throw Segments.damaged(last.file(), 0, "the log is truncated before its oldest segment");
+      throw Segments.damaged(last.file(), 0, "the WAL was truncated to an index before its oldest segment");
     }
   }
 
   /** Refuses a record that is intact but contradicts the records before it. */
   private static void checkFits(boolean fits, SegmentImage segment, int offset) {
     if (!fits) {
-      throw Segments.damaged(segment.file(), offset, "the record contradicts those before it");
+      throw Segments.damaged(segment.file(), offset, "the record is inconsistent with the preceding records");
     }
   }
 }

@@ -125,9 +125,9 @@ public final class RecoveredLog {
     if (end < base.index()) {
       throw new StorageFailure(
           ExitCode.DAMAGED,
-          "the log in "
+          "the WAL "
               + directory.disk().describe(DataDirectory.SEGMENT_PREFIX + "*")
-              + (" begins after " + base + ", but no snapshot reaches that position"));
+              + (" starts after " + base + ", but no snapshot covers the entries up to there"));
     }
   }
 

@@ -35,7 +35,7 @@ public final class RestoredLog {
     try {
       HealedLogWriter.write(directory, WalConfig.DEFAULT, 1, empty);
     } catch (IOException e) {
-      throw Segments.notWritten("the log could not be written", e);
+      throw Segments.notWritten("cannot write the WAL", e);
     }
   }
 }

@@ -65,7 +65,7 @@ final class SalvagedEntries implements LogFragments.Store {
     try (DiskFile file = scratchBytes == 0 ? RepairFiles.create(disk, name) : disk.open(name)) {
       file.write(new ByteBuffer[] {bytes.flip()}, scratchBytes);
     } catch (IOException e) {
-      throw Segments.notWritten("the fetched entries could not be written", e);
+      throw Segments.notWritten("cannot write the entries fetched from peers", e);
     }
     for (LogEntry entry : entries) {
       found(entry, scratchFile, scratchBytes);

@@ -48,14 +48,14 @@ final class SegmentImage {
       long sizeBytes = FileAccess.sizeBytes(open, file);
       if (sizeBytes > WalConfig.MAX_SEGMENT_BYTES) {
         throw Segments.damaged(
-            file, 0, "it has " + sizeBytes + " bytes, more than a segment can have");
+            file, 0, "its size of " + sizeBytes + " bytes exceeds the maximum segment size");
       }
       ByteBuffer bytes =
           spare != null && spare.sizeBytes() == sizeBytes
               ? spare.bytes.clear()
               : ByteBuffer.allocate((int) sizeBytes);
       if (open.read(bytes, 0) != sizeBytes) {
-        throw Segments.damaged(file, bytes.position(), "it became shorter while it was read");
+        throw Segments.damaged(file, bytes.position(), "the file was truncated while being read");
       }
       return new SegmentImage(number, file, bytes.clear(), 0);
     } catch (IOException e) {

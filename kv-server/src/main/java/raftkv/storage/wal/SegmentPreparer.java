@@ -105,7 +105,7 @@ final class SegmentPreparer {
   private void afterError(long number, String file, IOException error) {
     Shortage met = Shortages.of(error);
     if (met == null) {
-      failed.accept(Segments.writeFailed("preparation", file, 0, error));
+      failed.accept(Segments.writeFailed("preallocation", file, 0, error));
     } else {
       retry(number, file, met, IoCause.of(error));
     }
@@ -113,7 +113,7 @@ final class SegmentPreparer {
 
   private void retry(long number, String file, Shortage met, String cause) {
     if (shortage == null) {
-      warnings.accept(file + " cannot be prepared: " + cause + "; trying again");
+      warnings.accept(file + " cannot be prepared: " + cause + "; retrying");
     }
     shortage = met;
     timer.schedule(() -> request(number), config.retryNanos());

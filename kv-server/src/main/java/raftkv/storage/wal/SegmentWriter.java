@@ -257,7 +257,7 @@ final class SegmentWriter {
     try {
       return Math.toIntExact(entered.sizeBytes());
     } catch (IOException e) {
-      throw failed("look at the size", 0, e);
+      throw failed("stat", 0, e);
     }
   }
 
@@ -358,7 +358,7 @@ final class SegmentWriter {
           try {
             opened().force();
           } catch (IOException e) {
-            throw Segments.writeFailed("force", describe(), position, e);
+            throw Segments.writeFailed("fsync", describe(), position, e);
           }
         });
   }

@@ -141,9 +141,7 @@ final class Segments {
     String advice =
         shortage == null
             ? ""
-            : "; the disk may be intact: "
-                + shortage.condition()
-                + ", start again when that is over";
+            : ("; the cause may be a shortage (" + shortage.condition() + ")") + " rather than a disk fault: resolve it and restart";
     return new StorageFailure(
         ExitCode.WRITE_FAILED,
         call + " of " + file + " at offset " + offset + " failed: " + IoCause.of(cause) + advice,
@@ -160,9 +158,15 @@ final class Segments {
     }
     String advice =
         shortage == Shortage.ROOM
-            ? "the disk is full; make room and start again"
-            : shortage.condition() + "; start again when that is over";
+            ? "the disk is full; free some space and try again"
+            : shortage.condition() + "; resolve the shortage and try again";
     return new StorageFailure(ExitCode.UNAVAILABLE, what + ": " + advice, cause);
+  }
+
+  /** Describes damage to data that the record at offset {@code proof} shows to be durable. */
+  static String notTorn(int proof) {
+    return "corrupt data, not a torn write: "
+        + ("the record at offset " + proof + " shows that it was fsynced");
   }
 
   static StorageFailure damaged(String file, long offset, String what) {

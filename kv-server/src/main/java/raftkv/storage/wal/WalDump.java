@@ -65,7 +65,7 @@ public final class WalDump {
   }
 
   private void missing(long number) {
-    damage(Segments.name(number), 0, "the file is missing, and the log continues there");
+    damage(Segments.name(number), 0, "the file is missing, but the WAL continues in it");
   }
 
   private void segment(long number, List<Long> behind) {
@@ -79,7 +79,7 @@ public final class WalDump {
       }
       closed = false;
       if (header == null) {
-        damage(file, 0, "there is no intact header");
+        damage(file, 0, "invalid segment header");
         nextRecord = -1;
       } else {
         header(file, header);
@@ -100,7 +100,7 @@ public final class WalDump {
   private void header(String file, SegmentHeader header) {
     boolean follows = header.chain() == chain && header.firstRecord() == nextRecord;
     if (nextRecord >= 0 && !follows) {
-      damage(file, 0, "it does not follow the segment before it");
+      damage(file, 0, "the segment does not continue the previous one");
     }
     lines.accept(
         state(DumpLine.of("segment", file, 0), header.state())
@@ -167,7 +167,7 @@ public final class WalDump {
   private void gap(String file, SegmentImage image, int offset, int next) {
     int proof = image.proofOfForceAfter(offset);
     if (proof >= 0) {
-      damage(file, offset, "forced data is damaged, as the record at " + proof + " shows");
+      damage(file, offset, Segments.notTorn(proof));
     } else {
       tail(file, offset, next - offset);
     }
@@ -176,7 +176,7 @@ public final class WalDump {
   private void end(String file, SegmentImage image, int offset, List<Long> behind) {
     int bytes = image.endOfData(offset) - offset;
     if (behind.stream().anyMatch(this::wasEntered)) {
-      damage(file, offset, "the record that closes the segment is missing");
+      damage(file, offset, "the end-of-segment record is missing");
     } else if (bytes > 0) {
       tail(file, offset, bytes);
     }
@@ -194,13 +194,13 @@ public final class WalDump {
     lines.accept(
         DumpLine.of("tail", file, offset)
             .with("bytes", bytes)
-            .with("what", "torn: never acknowledged, cut at the next start"));
+            .with("what", "torn write: never acknowledged, truncated at the next start"));
   }
 
   private void record(String file, SegmentImage image, RecordHeader record) {
     boolean follows = record.chain() == chain && record.number() == nextRecord;
     if (nextRecord >= 0 && !follows) {
-      damage(file, record.offset(), "the record does not follow the one before it");
+      damage(file, record.offset(), "the record does not continue the previous one");
     }
     String kind =
         switch (record.kind()) {
@@ -218,7 +218,7 @@ public final class WalDump {
     if (image.holds(record)) {
       entries(file, record, Bytes.wrap(image.payload(record)));
     } else {
-      damage(file, record.offset(), "the record is longer than the file");
+      damage(file, record.offset(), "the record extends past the end of the file");
     }
     chain = record.checksum();
     nextRecord = record.number() + 1;
@@ -244,7 +244,7 @@ public final class WalDump {
         boolean newer = malformed.reason() == MalformedEntry.Reason.UNKNOWN_KIND;
         lines.accept(
             DumpLine.of(newer ? DumpLine.NEWER : DumpLine.DAMAGE, file, at)
-                .with("what", "entry of the batch: " + malformed.getMessage()));
+                .with("what", "cannot decode an entry of the batch: " + malformed.getMessage()));
         return;
       }
     }

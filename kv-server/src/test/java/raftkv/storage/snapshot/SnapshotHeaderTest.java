@@ -79,7 +79,7 @@ final class SnapshotHeaderTest {
     byte[] header = encoded(TWO);
     ByteBuffer.wrap(header).putShort(4, (short) format).putInt(40, bytes).putInt(48, rosterBytes);
 
-    assertRefused(sealed(header), DamagedSnapshot.Reason.DAMAGED, "impossible values");
+    assertRefused(sealed(header), DamagedSnapshot.Reason.DAMAGED, "a field is out of range");
   }
 
   @Test
@@ -89,7 +89,7 @@ final class SnapshotHeaderTest {
     byte[] malformed = encoded(TWO);
     malformed[ROSTER + 10] = 2;
 
-    assertRefused(sealed(newer), DamagedSnapshot.Reason.NEWER_FORMAT, "members: format 2");
+    assertRefused(sealed(newer), DamagedSnapshot.Reason.NEWER_FORMAT, "member list: format 2");
     assertRefused(sealed(malformed), DamagedSnapshot.Reason.DAMAGED, "node 2 is listed twice");
   }
 

@@ -35,7 +35,7 @@ final class ForeignSegmentTest {
     promised(write(1, term(1), List.of(), 0));
     byte[] intact = disk.contents(FIRST);
     disk.damage(FIRST, withHeader(intact, 6, (byte) 9));
-    refused(ExitCode.IDENTITY, "disk/" + FIRST + " was written by node 9, this is node 1");
+    refused(ExitCode.IDENTITY, "disk/" + FIRST + " was written by node 9, but this is node 1");
 
     disk.damage(FIRST, intact);
     restarted().directory.writeClusterId(CLUSTER);
@@ -44,7 +44,7 @@ final class ForeignSegmentTest {
         ExitCode.IDENTITY,
         "disk/"
             + FIRST
-            + (" belongs to cluster " + new ClusterId(0, 0) + ", this directory to " + CLUSTER));
+            + (" belongs to cluster " + new ClusterId(0, 0) + ", but the data directory belongs to " + CLUSTER));
   }
 
   @Test

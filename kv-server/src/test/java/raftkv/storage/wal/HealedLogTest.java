@@ -339,7 +339,7 @@ final class HealedLogTest {
             StorageFailure.class,
             failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.UNAVAILABLE))
         .hasMessage(
-            "the healed log could not be written: the disk is full; make room and start again");
+            "cannot write the repaired WAL: the disk is full; free some space and try again");
     disk.guard(call -> {});
     assertThat(isWhole("after a full disk", disk.crash(PowerCutOutcome.all()))).isFalse();
   }

@@ -49,8 +49,8 @@ final class LogRecoveryTest {
     assertThat(full.exitCode()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(full)
         .hasMessage(
-            "the log in disk/segment-* could not be opened: "
-                + "the disk is full; make room and start again");
+            "cannot open the WAL disk/segment-*: "
+                + "the disk is full; free some space and try again");
   }
 
   @Test
@@ -156,8 +156,7 @@ final class LogRecoveryTest {
         ExitCode.DAMAGED,
         "the log is damaged: disk/"
             + FIRST
-            + " at offset 8704: forced data is damaged, as the record at offset 12288 shows;"
-            + " nothing was changed");
+            + " at offset 8704: corrupt data, not a torn write: the record at offset 12288" + " shows that it was fsynced; nothing was changed");
   }
 
   /** The one double fault that is not detected; docs/internals/storage-format.md describes it. */
@@ -200,7 +199,7 @@ final class LogRecoveryTest {
         ExitCode.DAMAGED,
         "the log is damaged: disk/"
             + SECOND
-            + " at offset 0: the file is missing, and the log continues there; nothing was changed");
+            + " at offset 0: the file is missing, but the WAL continues in it; nothing was changed");
   }
 
   @Test
@@ -272,8 +271,8 @@ final class LogRecoveryTest {
     assertThat(failure.exitCode()).isEqualTo(ExitCode.DAMAGED);
     assertThat(failure)
         .hasMessage(
-            "the log in disk/segment-* begins after 100@7,"
-                + " but no snapshot reaches that position");
+            "the WAL disk/segment-* starts after 100@7,"
+                + " but no snapshot covers the entries up to there");
   }
 
   /**

@@ -192,7 +192,7 @@ final class SegmentedWalTest {
     assertThat(node.failures).isEmpty();
     assertThat(node.warnings)
         .containsExactly(
-            "disk/segment-0000000004.wal cannot be prepared: the disk is full; trying again");
+            "disk/segment-0000000004.wal cannot be prepared: the disk is full; retrying");
 
     disk.freeSpace(1 << 30);
     node.pass(CONFIG.retryNanos());
@@ -219,7 +219,7 @@ final class SegmentedWalTest {
     assertThat(node.warnings)
         .containsExactly(
             "disk/segment-0000000004.wal cannot be prepared: "
-                + "No space left on device (IOException); trying again");
+                + "No space left on device (IOException); retrying");
     disk.guard(
         call -> {
           if (call.equals("delete " + unfinished)) {
@@ -296,9 +296,9 @@ final class SegmentedWalTest {
     node.appendAndRun(write(1, term(1), entries(1, 1, 1, 10), 0));
 
     assertFailedOnce(
-        "force of disk/segment-0000000001.wal at offset 9216 failed:"
+        "fsync of disk/segment-0000000001.wal at offset 9216 failed:"
             + " No space left on device (IOException);"
-            + " the disk may be intact: disk full, start again when that is over");
+            + " the cause may be a shortage (disk full) rather than a disk fault:" + " resolve it and restart");
   }
 
   /** Compaction frees space, so it must not wait for space. */
@@ -337,7 +337,7 @@ final class SegmentedWalTest {
     node.appendAndRun(write(1, term(1), entries(1, 65, 1, 3000), 0));
 
     assertFailedOnce(
-        "preparation of disk/segment-0000000004.wal at offset 0 failed: no luck (IOException)");
+        "preallocation of disk/segment-0000000004.wal at offset 0 failed: no luck (IOException)");
   }
 
   /** Two segments are kept for a full disk, the last of them for hard state only. */
@@ -407,7 +407,7 @@ final class SegmentedWalTest {
     node.close();
 
     assertFailedOnce(
-        "force of disk/segment-0000000001.wal at offset 9216 failed: no luck (IOException)");
+        "fsync of disk/segment-0000000001.wal at offset 9216 failed: no luck (IOException)");
     assertThat(calls()).containsExactly("unlock lock");
   }
 

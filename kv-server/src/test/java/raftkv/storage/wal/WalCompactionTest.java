@@ -156,7 +156,7 @@ final class WalCompactionTest {
 
     assertThatThrownBy(() -> new WalFixture(disk))
         .isInstanceOf(StorageFailure.class)
-        .hasMessageContaining("the log is truncated before its oldest segment");
+        .hasMessageContaining("the WAL was truncated to an index before its oldest segment");
   }
 
   @Test
