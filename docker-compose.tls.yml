@@ -3,9 +3,9 @@
 #   docker compose -f docker-compose.tls.yml up -d --build --wait
 #   docker compose -f docker-compose.tls.yml exec node1 kv-cli put key1 value1
 #
-# The first start makes the certificates, in a volume that all nodes can read: on machines of their own, give each
-# node its own folder alone. For a program outside, `kv-server cert client NAME --dir /certs` in a node's container
-# makes one. Removing a member needs an operator's: `kv-server cert operator NAME --dir /certs`.
+# The first start creates the certificates in a volume that all nodes share. On separate machines, give each node
+# only its own directory. To issue a client certificate, run `kv-server cert client NAME --dir /certs` in a node's
+# container. Removing a member requires an operator certificate: `kv-server cert operator NAME --dir /certs`.
 
 services:
   certificates:

@@ -7,22 +7,21 @@
 #
 #   docker compose --profile five up -d --wait
 #
-# Each node listens on a port of its own, the same inside and outside, so that the leader's address in
-# an answer has the right port on both sides. The nodes do not wait for each other: none could begin.
+# Each node has its own port, published under the same number, so that the leader's port in a response is valid
+# both inside and outside Docker. There is no depends_on between nodes: none becomes healthy without the others.
 #
-# From the environment, or a file .env beside this one: KV_HEAP, KV_LOG_LEVEL, KV_JAVA_OPTS, and the times of
-# elections, of which a node knows its own defaults: KV_ELECTION_TIMEOUT_MIN_MS, KV_ELECTION_TIMEOUT_MAX_MS,
-# KV_HEARTBEAT_MS.
+# Optional settings, read from the environment or from a .env file in this directory: KV_HEAP, KV_LOG_LEVEL,
+# KV_JAVA_OPTS, KV_ELECTION_TIMEOUT_MIN_MS, KV_ELECTION_TIMEOUT_MAX_MS and KV_HEARTBEAT_MS.
 
 x-node: &node
-  # All nodes say how the image is made, so that none looks for it in a registry. It is made once.
+  # Every node has a build section, so that Compose never pulls the image from a registry. It is built once.
   build: .
   image: raftkv
-  # Back after a failure and after a restart of the machine; `docker stop` and `docker kill` are respected.
+  # Restart after a crash or a reboot, but not after `docker stop` or `docker kill`.
   restart: unless-stopped
   stop_grace_period: 10s
-  # The first node to start creates the cluster secret, which users need (docs/tls.md). If that node already has
-  # data, it leaves the file empty, and the cluster keeps running without a secret.
+  # The first node to start creates the cluster secret, which authentication requires (docs/tls.md). If that node
+  # already has data, it leaves the file empty, and the cluster keeps running without a secret.
   command:
     - sh
     - -ec
@@ -39,13 +38,13 @@ x-node: &node
 
 x-environment: &environment
   KV_LISTEN: 0.0.0.0
-  # The founders. This list stays as it is when members are added or removed.
+  # The founding members. Do not change this list when you add or remove members.
   KV_PEERS: 1=node1:9001,2=node2:9002,3=node3:9003
   KV_JOIN: node1:9001,node2:9002,node3:9003
-  # For kv-cli in the containers, which finds any further members by itself.
+  # For kv-cli in the containers, which discovers the other members automatically.
   KV_ENDPOINTS: node1:9001,node2:9002,node3:9003
   KV_DISCOVER: "true"
-  # Without a value here: passed on if set.
+  # Passed through from the environment, if set.
   KV_HEAP:
   KV_LOG_LEVEL:
   KV_JAVA_OPTS:

@@ -30,7 +30,7 @@ find_java() {
     java=$home/runtime/bin/java
   elif [ -n "${JAVA_HOME:-}" ]; then
     java=$JAVA_HOME/bin/java
-    [ -x "$java" ] || die "JAVA_HOME is '$JAVA_HOME', but there is no bin/java in it"
+    [ -x "$java" ] || die "JAVA_HOME is '$JAVA_HOME', but it has no executable bin/java"
   else
     java=$(command -v java) || die "no java found: install Java 17 or later, or set JAVA_HOME"
   fi

@@ -37,7 +37,7 @@ health() {
         [ $# -gt 1 ] || die "health: $1 needs a value"
         case $1 in --id) id=$2 ;; --config) config=$2 ;; *) data=$2 ;; esac
         shift ;;
-      *) die "health: unexpected '$1'; see kv-server health --help" ;;
+      *) die "health: unexpected argument '$1'; see kv-server health --help" ;;
     esac
     shift
   done

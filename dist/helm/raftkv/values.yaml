@@ -7,7 +7,7 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# The number of pods. Additional pods join by themselves. Run `kv-cli member remove` before you lower it.
+# The number of pods. Additional pods join automatically. Run `kv-cli member remove` before you lower it.
 replicas: 3
 
 # Pods 1 to this number form the cluster. It cannot be changed later.
@@ -24,7 +24,7 @@ storage:
   size: 20Gi
   className: "" # defaults to the cluster's default class
 
-# Further variables of kv-server, such as KV_HEAP or KV_LOG_LEVEL.
+# Additional environment variables for kv-server, such as KV_HEAP or KV_LOG_LEVEL.
 env: {}
 
 # A Secret whose key "secret" is the cluster secret. By default, `helm install` generates NAME-cluster-secret. Set it
