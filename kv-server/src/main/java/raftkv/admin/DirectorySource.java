@@ -55,7 +55,9 @@ final class DirectorySource implements RestoreSource {
     if (fence != null) {
       throw new StorageFailure(
           ExitCode.DAMAGED,
-          source + (" is fenced: its state diverged from the majority's at index " + fence.index()) + "; use another node's directory");
+          source
+              + (" is fenced: its state diverged from the majority's at index " + fence.index())
+              + "; use another node's directory");
     }
     DataDirectory opened = DataDirectory.open(disk, ownerOf(source, disk).node(), notes);
     progress.begin("loading the index", 0);

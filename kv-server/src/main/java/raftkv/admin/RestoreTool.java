@@ -107,7 +107,8 @@ final class RestoreTool {
               + (", authentication: " + (auth.isEnabled() ? "enabled" : "disabled")));
     }
     if (auth.isEnabled() && members.members().size() > 1) {
-      note("start every member with --cluster-secret-file, or with certificates created by 'kv-server cert'");
+      note(
+          "start every member with --cluster-secret-file, or with certificates created by 'kv-server cert'");
     }
   }
 

@@ -50,7 +50,9 @@ final class ValueCheck {
           if (!machine.hash().equals(machine.recomputeHash()) && !hashIncomplete) {
             printer.accept(
                 DumpLine.damage(
-                    VerifyTool.LOG, 0, "state hash mismatch: the recorded hash does not match the contents"));
+                    VerifyTool.LOG,
+                    0,
+                    "state hash mismatch: the recorded hash does not match the contents"));
           }
         });
     endPass();
@@ -120,7 +122,8 @@ final class ValueCheck {
     remember(handle);
     try {
       if (!entry.hasValue(Bytes.wrap(files.read(handle)))) {
-        report(entry, handle.location(), use, "hash mismatch between the value and its index entry");
+        report(
+            entry, handle.location(), use, "hash mismatch between the value and its index entry");
       }
     } catch (ValueUnavailable failure) {
       Replay.requireDamage(failure);

@@ -17,7 +17,9 @@ record WalDumpTool(Path directory) implements Tool {
     if (segments == 0 && identified.hasCluster()) {
       printer.accept(
           DumpLine.damage(
-              "segment-0000000001.wal", 0, "the file is missing: the directory has no WAL segments"));
+              "segment-0000000001.wal",
+              0,
+              "the file is missing: the directory has no WAL segments"));
     }
     return printer.exitCode();
   }

@@ -219,7 +219,8 @@ public final class DataDirectory implements AutoCloseable {
       }
       refuseIf(holdsData, disk, "is damaged");
       warnings.accept(
-          disk.describe(IDENTITY) + " was damaged and has been recreated, since the directory holds no data");
+          disk.describe(IDENTITY)
+              + " was damaged and has been recreated, since the directory holds no data");
     } else {
       refuseIf(holdsData, disk, "is missing");
     }
@@ -256,7 +257,10 @@ public final class DataDirectory implements AutoCloseable {
     if (holdsData) {
       throw new StorageFailure(
           ExitCode.IDENTITY,
-          disk.describe(IDENTITY) + " " + state + ": cannot verify that the data in this directory belongs to this node");
+          disk.describe(IDENTITY)
+              + " "
+              + state
+              + ": cannot verify that the data in this directory belongs to this node");
     }
   }
 

@@ -119,7 +119,11 @@ public final class FileFenceStore implements FenceStore {
     if (buffer.getInt(4) != FORMAT) {
       throw new StorageFailure(
           ExitCode.NEWER_FORMAT,
-          disk.describe(NAME) + (" has format " + buffer.getInt(4) + ", but this version supports up to " + FORMAT));
+          disk.describe(NAME)
+              + (" has format "
+                  + buffer.getInt(4)
+                  + ", but this version supports up to "
+                  + FORMAT));
     }
     return new Fence(
         buffer.getLong(8),

@@ -113,7 +113,8 @@ public final class CertTool {
     if (error instanceof AccessDeniedException) {
       return error.getMessage() + ": permission denied";
     }
-    return error.getMessage() + (error instanceof FileAlreadyExistsException ? " already exists" : "");
+    return error.getMessage()
+        + (error instanceof FileAlreadyExistsException ? " already exists" : "");
   }
 
   private void run() throws WrongWords, TlsFault, IOException {
@@ -243,7 +244,8 @@ public final class CertTool {
       X509Certificate old = PemFiles.readCertificates(folder.resolve("tls.crt")).get(0);
       Identity identity = Identity.of(old);
       if (identity == null) {
-        throw new TlsFault(folder.resolve("tls.crt") + " does not identify a node, client or operator");
+        throw new TlsFault(
+            folder.resolve("tls.crt") + " does not identify a node, client or operator");
       }
       write(folder, known, issue(known, identity, hosts(old)));
       out.println(folder + ": renewed for " + options.days + " days");

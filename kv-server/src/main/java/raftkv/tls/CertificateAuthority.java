@@ -125,7 +125,7 @@ final class CertificateAuthority {
         Files.deleteIfExists(directory);
       }
     } catch (IOException | GeneralSecurityException failed) {
-      throw new TlsFault("cannot create a certificate: " + failed.getMessage());
+      throw new TlsFault("cannot create a certificate: " + failed);
     }
   }
 

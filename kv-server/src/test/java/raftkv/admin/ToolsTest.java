@@ -113,7 +113,8 @@ final class ToolsTest {
 
     assertThat(log.code).isEqualTo(ExitCode.DAMAGED);
     assertThat(log.faults())
-        .containsExactly(FIRST + ":" + entry + " DAMAGE cannot decode an entry of the batch: checksum differs");
+        .containsExactly(
+            FIRST + ":" + entry + " DAMAGE cannot decode an entry of the batch: checksum differs");
     assertThat(log.out).filteredOn(line -> line.contains(" entry index=")).hasSize(49);
     assertThat(file.code).isEqualTo(ExitCode.DAMAGED);
     assertThat(file.faults())
@@ -131,7 +132,8 @@ final class ToolsTest {
     assertThat(run("wal-dump", directory.toString()).faults())
         .containsExactly(
             FIRST
-                + (":" + record + " DAMAGE corrupt data, not a torn write: the record at offset ") + (record + 512 + " shows that it was fsynced"));
+                + (":" + record + " DAMAGE corrupt data, not a torn write: the record at offset ")
+                + (record + 512 + " shows that it was fsynced"));
     flip(directory.resolve(FIRST), record + 20);
 
     Path last = lastEntered();

@@ -180,7 +180,8 @@ final class DataDirectoryTest {
 
     assertThat(open(ONE).node()).isEqualTo(ONE);
     assertThat(warnings)
-        .containsExactly("disk/identity was damaged and has been recreated, since the directory holds no data");
+        .containsExactly(
+            "disk/identity was damaged and has been recreated, since the directory holds no data");
   }
 
   /**

@@ -88,7 +88,8 @@ public final class BackupFile {
             ExitCode.UNAVAILABLE,
             "cannot write a snapshot to "
                 + (values.disk().describe("") + ": " + lacks.shortage().condition()))
-        : new StorageFailure(ExitCode.INVARIANT, "state hash mismatch in the snapshot just written");
+        : new StorageFailure(
+            ExitCode.INVARIANT, "state hash mismatch in the snapshot just written");
   }
 
   /** Verifies a self-contained snapshot and etcd's trailer, if it has one, in a single pass. */

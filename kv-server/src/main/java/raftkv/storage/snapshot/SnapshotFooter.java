@@ -40,7 +40,8 @@ record SnapshotFooter(int chunks, int fileChecksum, long stateBytes, StateHash h
     SnapshotFooter footer =
         new SnapshotFooter(in.getInt(4), in.getInt(8), in.getLong(12), hash, in.getLong(36));
     if (footer.offset != offset) {
-      throw new DamagedSnapshot(offset, "misplaced footer: it was written at offset " + footer.offset);
+      throw new DamagedSnapshot(
+          offset, "misplaced footer: it was written at offset " + footer.offset);
     }
     return footer;
   }

@@ -86,7 +86,10 @@ record SnapshotHeader(SnapshotMeta meta) {
     int format = Short.toUnsignedInt(in.getShort(FORMAT_OFFSET));
     if (format > FORMAT_WITH_ROSTER) {
       throw DamagedSnapshot.newer(
-          "the snapshot has format " + format + ", but this version supports up to " + FORMAT_WITH_ROSTER);
+          "the snapshot has format "
+              + format
+              + ", but this version supports up to "
+              + FORMAT_WITH_ROSTER);
     }
     int bytes = in.getInt(MEMBERSHIP_BYTES_OFFSET);
     int rosterBytes = in.getInt(ROSTER_BYTES_OFFSET);

@@ -126,7 +126,8 @@ final class SnapshotReceiver implements Incoming {
     try {
       SnapshotParser.Verified verified = reading.finish();
       if (!verified.file().equals(offered)) {
-        return new Received.Refused("the received snapshot is not the one that the sender announced");
+        return new Received.Refused(
+            "the received snapshot is not the one that the sender announced");
       }
       StoredSnapshot stored = out.finish(offered.hash());
       whenNamed.named(stored);

@@ -150,7 +150,8 @@ public final class SnapshotRecovery {
   private static void checkPlace(SnapshotFile file, LogPosition named) throws DamagedSnapshot {
     LogPosition found = file.meta().lastIncluded();
     if (!found.equals(named)) {
-      throw new DamagedSnapshot(0, "the header's position " + found + " does not match the file name");
+      throw new DamagedSnapshot(
+          0, "the header's position " + found + " does not match the file name");
     }
   }
 
@@ -174,7 +175,8 @@ public final class SnapshotRecovery {
       throw new StorageFailure(
           ExitCode.IDENTITY,
           disk.describe(SnapshotNames.of(file.meta().lastIncluded()))
-              + (" belongs to cluster " + theirs) + (", but the data directory belongs to " + cluster));
+              + (" belongs to cluster " + theirs)
+              + (", but the data directory belongs to " + cluster));
     }
   }
 }

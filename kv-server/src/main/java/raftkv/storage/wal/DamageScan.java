@@ -185,7 +185,8 @@ final class DamageScan {
         segment.file()
             + " at offset "
             + record.offset()
-            + (": " + (record.payload().entries() - entries.size()) + " corrupt entries") + (" in the batch that ends at " + record.state().last()));
+            + (": " + (record.payload().entries() - entries.size()) + " corrupt entries")
+            + (" in the batch that ends at " + record.state().last()));
     change(record);
     entries.forEach(log::appendUncertain);
     accept(record);

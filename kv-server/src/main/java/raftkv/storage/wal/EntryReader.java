@@ -59,7 +59,9 @@ final class EntryReader implements LogSource {
     }
     if (entries.isEmpty()) {
       throw Segments.damaged(
-          disk.describe(name), run.offsetOf(0), "entry " + span.first() + " is corrupt or unreadable");
+          disk.describe(name),
+          run.offsetOf(0),
+          "entry " + span.first() + " is corrupt or unreadable");
     }
     return entries;
   }

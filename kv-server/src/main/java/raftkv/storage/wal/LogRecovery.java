@@ -244,7 +244,9 @@ public final class LogRecovery {
       SegmentImage later = readSegment(number);
       if (later.wasEntered()) {
         throw Segments.damaged(
-            segment.file(), offset, "corrupt data, not a torn write: the WAL continues in " + later.file());
+            segment.file(),
+            offset,
+            "corrupt data, not a torn write: the WAL continues in " + later.file());
       }
     }
   }
@@ -261,7 +263,8 @@ public final class LogRecovery {
       throw new StorageFailure(
           ExitCode.IDENTITY,
           segment.file()
-              + (" belongs to cluster " + header.cluster()) + (", but the data directory belongs to " + cluster));
+              + (" belongs to cluster " + header.cluster())
+              + (", but the data directory belongs to " + cluster));
     }
     if (header.number() != segment.number()) {
       throw Segments.damaged(segment.file(), 0, "its header belongs to segment " + header.number());

@@ -239,14 +239,16 @@ final class LogReplay {
   /** Called after the last segment: refuses a log whose beginning was truncated. */
   void checkComplete(SegmentImage last) {
     if (leftover) {
-      throw Segments.damaged(last.file(), 0, "the WAL was truncated to an index before its oldest segment");
+      throw Segments.damaged(
+          last.file(), 0, "the WAL was truncated to an index before its oldest segment");
     }
   }
 
   /** Refuses a record that is intact but contradicts the records before it. */
   private static void checkFits(boolean fits, SegmentImage segment, int offset) {
     if (!fits) {
-      throw Segments.damaged(segment.file(), offset, "the record is inconsistent with the preceding records");
+      throw Segments.damaged(
+          segment.file(), offset, "the record is inconsistent with the preceding records");
     }
   }
 }

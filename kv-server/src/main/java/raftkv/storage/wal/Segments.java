@@ -141,7 +141,8 @@ final class Segments {
     String advice =
         shortage == null
             ? ""
-            : ("; the cause may be a shortage (" + shortage.condition() + ")") + " rather than a disk fault: resolve it and restart";
+            : ("; the cause may be a shortage (" + shortage.condition() + ")")
+                + " rather than a disk fault: resolve it and restart";
     return new StorageFailure(
         ExitCode.WRITE_FAILED,
         call + " of " + file + " at offset " + offset + " failed: " + IoCause.of(cause) + advice,

@@ -44,7 +44,10 @@ final class ForeignSegmentTest {
         ExitCode.IDENTITY,
         "disk/"
             + FIRST
-            + (" belongs to cluster " + new ClusterId(0, 0) + ", but the data directory belongs to " + CLUSTER));
+            + (" belongs to cluster "
+                + new ClusterId(0, 0)
+                + ", but the data directory belongs to "
+                + CLUSTER));
   }
 
   @Test

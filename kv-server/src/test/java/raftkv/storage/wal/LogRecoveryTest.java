@@ -156,7 +156,8 @@ final class LogRecoveryTest {
         ExitCode.DAMAGED,
         "the log is damaged: disk/"
             + FIRST
-            + " at offset 8704: corrupt data, not a torn write: the record at offset 12288" + " shows that it was fsynced; nothing was changed");
+            + " at offset 8704: corrupt data, not a torn write: the record at offset 12288"
+            + " shows that it was fsynced; nothing was changed");
   }
 
   /** The one double fault that is not detected; docs/internals/storage-format.md describes it. */

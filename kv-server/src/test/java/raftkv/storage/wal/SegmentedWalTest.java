@@ -298,7 +298,8 @@ final class SegmentedWalTest {
     assertFailedOnce(
         "fsync of disk/segment-0000000001.wal at offset 9216 failed:"
             + " No space left on device (IOException);"
-            + " the cause may be a shortage (disk full) rather than a disk fault:" + " resolve it and restart");
+            + " the cause may be a shortage (disk full) rather than a disk fault:"
+            + " resolve it and restart");
   }
 
   /** Compaction frees space, so it must not wait for space. */
