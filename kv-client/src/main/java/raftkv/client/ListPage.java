@@ -8,8 +8,8 @@ import raftkv.proto.kv.v1.ListResponse;
  *
  * @param entries with empty values if only keys were requested
  * @param nextPageToken empty if this is the last page; see {@link PageRequest#after}
- * @param index log index of the state that was read. A watch from the next one misses nothing, and
- *     {@link ReadMode#at} reads the other pages of the same state
+ * @param index log index of the state that was read. A watch from the next one misses nothing.
+ *     Pages share an index only if all of them, including the first, use {@link ReadMode#at}
  */
 public record ListPage(List<KvEntry> entries, String nextPageToken, AnsweredBy by, long index) {
   /** Copies the list. */
