@@ -10,14 +10,14 @@ import raftkv.e2e.cluster.Installation;
  * The binaries of etcd that {@code bench/peers.sh etcd etcdctl} gets. {@code ETCD_BIN} and {@code
  * ETCDCTL_BIN} name other ones.
  */
-final class EtcdPrograms {
+public final class EtcdPrograms {
   private EtcdPrograms() {}
 
-  static Path etcd() {
+  public static Path etcd() {
     return find("etcd", "ETCD_BIN");
   }
 
-  static Path etcdctl() {
+  public static Path etcdctl() {
     return find("etcdctl", "ETCDCTL_BIN");
   }
 

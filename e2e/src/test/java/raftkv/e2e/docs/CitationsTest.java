@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
@@ -15,6 +18,8 @@ final class CitationsTest {
   /** This test contains wrong citations on purpose. */
   private static final Path PLANTED =
       Path.of("e2e/src/test/java/raftkv/e2e/docs/CitationFinderTest.java");
+
+  private static final Pattern SECTION_LINK = Pattern.compile("\\]\\(([^):#\\s]*)(#[^)\\s]+)\\)");
 
   private static SourceTree tree;
 
@@ -39,7 +44,32 @@ final class CitationsTest {
     assertThat(findings).isEmpty();
   }
 
-  // Goal: the test above reads all kinds of files, so that it cannot miss their citations.
+  @Test
+  void everyLinkToASectionFindsItsHeading() {
+    Set<String> sections = new HashSet<>();
+    Set<String> linked = new HashSet<>();
+
+    tree.texts()
+        .forEach(
+            (file, text) -> {
+              if (file.toString().endsWith(".md")) {
+                Page.parse("", text).anchors().forEach(name -> sections.add(file + "#" + name));
+                SECTION_LINK
+                    .matcher(text)
+                    .results()
+                    .forEach(link -> linked.add(target(file, link)));
+              }
+            });
+
+    assertThat(linked).hasSizeGreaterThan(50).allMatch(sections::contains, "exists");
+  }
+
+  private static String target(Path file, MatchResult link) {
+    Path page = link.group(1).isEmpty() ? file : file.resolveSibling(link.group(1)).normalize();
+    return page + link.group(2);
+  }
+
+  // Goal: the tests above read all kinds of files, so that they cannot miss their citations.
   @Test
   void allKindsOfFilesAreRead() throws IOException {
     assertThat(tree.texts().keySet())

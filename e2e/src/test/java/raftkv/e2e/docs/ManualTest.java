@@ -1,0 +1,102 @@
+package raftkv.e2e.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.e2e.cluster.Installation;
+
+/** The checks of the manual that need no node. */
+final class ManualTest {
+  private static Manual manual;
+
+  @BeforeAll
+  static void readTheManual() throws IOException {
+    manual = Manual.read();
+  }
+
+  @Test
+  void everyBlockIsAccountedFor() {
+    assertThat(manual.coverage().stream().map(Manual.Coverage::block))
+        .as("the blocks in " + Manual.COVERAGE)
+        .containsExactlyInAnyOrderElementsOf(manual.blocks().stream().map(Block::id).toList());
+  }
+
+  @Test
+  void everyBlockHasExistingTestsOrADeclaredGap() throws IOException {
+    NamedCode code = new NamedCode(SourceTree.read().texts());
+
+    assertThat(manual.coverage())
+        .allMatch(line -> line.tests().stream().allMatch(code::has), "names existing tests")
+        .noneMatch(line -> line.tests().isEmpty() && line.gap().isEmpty());
+  }
+
+  @Test
+  void everyCommandIsValid() {
+    Stream<String> spans = manual.pages().values().stream().flatMap(page -> page.spans().stream());
+    List<String> commands =
+        Stream.concat(manual.blocks().stream().map(Block::text), spans)
+            .flatMap(code -> CommandCheck.commandsIn(code).stream())
+            .distinct()
+            .toList();
+
+    assertThat(commands).hasSizeGreaterThan(100).contains("kv-cli --port 9001 member remove 5");
+    assertThat(commands.stream().flatMap(command -> CommandCheck.errorIn(command).stream()))
+        .isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "kv-cli erase a",
+        "kv-cli member evict 4",
+        "kv-cli get a --timeout soon",
+        "kv-cli member remove 4 5",
+        "kv-cli get a --newest",
+        "kv-server --id 1 --peer 9002",
+        "kv-server repair DIR",
+        "kv-server cert revoke web",
+        "kv-server restore FILE --port 9001"
+      })
+  void invalidCommandIsFound(String command) {
+    assertThat(CommandCheck.commandsIn("docker compose exec node1 " + command + "  # why"))
+        .containsExactly(command);
+    assertThat(CommandCheck.errorIn(command)).isPresent();
+  }
+
+  @Test
+  void dependencyIsTheClientModule() throws IOException {
+    String pom = Files.readString(Installation.home().resolve("kv-client/pom.xml"));
+    String beforeDependencies = pom.substring(0, pom.indexOf("<dependencies>"));
+    Block coordinates = manual.block("kv-client#getting-started/2").only(" +<.*");
+
+    assertThat(coordinates.text().lines().map(String::strip))
+        .hasSize(3)
+        .allMatch(beforeDependencies::contains);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "fsync, monitoring",
+    "p99, monitoring",
+    "ca, tls",
+    "ttls, api",
+    "quorum, members",
+    "learners, members",
+    "compaction, limits",
+    "rbac, users",
+    "quota, limits",
+    "rollback, upgrade"
+  })
+  void searchTermIsInAHeading(String term, String page) {
+    assertThat(manual.pages().get(page).anchors())
+        .anyMatch(anchor -> anchor.matches(".*\\b" + term + "\\b.*"));
+  }
+}
