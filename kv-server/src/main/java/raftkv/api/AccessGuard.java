@@ -24,6 +24,7 @@ import raftkv.service.Callbacks;
 import raftkv.service.KvService;
 import raftkv.service.auth.Authenticator;
 import raftkv.service.auth.Credentials;
+import raftkv.service.auth.RebuildMonitor;
 import raftkv.state.KvStateMachine;
 
 /**
@@ -92,6 +93,7 @@ final class AccessGuard implements ServerInterceptor {
     private final Attributes ends;
     private final CallerIdentity caller;
     private final boolean hasToken;
+    private final boolean isInternal;
     private final Credentials credentials;
 
     Verdict(ServerCall<?, ?> call, Metadata headers) {
@@ -105,30 +107,49 @@ final class AccessGuard implements ServerInterceptor {
                   ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
       Authenticator.Call presented = CredentialsReader.read(call, headers, caller);
       this.hasToken = !presented.token().isEmpty();
+      this.isInternal = CallMetrics.isInternal(headers);
       this.credentials = authenticator.credentialsOf(presented);
     }
 
     /** Whether this node's own state, which may be old, is not enough for the verdict. */
     boolean needsCurrentState() {
-      if (rule == AccessRules.OPERATOR_WITH_QUORUM) {
-        return caller.isAdmitted() && (hasToken || !caller.isNamedOperator());
-      }
-      return credentials.isAheadOf(machine) && denial() != null;
+      return caller.isAdmitted()
+          && switch (rule) {
+            case OPERATOR_WITH_QUORUM -> hasToken || !caller.isNamedOperator();
+            case OPERATOR, OWN_ACCOUNT, ROOT -> mayRefuseWrongly() || mayAdmitWrongly();
+            case STATUS -> mayRefuseWrongly();
+            case MEMBER, DATA, PUBLIC, NOBODY -> false;
+          };
+    }
+
+    /** The warm-up must not wait for the node, which starts after it. */
+    private boolean mayRefuseWrongly() {
+      return (hasToken || caller.user() != null)
+          && !isInternal
+          && credentials.needNewerState(machine)
+          && (connectionRefusal() != null || denial() != null);
+    }
+
+    /** An empty node is exempt, so that a cluster that fails to form can be diagnosed. */
+    private boolean mayAdmitWrongly() {
+      return authenticator.rebuildPhase() == RebuildMonitor.Phase.IN_PROGRESS
+          && credentials.needNewerState(machine);
     }
 
     @Override
     public void whenCurrent(Runnable action, Consumer<StatusRuntimeException> failure) {
-      long now = node.requests().nowNanos();
-      long deadline =
+      // The service makes a stale read linearizable if the credentials require it.
+      ReadRequest.Consistency consistency =
           rule == AccessRules.OPERATOR_WITH_QUORUM
-              ? Call.answerBy(now)
-              : Math.min(Call.answerBy(now), now + KvService.CATCH_UP_NANOS);
+              ? new ReadRequest.Linearizable()
+              : new ReadRequest.Stale(0, 0);
       shared
           .service()
           .whenReadable(
-              new ReadRequest(new ReadRequest.Linearizable(), deadline),
+              new ReadRequest(consistency, Call.answerBy(node.requests().nowNanos())),
               KvService.ANY_LEVEL,
               new Callbacks<>(
+                  credentials,
                   none -> {},
                   refusal -> failure.accept(worded(refusal)),
                   thrown -> failure.accept(shared.errors().ofFailure(thrown))),
@@ -137,7 +158,7 @@ final class AccessGuard implements ServerInterceptor {
 
     @Override
     public @Nullable StatusRuntimeException error() {
-      String sentence = rule.connectionRefusal(method, caller, machine.isAuthEnabled());
+      String sentence = connectionRefusal();
       if (sentence == null) {
         sentence = rule.removalRefusal(caller, machine.membership());
       }
@@ -152,6 +173,10 @@ final class AccessGuard implements ServerInterceptor {
         credentials.audit(denial);
       }
       return denial == null ? null : worded(denial);
+    }
+
+    private @Nullable String connectionRefusal() {
+      return rule.connectionRefusal(method, caller, machine.isAuthEnabled());
     }
 
     private @Nullable Refusal denial() {

@@ -70,6 +70,11 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
+  /** Whether a call claims to be the warm-up or a member's poll. Any client can claim that. */
+  static boolean isInternal(Metadata headers) {
+    return headers.containsKey(INTERNAL);
+  }
+
   /** The metrics of the call whose handler is running; null if it is not counted. */
   public static @Nullable CallMetrics current() {
     return CURRENT.get();
@@ -130,7 +135,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    if (headers.containsKey(INTERNAL) && (warmingUp || method.equals(STATUS))) {
+    if (isInternal(headers) && (warmingUp || method.equals(STATUS))) {
       return new ServerStreamTracer() {};
     }
     return method.startsWith(RaftPeerGrpc.SERVICE_NAME + "/")

@@ -10,6 +10,7 @@ import raftkv.node.recovery.LogRestoration;
 import raftkv.node.recovery.LogRestoration.Result;
 import raftkv.ports.LogFragments;
 import raftkv.raft.Xoshiro256;
+import raftkv.service.auth.RebuildMonitor;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.snapshot.StoredSnapshot;
 import raftkv.storage.wal.DamagedLog;
@@ -50,7 +51,7 @@ final class HealingServer {
               found,
               host.snapshots(stored),
               outcome::complete);
-      ApiServer api = host.api(restoration.requests());
+      ApiServer api = host.api(restoration.requests(), () -> RebuildMonitor.Phase.EMPTY);
       try {
         host.listen(api);
         restoration.start();

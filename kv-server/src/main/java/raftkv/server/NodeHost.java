@@ -3,6 +3,7 @@ package raftkv.server;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.address.NodeAddress;
@@ -20,6 +21,7 @@ import raftkv.ports.Causes;
 import raftkv.ports.ExitCode;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.ValueStore;
+import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
 import raftkv.server.runtime.ExecutorEventLoop;
 import raftkv.server.runtime.MachineClock;
@@ -30,6 +32,7 @@ import raftkv.service.OutboundBudget;
 import raftkv.service.UserService;
 import raftkv.service.auth.AuthMonitor;
 import raftkv.service.auth.Authenticator;
+import raftkv.service.auth.RebuildMonitor;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.StoredSnapshot;
@@ -125,8 +128,15 @@ final class NodeHost implements AutoCloseable {
         LOG::warn);
   }
 
+  /** Starts to track how far the node has rebuilt its state from what it found on disk. */
+  RebuildMonitor monitorRebuild(Requests requests, DurableState found) {
+    RebuildMonitor monitor = new RebuildMonitor(machine, found, loop);
+    monitor.start(requests, startup.secret() != null || netty.usesNodeCertificates());
+    return monitor;
+  }
+
   /** Creates the server that passes gRPC and JSON calls to these requests. */
-  ApiServer api(Requests requests) {
+  ApiServer api(Requests requests, Supplier<RebuildMonitor.Phase> rebuild) {
     Monitoring monitoring = startup.monitoring();
     var builder = netty.server(NodeSettings.listenAddress(config));
     ApiServer api =
@@ -134,7 +144,7 @@ final class NodeHost implements AutoCloseable {
             monitoring.isOpen() ? monitoring.calls.counting(builder) : builder,
             transport.service(),
             node(requests),
-            services(requests),
+            services(requests, rebuild),
             List.of(KvServices::of, EtcdServices::of));
     netty.serveHttp(
         new Gateway(
@@ -170,11 +180,12 @@ final class NodeHost implements AutoCloseable {
     return new StatusPoller(node(requests), transport.channels(), startup.monitoring().calls.peers);
   }
 
-  private ApiServer.Services services(Requests requests) {
+  private ApiServer.Services services(Requests requests, Supplier<RebuildMonitor.Phase> rebuild) {
     KvService data = service(requests);
     Authenticator authenticator =
         new Authenticator(
             machine,
+            rebuild,
             loop,
             authWorker,
             new AuditFile(config.dataDirectory(), AuditFile.MAX_BYTES, LOG::warn),

@@ -160,7 +160,7 @@ public final class Server {
                 TokenKeySource.daily(MachineRandom.secure()),
                 dependencies.failures()),
             random);
-    this.api = host.api(runtime.requests());
+    this.api = host.api(requests(), host.monitorRebuild(requests(), storage.durable())::phase);
     loop.execute(new ClusterIdWriter(startup.directory(), machine, loop, fileWorker)::watch);
   }
 

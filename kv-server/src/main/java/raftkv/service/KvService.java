@@ -39,7 +39,7 @@ public final class KvService {
   public static final long READ_WORK_PER_TURN = 4_096;
 
   /** How long a request waits for the state that can verify its caller. */
-  public static final long CATCH_UP_NANOS = 2_000_000_000L;
+  private static final long CATCH_UP_NANOS = 2_000_000_000L;
 
   /** When a write is acknowledged. */
   public enum Acknowledge {
@@ -174,7 +174,12 @@ public final class KvService {
         };
     // Rights are checked at apply. An earlier copy may have been applied (safety rule 14.4).
     Refusal.Fate fate = identified ? Refusal.Fate.UNKNOWN : Refusal.Fate.NOT_APPLIED;
-    whenPermitted(Permit.USER, fate, deadlineNanos, exchange, propose);
+    Credentials caller = exchange.responder.credentials();
+    if (caller.isAheadOf(machine) || Permit.USER.refusalOf(caller, machine) != null) {
+      recheck(Permit.USER, fate, deadlineNanos, exchange, propose);
+    } else {
+      propose.run();
+    }
   }
 
   private Principal principalOf(Exchange<?> exchange) {
@@ -189,21 +194,21 @@ public final class KvService {
    */
   public void whenPermitted(
       Permit permit, long deadlineNanos, Responder<?> responder, Runnable action) {
-    whenPermitted(permit, Refusal.Fate.NOT_APPLIED, deadlineNanos, exchange(responder), action);
+    Credentials caller = responder.credentials();
+    if (caller.needNewerState(machine) || permit.refusalOf(caller, machine) != null) {
+      recheck(permit, Refusal.Fate.NOT_APPLIED, deadlineNanos, exchange(responder), action);
+    } else {
+      action.run();
+    }
   }
 
-  private void whenPermitted(
+  private void recheck(
       Permit permit, Refusal.Fate fate, long deadlineNanos, Exchange<?> exchange, Runnable action) {
-    Credentials caller = exchange.responder.credentials();
-    if (!caller.isAheadOf(machine) && permit.refusalOf(caller, machine) == null) {
-      action.run();
-      return;
-    }
     catchUp(
         deadlineNanos,
         exchange,
         () -> {
-          Refusal refusal = permit.enforce(caller, machine);
+          Refusal refusal = permit.enforce(exchange.responder.credentials(), machine);
           if (refusal == null) {
             action.run();
           } else {
@@ -291,18 +296,20 @@ public final class KvService {
 
   private void whenReadable(
       ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step) {
-    if (request.consistency() instanceof ReadRequest.Stale
-        && exchange.responder.credentials().isAheadOf(machine)) {
-      catchUp(request.deadlineNanos(), exchange, () -> askNode(request, level, exchange, step));
-    } else {
-      askNode(request, level, exchange, step);
-    }
-  }
-
-  private void askNode(ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step) {
     requests.read(
         request,
-        outcome -> exchange.proceed(outcome, () -> requireLevel(request, level, exchange, step)));
+        outcome -> exchange.proceed(outcome, () -> onReadable(request, level, exchange, step)));
+  }
+
+  /** A restarted node has replayed its log by now, so it needs no quorum for a stale read. */
+  private void onReadable(ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step)
+      throws Rejection {
+    if (request.consistency() instanceof ReadRequest.Stale
+        && exchange.responder.credentials().needNewerState(machine)) {
+      catchUp(request.deadlineNanos(), exchange, () -> requireLevel(request, level, exchange, step));
+    } else {
+      requireLevel(request, level, exchange, step);
+    }
   }
 
   /**

@@ -38,6 +38,7 @@ import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.service.UserService;
 import raftkv.service.auth.Authenticator;
+import raftkv.service.auth.RebuildMonitor;
 import raftkv.service.watch.WatchLimits;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
@@ -123,7 +124,7 @@ final class ServiceFixture implements AutoCloseable {
 
   private UserService users(KvService service) {
     Authenticator authenticator =
-        new Authenticator(machine, loop, Runnable::run, line -> {}, () -> 0, new Random(1));
+        new Authenticator(machine, () -> RebuildMonitor.Phase.DONE, loop, Runnable::run, line -> {}, () -> 0, new Random(1));
     return new UserService(service, machine, authenticator, () -> null);
   }
 

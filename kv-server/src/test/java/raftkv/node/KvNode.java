@@ -29,6 +29,7 @@ import raftkv.raft.Bytes;
 import raftkv.raft.DurableState;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
+import raftkv.service.auth.RebuildMonitor;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvCommand;
@@ -71,6 +72,7 @@ final class KvNode {
   private ValueFiles files = new ValueFiles(disk);
   private VirtualTime.Loop loop;
   private @Nullable RaftRuntime runtime;
+  private DurableState durable = DurableState.BLANK;
 
   KvNode(KvCluster cluster, NodeId id) {
     this.cluster = cluster;
@@ -91,7 +93,7 @@ final class KvNode {
     Optional.ofNullable(found.image()).ifPresent(machine::restore);
     RecoveredLog recovered = LogRecovery.recover(directory, DiskNode.WAL, warning -> {});
     SnapshotFile newest = found.newest();
-    DurableState durable = recovered.startingFrom(newest == null ? null : newest.meta());
+    durable = recovered.startingFrom(newest == null ? null : newest.meta());
     NodeConfig config = tuning.apply(cluster.configOf(id));
     NodeAssembly assembly = new NodeAssembly(config, on);
     Worker io = task -> on.schedule(task, MILLI / 5);
@@ -110,6 +112,14 @@ final class KvNode {
             cluster.failures::add);
     runtime = assembly.assemble(durable, ports, new Xoshiro256(on.nowNanos() + id.value()));
     runtime.start();
+  }
+
+  /** Called directly after {@link #start}. Returns once the monitor has seen the node's status. */
+  RebuildMonitor monitorRebuild(boolean provesMembership) {
+    RebuildMonitor monitor = new RebuildMonitor(machine, durable, loop);
+    monitor.start(requests(), provesMembership);
+    status();
+    return monitor;
   }
 
   private Transport connect(NodeConfig config) {

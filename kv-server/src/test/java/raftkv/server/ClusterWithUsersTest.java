@@ -86,6 +86,22 @@ class ClusterWithUsersTest {
     lagging.withToken(token).ok("KV/Put", "{'key':'<a>'}");
   }
 
+  @Test
+  void restartedNodeChecksUsersWithoutAQuorum() throws IOException {
+    Path file = Files.writeString(directory.resolve("secret"), "s".repeat(32) + "\n");
+    String secret = "--cluster-secret-file=" + file;
+    start(secret);
+    awaitSuccess(nodes.get(0), "Auth/AuthEnable");
+    ApiClient root = NodeWithUsers.logIn(nodes.get(0), "root", "secret of root");
+    root.ok("KV/Put", "{'key':'<a>'}");
+    List.of(1, 2, 3).forEach(cluster::stop);
+    cluster.start(1, secret);
+    awaitSuccess(root, "ClusterService/Status");
+
+    root.ok("KV/Range", STALE_READ);
+    assertThat(nodes.get(0).error("KV/Range", STALE_READ)).isEqualTo(NodeWithUsers.NO_CREDENTIALS);
+  }
+
   private static void awaitSuccess(ApiClient node, String method) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))

@@ -47,16 +47,14 @@ final class NodeWithUsers implements AutoCloseable {
     port = cluster.ports.get(0);
     start();
     cluster.raise();
-    ManagedChannel plain = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
-    channels.add(plain);
-    anonymous = new ApiClient(plain, () -> new RawHttp(port), "");
+    anonymous = withoutCertificate();
     operator = withCertificate("operator-alice");
     addRole("readers", "READ");
     addRole("writers", "WRITE");
     addUser(operator, "root", "root");
   }
 
-  private void start(String... more) {
+  void start(String... more) {
     Path own = TestCertificates.directory().resolve("node1");
     List<String> options = new ArrayList<>(List.of(more));
     options.add("--tls-optional=yes");
@@ -82,6 +80,12 @@ final class NodeWithUsers implements AutoCloseable {
               ((ManagedChannel) client.channel()).resetConnectBackoff();
               return client.error("Cluster/MemberList", "{'linearizable':true}").isEmpty();
             });
+  }
+
+  ApiClient withoutCertificate() {
+    ManagedChannel plain = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+    channels.add(plain);
+    return new ApiClient(plain, () -> new RawHttp(port), "");
   }
 
   ApiClient withCertificate(String holder) throws IOException {

@@ -48,6 +48,7 @@ public final class Authenticator {
   }
 
   private final KvStateMachine machine;
+  private final Supplier<RebuildMonitor.Phase> rebuild;
   private final RandomGenerator secure;
   private final Tokens tokens;
   private final HashingQueue hashing;
@@ -62,12 +63,14 @@ public final class Authenticator {
    */
   public Authenticator(
       KvStateMachine machine,
+      Supplier<RebuildMonitor.Phase> rebuild,
       EventLoop loop,
       Worker worker,
       AuditLog.Sink auditSink,
       LongSupplier wallMillis,
       RandomGenerator secure) {
     this.machine = machine;
+    this.rebuild = rebuild;
     this.secure = secure;
     this.tokens = new Tokens(wallMillis);
     this.hashing = new HashingQueue(loop, worker);
@@ -77,7 +80,11 @@ public final class Authenticator {
   }
 
   public Credentials credentialsOf(Call call) {
-    return new CallCredentials(call, tokens, audit);
+    return new CallCredentials(call, tokens, audit, rebuild);
+  }
+
+  public RebuildMonitor.Phase rebuildPhase() {
+    return rebuild.get();
   }
 
   public AuditLog audit() {

@@ -1,6 +1,7 @@
 package raftkv.service.auth;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.CallerIdentity;
 import raftkv.ports.Refusal;
@@ -20,16 +21,22 @@ final class CallCredentials implements Credentials {
   private final Authenticator.Call call;
   private final Tokens tokens;
   private final AuditLog audit;
+  private final Supplier<RebuildMonitor.Phase> rebuild;
 
   /** Null if the call has no token, or a malformed one. */
   private final @Nullable Token token;
 
   private @Nullable Principal verified;
 
-  CallCredentials(Authenticator.Call call, Tokens tokens, AuditLog audit) {
+  CallCredentials(
+      Authenticator.Call call,
+      Tokens tokens,
+      AuditLog audit,
+      Supplier<RebuildMonitor.Phase> rebuild) {
     this.call = call;
     this.tokens = tokens;
     this.audit = audit;
+    this.rebuild = rebuild;
     this.token = call.token().isEmpty() ? null : Token.parse(call.token());
   }
 
@@ -66,6 +73,12 @@ final class CallCredentials implements Credentials {
     }
     ClusterId cluster = machine.clusterId();
     return cluster == null || cluster.equals(token.claims.cluster());
+  }
+
+  @Override
+  public boolean needNewerState(KvStateMachine machine) {
+    boolean hasAllRights = call.token().isEmpty() && call.connection().isNamedOperator();
+    return isAheadOf(machine) || (!hasAllRights && rebuild.get() != RebuildMonitor.Phase.DONE);
   }
 
   @Override

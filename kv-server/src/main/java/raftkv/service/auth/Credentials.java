@@ -29,6 +29,14 @@ public interface Credentials {
     return false;
   }
 
+  /**
+   * Whether this state is too old to authorize the caller: it precedes the token, or the node is
+   * still rebuilding it (safety rule 14.10).
+   */
+  default boolean needNewerState(KvStateMachine machine) {
+    return false;
+  }
+
   /** How long a stream may go on with these credentials; {@link Long#MAX_VALUE} for no limit. */
   default long streamLifetimeNanos() {
     return Long.MAX_VALUE;

@@ -116,6 +116,16 @@ public final class CommandCodec {
     return command.at(HEAD_BYTES + (markOf(command) == null ? 0 : MARK_BYTES));
   }
 
+  /** Whether the command turns authentication on. False if it cannot be decoded. */
+  public static boolean enablesAuth(Bytes command) {
+    try {
+      return decode(command) instanceof AuthCommand auth
+          && auth.change() instanceof AuthChange.Enable;
+    } catch (MalformedInput reportedAtApply) {
+      return false;
+    }
+  }
+
   /** Returns the command with a mark. It changes neither effect nor fingerprint. */
   public static Bytes marked(Bytes command, Mark mark) {
     return new ByteWriter(command.length() + MARK_BYTES)

@@ -1,0 +1,43 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a node answers before it has rebuilt its users and permissions (safety rule 14.10). */
+@Timeout(120)
+class WipedNodeAccessTest {
+  private static final String STALE_GET = "{'key':'a/1','read':{'consistency':'CONSISTENCY_STALE'}}";
+
+  @TempDir private Path directory;
+
+  @Test
+  void wipedNodeNeitherServesNorDeniesUntilItHasCaughtUp() throws IOException {
+    try (NodeWithUsers node = new NodeWithUsers(directory)) {
+      NodeWithUsers.addUser(node.operator, "web", "root");
+      node.enable();
+      node.cluster.stop(1);
+      Files.move(node.dataDirectory, directory.resolve("lost"));
+      List<Integer> down = LocalCluster.freePorts(2);
+      node.start("--peers", "2=localhost:%d,3=localhost:%d".formatted(down.get(0), down.get(1)));
+      ApiClient anonymous = node.withoutCertificate();
+      ApiClient web = node.withCertificate("client-web");
+      ApiClient operator = node.withCertificate("operator-alice");
+
+      try (var get = anonymous.open("KvService/Get", STALE_GET);
+          var diagnosis = web.open("ClusterService/Diagnose", "{}")) {
+        assertThat(get.nextError()).startsWith("UNAVAILABLE");
+        assertThat(diagnosis.nextError()).startsWith("UNAVAILABLE");
+      }
+      anonymous.ok("ClusterService/Status", "{}");
+      anonymous.ok("ClusterService/Diagnose", "{}");
+      operator.ok("KvService/Get", STALE_GET);
+    }
+  }
+}
