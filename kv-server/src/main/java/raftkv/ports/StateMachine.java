@@ -176,8 +176,13 @@ public interface StateMachine {
     return 0;
   }
 
+  /** When that key was created, in milliseconds since 1970; 0 if there is none. */
+  default long tokenKeyCreatedMillis() {
+    return 0;
+  }
+
   /** Returns the command that replaces the present token key, and no later one. */
-  default Bytes tokenKeyCommand(RandomGenerator secure) {
+  default Bytes tokenKeyCommand(RandomGenerator secure, long wallMillis) {
     throw new UnsupportedOperationException("this state has no users");
   }
 

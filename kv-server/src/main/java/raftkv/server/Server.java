@@ -157,7 +157,7 @@ public final class Server {
                 host.snapshots(storage.snapshots()),
                 host.values,
                 NodeSettings.valueCacheBytes(),
-                TokenKeySource.daily(MachineRandom.secure()),
+                TokenKeySource.daily(MachineRandom.secure(), dependencies.wallMillis()),
                 dependencies.failures()),
             random);
     this.api = host.api(requests(), host.monitorRebuild(requests(), storage.durable())::phase);

@@ -35,6 +35,7 @@ import raftkv.raft.Settings;
 import raftkv.state.auth.AuthState;
 import raftkv.state.auth.RequestWalk;
 import raftkv.state.auth.Rights;
+import raftkv.state.auth.TokenKey;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.KvImage;
 import raftkv.state.image.KvStateReader;
@@ -203,12 +204,16 @@ public final class KvStateMachine implements StateMachine {
   }
 
   @Override
-  public Bytes tokenKeyCommand(RandomGenerator secure) {
-    byte[] secret = new byte[AuthChange.TOKEN_SECRET_BYTES];
-    secure.nextBytes(secret);
+  public long tokenKeyCreatedMillis() {
+    return auth().tokenKeys().isEmpty() ? 0 : auth().tokenKeys().get(0).createdMillis();
+  }
+
+  @Override
+  public Bytes tokenKeyCommand(RandomGenerator secure, long wallMillis) {
+    Bytes secret = TokenKey.newSecret(secure, wallMillis);
     long replaced = auth().settings().keyIndex();
     return CommandCodec.encode(
-        new AuthCommand(new AuthChange.RotateTokenKey(replaced, Bytes.wrap(secret))));
+        new AuthCommand(new AuthChange.RotateTokenKey(replaced, secret)));
   }
 
   @Override

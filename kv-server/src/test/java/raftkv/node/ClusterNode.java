@@ -77,7 +77,7 @@ public final class ClusterNode {
             snapshots.open(driven),
             new NoValues(),
             0,
-            TokenKeySource.daily(new Xoshiro256(id.value())),
+            TokenKeySource.daily(new Xoshiro256(id.value()), () -> 0),
             failures::add);
     Xoshiro256 random = new Xoshiro256(cluster.seed * 1_000 + id.value() * 100L + starts);
     runtime = assembly.assemble(log.durable(newest == null ? null : newest.meta()), ports, random);

@@ -109,7 +109,7 @@ final class DiskNode {
             new MemorySnapshots(cluster.time).open(machine),
             new NoValues(),
             0,
-            TokenKeySource.daily(new Xoshiro256(id.value())),
+            TokenKeySource.daily(new Xoshiro256(id.value()), () -> 0),
             failures::add);
     RaftRuntime runtime =
         assembly.assemble(

@@ -28,6 +28,10 @@ abstract class KvCluster {
     return time.nowNanos() + 30_000 * MILLI;
   }
 
+  long wallMillis() {
+    return time.nowNanos() / MILLI;
+  }
+
   void pass(long millis) {
     time.pass(millis * MILLI);
   }

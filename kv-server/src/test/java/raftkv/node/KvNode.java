@@ -108,7 +108,7 @@ final class KvNode {
             new FileSnapshotStore(files, saver, Runnable::run, readers, found.stored(), line -> {}),
             new FileValueStore(files, this::load),
             0,
-            new TokenKeySource(new Xoshiro256(id.value()), TOKEN_KEY_NANOS),
+            new TokenKeySource(new Xoshiro256(id.value()), cluster::wallMillis, TOKEN_KEY_NANOS),
             cluster.failures::add);
     runtime = assembly.assemble(durable, ports, new Xoshiro256(on.nowNanos() + id.value()));
     runtime.start();

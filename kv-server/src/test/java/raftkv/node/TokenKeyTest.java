@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,9 +35,13 @@ class TokenKeyTest extends ValueCluster {
   @TempDir Path temporary;
 
   private void enable() {
+    enable(SECRET);
+  }
+
+  private void enable(Bytes secret) {
     write(new AuthCommand(new AuthChange.AddUser("root", HASH)));
     write(new AuthCommand(new AuthChange.GrantRole("root", "root")));
-    write(new AuthCommand(new AuthChange.Enable(SECRET)));
+    write(new AuthCommand(new AuthChange.Enable(secret)));
     awaitAgreement();
   }
 
@@ -53,6 +58,24 @@ class TokenKeyTest extends ValueCluster {
     List<TokenKey> keys = second.machine.auth().tokenKeys();
     assertThat(keys).hasSize(2).isEqualTo(third.machine.auth().tokenKeys());
     assertThat(keys.get(1).secret()).isEqualTo(SECRET);
+  }
+
+  @Test
+  void theKeyRotatesOnTimeEvenIfAllNodesRestartMoreOften() {
+    start();
+    enable(TokenKey.newSecret(new Random(1), wallMillis()));
+    long previous = wallMillis();
+    for (int rotation = 0; rotation < 2; rotation++) {
+      for (int restart = 0; restart < 3; restart++) {
+        pass(ROTATION_MILLIS / 4);
+        nodes.forEach(KvNode::restart);
+      }
+      long dueMillis = previous + ROTATION_MILLIS;
+      until(() -> leader.machine.tokenKeyCreatedMillis() > dueMillis - ROTATION_MILLIS);
+
+      previous = leader.machine.tokenKeyCreatedMillis();
+      assertThat(previous).isBetween(dueMillis - 100, dueMillis + 500);
+    }
   }
 
   @Test

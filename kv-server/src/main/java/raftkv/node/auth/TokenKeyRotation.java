@@ -1,5 +1,6 @@
 package raftkv.node.auth;
 
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.node.contract.WriteRequest;
@@ -12,8 +13,9 @@ import raftkv.ports.Written;
 
 /**
  * Replaces the token key when it is old, or missing after a restore (safety rule 14.7). Every node
- * measures the key's age from when it first saw it, so neither a change of leader nor a step of the
- * wall clock affects it. Does nothing while authentication is off. Owned by the loop.
+ * takes a key's age from the wall clock when it first sees it, and then counts on its monotonic
+ * clock. So neither restarts nor changes of leader delay a rotation. Does nothing while
+ * authentication is off. Owned by the loop.
  */
 public final class TokenKeyRotation {
   private static final long TIMEOUT_NANOS = 1_000_000_000L;
@@ -44,19 +46,26 @@ public final class TokenKeyRotation {
     long current = machine.tokenKeyIndex();
     if (current != keyIndex) {
       keyIndex = current;
-      dueNanos = context.now() + (current == 0 ? 0 : source.rotationNanos());
+      dueNanos = context.now() + (current == 0 ? 0 : remainingNanos());
     }
     if (context.now() >= dueNanos && mayPropose()) {
       // The command names the key that it replaces, so repeating it does no harm.
       dueNanos = context.now() + TIMEOUT_NANOS;
       writes.accept(
           new WriteRequest(
-              machine.tokenKeyCommand(source.random()),
+              machine.tokenKeyCommand(source.random(), source.wallMillis().getAsLong()),
               true,
               WriteRequest.Routing.LEADER_ONLY,
               dueNanos),
           outcome -> {});
     }
+  }
+
+  /** A key that is dated in the future counts as new. */
+  private long remainingNanos() {
+    long ageMillis = source.wallMillis().getAsLong() - machine.tokenKeyCreatedMillis();
+    long ageNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(0, ageMillis));
+    return Math.max(0, source.rotationNanos() - ageNanos);
   }
 
   private boolean mayPropose() {

@@ -14,8 +14,8 @@ import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.AuthLimits;
+import raftkv.state.auth.TokenKey;
 import raftkv.state.auth.User;
-import raftkv.state.model.AuthChange;
 
 /** A node's tokens, passwords and audit log. Owned by the loop; callbacks must not throw. */
 public final class Authenticator {
@@ -50,6 +50,7 @@ public final class Authenticator {
   private final KvStateMachine machine;
   private final Supplier<RebuildMonitor.Phase> rebuild;
   private final RandomGenerator secure;
+  private final LongSupplier wallMillis;
   private final Tokens tokens;
   private final HashingQueue hashing;
   private final Passwords passwords;
@@ -72,6 +73,7 @@ public final class Authenticator {
     this.machine = machine;
     this.rebuild = rebuild;
     this.secure = secure;
+    this.wallMillis = wallMillis;
     this.tokens = new Tokens(wallMillis);
     this.hashing = new HashingQueue(loop, worker);
     this.passwords =
@@ -93,9 +95,7 @@ public final class Authenticator {
 
   /** Returns a random key for tokens. */
   public Bytes newSecret() {
-    byte[] secret = new byte[AuthChange.TOKEN_SECRET_BYTES];
-    secure.nextBytes(secret);
-    return Bytes.wrap(secret);
+    return TokenKey.newSecret(secure, wallMillis.getAsLong());
   }
 
   /** Hashes a new password. */

@@ -1,7 +1,9 @@
 package raftkv.state.auth;
 
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.random.RandomGenerator;
 import raftkv.raft.Bytes;
 import raftkv.state.model.AuthChange;
 import raftkv.state.model.ByteReader;
@@ -16,11 +18,26 @@ import raftkv.state.model.MalformedInput;
  *   8 index   32 SHA-256 of the secret   32 secret, or zeros if it is omitted
  * </pre>
  *
+ * <p>A secret begins with the time of its creation, in 8 bytes. The other 24 are random.
+ *
  * @param index the log index at which it was set
  */
 public record TokenKey(long index, Bytes digest, Bytes secret) {
   private static final int DIGEST_BYTES = 32;
   private static final Bytes OMITTED = Bytes.wrap(new byte[AuthChange.TOKEN_SECRET_BYTES]);
+
+  /** Creates a secret. In production, the generator must be cryptographically strong. */
+  public static Bytes newSecret(RandomGenerator random, long wallMillis) {
+    byte[] secret = new byte[AuthChange.TOKEN_SECRET_BYTES];
+    random.nextBytes(secret);
+    ByteBuffer.wrap(secret).putLong(wallMillis);
+    return Bytes.wrap(secret);
+  }
+
+  /** When the secret was created, by the wall clock of the node that proposed it. */
+  public long createdMillis() {
+    return new ByteReader(secret).eightBytes();
+  }
 
   static TokenKey of(Bytes secret, long index) {
     byte[] copy = secret.toByteArray();

@@ -127,7 +127,7 @@ final class NodeRun {
             storage.snapshots),
         values,
         environment.valuePlan().cacheBytes(),
-        new TokenKeySource(new Xoshiro256(~seed), TOKEN_KEY_NANOS),
+        new TokenKeySource(new Xoshiro256(~seed), () -> 0, TOKEN_KEY_NANOS),
         failures);
   }
 

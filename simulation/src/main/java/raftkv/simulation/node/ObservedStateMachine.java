@@ -208,8 +208,13 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
-  public Bytes tokenKeyCommand(RandomGenerator secure) {
-    return machine.tokenKeyCommand(secure);
+  public long tokenKeyCreatedMillis() {
+    return machine.tokenKeyCreatedMillis();
+  }
+
+  @Override
+  public Bytes tokenKeyCommand(RandomGenerator secure, long wallMillis) {
+    return machine.tokenKeyCommand(secure, wallMillis);
   }
 
   @Override
