@@ -144,8 +144,10 @@ groups:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
       - alert: RaftkvCallsFail
         # Other gRPC servers export the same metric; raftkv_serving selects raft-kv under any job name.
+        # Redirects to the leader are not failures. Older versions do not count them.
         expr: >-
           sum by (job, instance) (rate(grpc_server_handled_total{grpc_code=~"Unavailable|Internal|Unknown|DataLoss|ResourceExhausted|DeadlineExceeded"}[5m]))
+          - sum by (job, instance) (rate(raftkv_redirects_total[5m]) or 0 * raftkv_serving)
           > 0.05 * sum by (job, instance) (rate(grpc_server_handled_total[5m]))
           and on (job, instance) raftkv_serving
         for: 5m

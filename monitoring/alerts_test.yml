@@ -115,6 +115,10 @@ tests:
       - {series: 'grpc_server_handled_total{grpc_code="Unavailable",instance="kv1:9101",job="raftkv"}', values: '0x5 0+10x35'}
       - {series: 'raftkv_serving{instance="kv1:9101",job="raftkv"}', values: '1x40'}
       - {series: 'grpc_server_handled_total{grpc_code="Unavailable",instance="shop:80",job="shop"}', values: '0+10x40'}
+      # A follower that only redirects its clients.
+      - {series: 'grpc_server_handled_total{grpc_code="Unavailable",instance="kv2:9101",job="raftkv"}', values: '0+10x40'}
+      - {series: 'raftkv_redirects_total{instance="kv2:9101",job="raftkv"}', values: '0+10x40'}
+      - {series: 'raftkv_serving{instance="kv2:9101",job="raftkv"}', values: '1x40'}
     alert_rule_test:
       - {eval_time: 1m, alertname: RaftkvCallsFail, exp_alerts: []}
       - eval_time: 30m

@@ -95,8 +95,8 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
   }
 
   /** Counts a pipelined call when it is answered. */
-  public void countPipelined(MethodDescriptor<?, ?> method, Status.Code code, long startNanos) {
-    end(start(method), code, startNanos);
+  public void countPipelined(MethodDescriptor<?, ?> method, Status status, long startNanos) {
+    end(start(method), status, startNanos);
   }
 
   /** All methods that were called, sorted by name. */
@@ -125,9 +125,9 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     return calls;
   }
 
-  private void end(MethodCalls calls, Status.Code code, long startNanos) {
+  private void end(MethodCalls calls, Status status, long startNanos) {
     long nanos = nowNanos() - startNanos;
-    calls.end(code, nanos);
+    calls.end(status, nanos);
     if (calls.hasLatency()) {
       latencies.record(nanos);
     }
@@ -197,7 +197,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     public void streamClosed(Status status) {
       MethodCalls own = calls;
       if (own != null) {
-        end(own, status.getCode(), startNanos);
+        end(own, status, startNanos);
       }
     }
   }

@@ -1,6 +1,7 @@
 package raftkv.api;
 
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.Status.Code;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -12,6 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.Stream;
 import raftkv.ports.DurationHistogram;
+import raftkv.ports.Refusal;
 import raftkv.proto.etcd.election.ElectionGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;
 
@@ -26,6 +28,9 @@ public final class MethodCalls {
           Code.DATA_LOSS,
           Code.RESOURCE_EXHAUSTED,
           Code.DEADLINE_EXCEEDED);
+
+  /** Tracers see no trailers, so a redirect is recognized by its description. */
+  private static final String REDIRECT = Refusal.notLeader().sentence();
 
   /** Unary methods that wait for another client, so that their duration is no latency. */
   private static final Set<String> BLOCKING =
@@ -54,6 +59,8 @@ public final class MethodCalls {
   private final boolean isBlocking;
   private final boolean isRequest;
   private final AtomicLong started = new AtomicLong();
+  private final AtomicLong failed = new AtomicLong();
+  private final AtomicLong redirected = new AtomicLong();
   private final AtomicLongArray ended = new AtomicLongArray(Code.values().length);
 
   MethodCalls(MethodDescriptor<?, ?> descriptor) {
@@ -77,8 +84,11 @@ public final class MethodCalls {
     started.incrementAndGet();
   }
 
-  void end(Code code, long nanos) {
-    ended.incrementAndGet(code.value());
+  void end(Status status, long nanos) {
+    if (SERVER_ERRORS.contains(status.getCode())) {
+      (REDIRECT.equals(status.getDescription()) ? redirected : failed).incrementAndGet();
+    }
+    ended.incrementAndGet(status.getCode().value());
     durations.record(nanos);
   }
 
@@ -106,16 +116,17 @@ public final class MethodCalls {
   }
 
   public long endedCount() {
-    return count(Stream.of(Code.values()));
+    return Stream.of(Code.values()).mapToLong(code -> ended.get(code.value())).sum();
   }
 
-  /** The calls that ended with a server error. */
+  /** The calls that ended with a server error. A redirect is not one. */
   public long failedCount() {
-    return count(SERVER_ERRORS.stream());
+    return failed.get();
   }
 
-  private long count(Stream<Code> codes) {
-    return codes.mapToLong(code -> ended.get(code.value())).sum();
+  /** The calls that ended with NOT_LEADER, by which clients find the leader. */
+  public long redirectedCount() {
+    return redirected.get();
   }
 
   /** The calls that have ended, by the label of their status; without zeros. */

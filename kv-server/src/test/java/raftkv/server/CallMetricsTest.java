@@ -26,8 +26,10 @@ import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;
 import raftkv.proto.etcd.lock.LockRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
+import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.PipelineRequest;
 import raftkv.proto.kv.v1.PutRequest;
+import raftkv.proto.kv.v1.Routing;
 
 /** Which calls a running node counts, and under which labels. */
 class CallMetricsTest {
@@ -46,6 +48,10 @@ class CallMetricsTest {
   void start() {
     cluster = new LocalCluster(directory, 1);
     cluster.start(1, "--http-port", "" + port);
+    connect();
+  }
+
+  private void connect() {
     String target = "localhost:" + cluster.ports.get(0);
     channel = Grpc.newChannelBuilder(target, InsecureChannelCredentials.create()).build();
     awaitMetric("raftkv_serving 1");
@@ -110,6 +116,37 @@ class CallMetricsTest {
     awaitMetric("raftkv_store_full 1");
     assertThatThrownBy(() -> kv.put(put)).hasMessageContaining("RESOURCE_EXHAUSTED");
     awaitMetric("etcd_server_proposals_failed_total 1");
+  }
+
+  @Test
+  void redirectsKeepTheirStatusButAreNotErrors() throws Exception {
+    stop();
+    cluster = new LocalCluster(directory.resolve("pair"), 2);
+    cluster.start(1, "--http-port", "" + port);
+    cluster.start(2);
+    connect();
+    String transfer = "kv.v1.ClusterService/TransferLeadership";
+    await()
+        .ignoreExceptions()
+        .atMost(Duration.ofSeconds(30))
+        .until(
+            () -> {
+              if (metrics().contains("etcd_server_is_leader 1")) {
+                cluster.client(1).call(transfer, "{\"target_id\":2}", 30);
+              }
+              return metrics().containsAll(List.of("etcd_server_is_leader 0", "raftkv_serving 1"));
+            });
+
+    PutRequest put =
+        PutRequest.newBuilder().setKey("a").setRouting(Routing.ROUTING_LEADER_ONLY).build();
+    assertThatThrownBy(() -> KvServiceGrpc.newBlockingStub(channel).put(put))
+        .hasMessageStartingWith("UNAVAILABLE");
+    var pipeline = KvServiceGrpc.newBlockingV2Stub(channel).pipeline();
+    pipeline.write(PipelineRequest.newBuilder().addCalls(PipelineCall.newBuilder().setPut(put)).build());
+
+    awaitMetric("grpc_server_handled_total" + PUT + ",grpc_code=\"Unavailable\"} 2");
+    assertThat(metrics())
+        .contains("raftkv_redirects_total 2", "etcd_server_proposals_failed_total 0");
   }
 
   @Test

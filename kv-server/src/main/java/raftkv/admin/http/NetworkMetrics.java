@@ -27,6 +27,8 @@ final class NetworkMetrics {
           .endedByStatus()
           .forEach((code, count) -> text.value(count.longValue(), calls.labels("grpc_code", code)));
     }
+    text.counter("raftkv_redirects_total", "Unavailable calls that were redirects to the leader.")
+        .value(methods.stream().mapToLong(MethodCalls::redirectedCount).sum());
     text.histogram("grpc_server_handling_seconds", "Duration of client calls.");
     methods.forEach(calls -> text.durations(calls.durations, calls.durationLabels()));
     text.counter("etcd_server_proposals_failed_total", "Writes that failed with a server error.")

@@ -3,7 +3,6 @@ package raftkv.api.kv;
 import com.google.protobuf.MessageLite;
 import com.google.rpc.Status;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -222,7 +221,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     public void succeed(T response) {
       PipelineAnswer.Builder answer = PipelineAnswer.newBuilder().setId(id);
       setter.accept(answer, response);
-      count(Code.OK);
+      count(io.grpc.Status.OK);
       answered(requestBytes, new Response(answer.build(), allowance));
     }
 
@@ -230,13 +229,13 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     public void fail(StatusRuntimeException thrown) {
       Status status = Objects.requireNonNull(StatusProto.fromThrowable(thrown), "status");
       PipelineAnswer answer = PipelineAnswer.newBuilder().setId(id).setError(status).build();
-      count(thrown.getStatus().getCode());
+      count(thrown.getStatus());
       answered(requestBytes, new Response(answer, allowance));
     }
 
-    private void count(Code code) {
+    private void count(io.grpc.Status status) {
       if (metrics != null && method != null) {
-        metrics.countPipelined(method, code, startNanos);
+        metrics.countPipelined(method, status, startNanos);
       }
     }
 
