@@ -96,6 +96,23 @@ record ClusterView(
     return statuses.stream().anyMatch(status -> status != null);
   }
 
+  /** Whether logging in has failed because none of the nodes that responded has a leader. */
+  boolean lacksQuorumToLogIn() {
+    return !anyAnswered()
+        && failures.stream().anyMatch(ClusterView::isLeaderless)
+        && failures.stream().noneMatch(failure -> failure.details().containsKey("leader_id"));
+  }
+
+  /** Whether that endpoint has responded, but only to say that it has no leader for a login. */
+  boolean cannotLogInAt(int endpoint) {
+    long earlierFailures = statuses.subList(0, endpoint).stream().filter(Objects::isNull).count();
+    return statuses.get(endpoint) == null && isLeaderless(failures.get((int) earlierFailures));
+  }
+
+  private static boolean isLeaderless(KvException failure) {
+    return failure.reason().equals("NO_LEADER") && failure.details().containsKey("node_id");
+  }
+
   /** Returns the position of the leader with the highest term, or -1 if there is none. */
   int leader() {
     int found = -1;
@@ -206,6 +223,9 @@ record ClusterView(
    * isolated node sees only its own side. Null if no node that responded supports the call.
    */
   @Nullable HealthReport health(ClusterCalls cluster, Duration timeout) {
+    if (lacksQuorumToLogIn()) {
+      return HealthReport.noQuorum();
+    }
     int best = -1;
     for (int i = 0; i < statuses.size(); i++) {
       if (insight(i) > (best < 0 ? 0 : insight(best))) {

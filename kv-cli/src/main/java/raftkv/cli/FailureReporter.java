@@ -61,9 +61,14 @@ final class FailureReporter {
     return failure != null;
   }
 
-  /** Reports why no node responded. */
+  /** Reports why no node has returned its status. */
   int reportSilence(String what, ClusterView view) {
-    if (!reportTlsFailure(what, view)) {
+    if (view.lacksQuorumToLogIn()) {
+      var err = root.terminal().err();
+      err.println("kv-cli: " + what + ": failed: NO_LEADER, cannot log in without a quorum");
+      err.println("  Hint: a node's status page and /metrics show the details without a login");
+      reportTlsFailure(what, view);
+    } else if (!reportTlsFailure(what, view)) {
       reportOnStderr(what, view.failures().get(0));
     }
     return ExitCode.UNAVAILABLE;

@@ -10,9 +10,24 @@ import raftkv.cli.member.MemberText;
 import raftkv.proto.kv.v1.HealthMember;
 import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;
+import raftkv.proto.kv.v1.HealthState;
 
 /** Presents the cluster's health. The nodes judge it; kv-cli only passes it on (ADR 71). */
 record HealthReport(HealthResponse health) {
+
+  /** The one verdict that kv-cli reaches itself, because a user cannot log in to ask for it. */
+  static HealthReport noQuorum() {
+    return new HealthReport(
+        HealthResponse.newBuilder()
+            .setState(HealthState.HEALTH_STATE_UNAVAILABLE)
+            .setSummary("writes, linearizable reads and logins fail")
+            .addProblems(
+                HealthProblem.newBuilder()
+                    .setKind("no_quorum")
+                    .setDescription("no quorum: no responding node has a leader")
+                    .setRunbook("troubleshooting.md#no-quorum"))
+            .build());
+  }
 
   /** Describes the first problem of the cluster, or of a selected member; null if there is none. */
   @Nullable String firstProblem(IntPredicate isSelected) {

@@ -71,7 +71,11 @@ final class StatusCommand implements Callable<Integer> {
         catchUp.refresh(time, attempt::health);
       }
       LockSupport.parkNanos(PAUSE_NANOS);
-      attempt = new Attempt(shared.discovers() ? shared.cluster() : cluster, time, timeout);
+      Attempt next = new Attempt(shared.discovers() ? shared.cluster() : cluster, time, timeout);
+      // The last attempt may have had too little time to repeat this verdict.
+      if (!time.isOver() || next.view.anyAnswered() || !attempt.view.lacksQuorumToLogIn()) {
+        attempt = next;
+      }
       obstacle = obstacle(attempt, catchUp);
     }
     print(shared, attempt);
@@ -119,7 +123,7 @@ final class StatusCommand implements Callable<Integer> {
     }
     ClusterView view = attempt.view.withoutRemoved();
     if (view.endpoints().isEmpty()) {
-      return "no endpoint is a member any more";
+      return "all queried nodes were removed from the cluster";
     }
     if (!view.hasSettledLeader()) {
       return "there is no stable leader";

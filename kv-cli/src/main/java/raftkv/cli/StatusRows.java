@@ -112,7 +112,7 @@ final class StatusRows {
     for (int i = 0; i < view.endpoints().size(); i++) {
       String endpoint = view.endpoints().get(i);
       if (view.statuses().get(i) == null && !silentPorts.contains(portOf(endpoint))) {
-        rows.add(silent(endpoint));
+        rows.add(withoutStatus(endpoint, view.cannotLogInAt(i) ? "no leader" : "no answer"));
       }
     }
     rows.sort((one, other) -> Integer.compare(order(one), order(other)));
@@ -179,7 +179,7 @@ final class StatusRows {
     }
     long left = status.getCertificateEndMs() - System.currentTimeMillis();
     if (status.getCertificateEndMs() > 0 && left < EARLY_MILLIS) {
-      notes.add("its certificate ends in " + TimeUnit.MILLISECONDS.toDays(left) + " days");
+      notes.add("certificate expires in " + TimeUnit.MILLISECONDS.toDays(left) + " days");
     }
     notes.removeIf(String::isEmpty);
     return String.join(", ", notes);
@@ -215,7 +215,7 @@ final class StatusRows {
         LoopTiming.UNKNOWN);
   }
 
-  private static Row silent(String endpoint) {
+  private static Row withoutStatus(String endpoint, String note) {
     return new Row(
         0,
         endpoint,
@@ -227,7 +227,7 @@ final class StatusRows {
         0,
         "-",
         "",
-        "no answer",
+        note,
         Stored.UNKNOWN,
         LoopTiming.UNKNOWN);
   }

@@ -3,6 +3,7 @@ package raftkv.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status.Code;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.client.fake.FakeAuth;
+import raftkv.client.fake.Refusal;
 
 /** Where passwords come from, and what commands say without the right one. */
 @Timeout(60)
@@ -88,6 +90,37 @@ class CredentialsTest {
     assertThat(wrong.code()).isEqualTo(5);
     assertThat(wrong.err()).contains("wrong user name or password", "kv-cli user passwd");
     assertThat(auth.logins()).isEqualTo(1);
+  }
+
+  @Test
+  void statusWithoutAQuorumSaysSoAlthoughNoLoginSucceeds() {
+    environment.putAll(Map.of("KV_USER", "alice", "KV_PASSWORD", PASSWORD));
+    auth.refuseLogins(Refusal.of(Code.DEADLINE_EXCEEDED, "NO_ANSWER"));
+    fixture.cluster().node(1).stop();
+    fixture.cluster().node(3).stop();
+    auth.reportLeader(fixture.cluster().node(2), 0);
+
+    Call status = call("status", "--timeout", "20s");
+
+    assertThat(status.code()).isEqualTo(3);
+    assertThat(status.err()).contains("Cluster health: unavailable", "no quorum", "status page");
+    assertThat(status.out())
+        .containsPattern(fixture.cluster().node(2).endpoint() + " .* no leader")
+        .containsPattern(fixture.cluster().node(3).endpoint() + " .* no answer");
+    assertThat(call("status", "--timeout", "20s", "-o", "json").out()).contains("no_quorum");
+  }
+
+  @Test
+  void oneIsolatedNodeIsNoLossOfQuorum() {
+    environment.putAll(Map.of("KV_USER", "alice", "KV_PASSWORD", PASSWORD));
+    auth.refuseLogins(Refusal.of(Code.UNAVAILABLE, "OVERLOADED"));
+    auth.reportLeader(fixture.cluster().node(1), 0);
+    auth.reportLeader(fixture.cluster().node(2), 3);
+
+    Call status = call("status", "--timeout", "20s");
+
+    assertThat(status.code()).isEqualTo(3);
+    assertThat(status.err()).contains("node 1 has no leader").doesNotContain("no quorum");
   }
 
   @Test

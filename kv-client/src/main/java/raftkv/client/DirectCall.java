@@ -1,11 +1,14 @@
 package raftkv.client;
 
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ErrorReader.ParsedError;
+import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Recovery;
 
@@ -98,10 +101,29 @@ final class DirectCall<A> {
     } else if (failure instanceof KvException why
         && renewals.renewAfter(sent, why.reason())
         && repeatable.getAsBoolean()) {
-      engine.login().whenReady(node, deadlineNanos, this::send, this::fail);
+      engine.login().whenReady(node, deadlineNanos, this::send, error -> fail(explain(error, why)));
     } else {
       result.completeExceptionally(failure);
     }
+  }
+
+  /**
+   * A login without a quorum usually just times out. But the node's rejection of the call shows
+   * whether it has a leader, so the error passes on those details.
+   */
+  private static ParsedError explain(ParsedError login, KvException rejection) {
+    Map<String, String> node = rejection.details();
+    if (login.failure().recovery() == Recovery.NONE || !node.containsKey("node_id")) {
+      return login;
+    }
+    if (node.containsKey("leader_id")) {
+      Map<String, String> details = new HashMap<>(login.details());
+      details.putAll(node);
+      return new ParsedError(login.failure(), null, details);
+    }
+    String text = "cannot log in: node " + node.get("node_id") + " has no leader";
+    return new ParsedError(
+        new CopyFailure("NO_LEADER", Outcome.NOT_APPLIED, Recovery.LATER, 0, 0, text), null, node);
   }
 
   private void fail(ParsedError error) {

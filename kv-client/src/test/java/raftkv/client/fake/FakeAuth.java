@@ -14,8 +14,10 @@ import io.grpc.stub.StreamObserver;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.proto.etcd.AuthGrpc;
@@ -38,6 +40,7 @@ public final class FakeAuth implements ServerInterceptor {
   private final Set<String> tokens = new HashSet<>();
   private final List<String> withToken = new ArrayList<>();
   private final Set<Integer> ports = new HashSet<>();
+  private final Map<Integer, Refusal> rejections = new HashMap<>();
   private @Nullable String password;
   private int logins;
   private @Nullable Refusal loginRefusal;
@@ -56,6 +59,13 @@ public final class FakeAuth implements ServerInterceptor {
   /** Makes all logins fail like this; null ends that. */
   public synchronized void refuseLogins(@Nullable Refusal refusal) {
     loginRefusal = refusal;
+  }
+
+  /** Makes that node name itself and its leader when it rejects a call; 0 for no leader. */
+  public synchronized void reportLeader(FakeNode node, int leaderId) {
+    Refusal refusal =
+        Refusal.of(Code.UNAUTHENTICATED, "UNAUTHENTICATED", "NOT_APPLIED").with("node_id", node.id());
+    rejections.put(node.port(), leaderId == 0 ? refusal : refusal.with("leader_id", leaderId));
   }
 
   /** The number of logins that nodes have answered, successful or not. */
@@ -134,15 +144,17 @@ public final class FakeAuth implements ServerInterceptor {
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     String method = call.getMethodDescriptor().getBareMethodName();
     String token = headers.get(HEADER);
+    SocketAddress local = call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
+    int port = ((InetSocketAddress) local).getPort();
     if (token != null) {
       withToken.add(method);
-      SocketAddress local = call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR);
-      ports.add(((InetSocketAddress) local).getPort());
+      ports.add(port);
     }
     if (password == null || PUBLIC.contains(method) || tokens.contains(token)) {
       return Contexts.interceptCall(Context.current().withValue(TOKEN, token), call, headers, next);
     }
-    StatusRuntimeException refusal = unauthenticated();
+    StatusRuntimeException refusal =
+        rejections.containsKey(port) ? rejections.get(port).exception() : unauthenticated();
     call.close(refusal.getStatus(), refusal.getTrailers());
     return new ServerCall.Listener<>() {};
   }
