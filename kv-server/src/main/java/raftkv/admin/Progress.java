@@ -38,7 +38,8 @@ final class Progress {
   }
 
   void advance(long bytes) {
-    readBytes += bytes;
+    // A phase may read some bytes twice.
+    readBytes = totalBytes == 0 ? readBytes + bytes : Math.min(totalBytes, readBytes + bytes);
     long now = clock.getAsLong();
     if (now - reportedNanos >= INTERVAL_NANOS) {
       reportedNanos = now;

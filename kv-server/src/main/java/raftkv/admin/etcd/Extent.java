@@ -20,9 +20,9 @@ record Extent(SnapshotBytes file, long offset, long length, ByteBuffer loaded) {
   Extent part(long start, long bytes) {
     boolean inside = start >= 0 && bytes >= 0 && bytes <= length - start;
     Damage.unless(inside, offset, "a length or offset is out of range");
-    boolean isLoaded = start + bytes <= loaded.limit();
-    return new Extent(
-        file, offset + start, bytes, isLoaded ? loaded.slice((int) start, (int) bytes) : NOTHING);
+    long inMemory = Math.min(bytes, loaded.limit() - start);
+    ByteBuffer prefix = inMemory > 0 ? loaded.slice((int) start, (int) inMemory) : NOTHING;
+    return new Extent(file, offset + start, bytes, prefix);
   }
 
   Extent from(long start) {
@@ -39,7 +39,7 @@ record Extent(SnapshotBytes file, long offset, long length, ByteBuffer loaded) {
     }
     return loaded.limit() == length
         ? loaded.duplicate().order(ByteOrder.LITTLE_ENDIAN)
-        : file.read(offset, (int) length);
+        : file.read(offset, (int) length, loaded.duplicate());
   }
 
   /** Returns this range with all of its bytes in memory. */

@@ -45,23 +45,30 @@ final class SnapshotBytes {
 
   /** Reads exactly {@code length} bytes into a new little-endian buffer. */
   ByteBuffer read(long offset, int length) {
-    ByteBuffer buffer = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+    return read(offset, length, ByteBuffer.allocate(0));
+  }
+
+  /** The same, but takes the first bytes from {@code prefix} instead of reading them again. */
+  ByteBuffer read(long offset, int length, ByteBuffer prefix) {
+    ByteBuffer buffer = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN).put(prefix);
+    ByteBuffer rest = buffer.slice();
     try {
-      Damage.unless(file.read(buffer, offset) == length, offset, "the file is truncated");
+      int count = file.read(rest, offset + buffer.position());
+      Damage.unless(count == rest.capacity(), offset, "the file is truncated");
     } catch (IOException unreadable) {
       throw new StorageFailure(
           ExitCode.UNAVAILABLE,
           "cannot read the etcd snapshot: " + IoCause.of(unreadable),
           unreadable);
     }
-    return buffer.flip();
+    return buffer.clear();
   }
 
   private static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("this Java has no SHA-256", impossible);
+      throw new IllegalStateException("SHA-256 is not available", impossible);
     }
   }
 }
