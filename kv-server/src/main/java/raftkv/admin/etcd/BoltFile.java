@@ -91,11 +91,11 @@ final class BoltFile {
       Damage.unless(exists, referrer, "a page number is out of range");
       long offset = id * meta.pageBytes();
       ByteBuffer first = file.read(offset, meta.pageBytes());
-      Damage.unless(first.getLong(0) == id, offset, "the page has the id of another");
+      Damage.unless(first.getLong(0) == id, offset, "the page has the wrong id");
       long end = id + 1 + Integer.toUnsignedLong(first.getInt(12));
       Damage.unless(end <= meta.pages(), offset, "the page extends beyond the database");
       for (int page = (int) id; page < end; page++) {
-        Damage.unless(!visited.get(page), offset, "the page is used twice");
+        Damage.unless(!visited.get(page), offset, "the page is referenced twice");
         visited.set(page);
       }
       return new Extent(file, offset, (end - id) * meta.pageBytes(), first);
@@ -124,7 +124,7 @@ final class BoltFile {
         Damage.unless(start >= used, page.offset(), "elements of the page overlap");
         byte[] key = page.part(start, elements.getInt(at + 8)).toArray();
         Extent value = page.part(start + key.length, elements.getInt(at + 12));
-        Damage.unless(Arrays.compareUnsigned(key, lastKey) > 0, page.offset(), "keys are unsorted");
+        Damage.unless(Arrays.compareUnsigned(key, lastKey) > 0, page.offset(), "keys are out of order");
         used = start + key.length + value.length();
         lastKey = key;
         visitor.accept(key, value);

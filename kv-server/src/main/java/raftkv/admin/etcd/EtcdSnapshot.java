@@ -62,7 +62,7 @@ public final class EtcdSnapshot {
     verify(options);
     BoltFile database = new BoltFile(file);
     for (String bucket : List.of(KeyRecord.BUCKET, "lease", "meta", "auth")) {
-      Damage.unless(database.hasBucket(bucket), 0, "there is no bucket '" + bucket + "'");
+      Damage.unless(database.hasBucket(bucket), 0, "bucket '" + bucket + "' is missing");
     }
     AuthState auth = options.withoutUsers ? AuthState.NONE : ImportedUsers.read(database);
     LiveRecords live =

@@ -84,7 +84,7 @@ final class KeyRecord {
             && created >= 1
             && created <= revision
             && version >= 1;
-    Damage.unless(consistent, offset, "the revisions of a key contradict each other");
+    Damage.unless(consistent, offset, "a key has inconsistent revisions");
     return new KvEntry.Versions(created, revision, version);
   }
 }

@@ -31,7 +31,7 @@ final class ProtoFields {
       long tag = varint(in);
       long type = tag & 7;
       Damage.unless(
-          type == VARINT || type == LENGTH_DELIMITED, message.offset(), "unknown protobuf type");
+          type == VARINT || type == LENGTH_DELIMITED, message.offset(), "unknown protobuf wire type");
       // Field 0 does not exist, so its slot takes the skipped ones.
       int field = tag >>> 3 <= MAX_FIELD ? (int) (tag >>> 3) : 0;
       long number = varint(in);
@@ -78,6 +78,6 @@ final class ProtoFields {
         return value;
       }
     }
-    throw Damage.at(message.offset(), "a protobuf number does not end");
+    throw Damage.at(message.offset(), "a protobuf varint is malformed");
   }
 }

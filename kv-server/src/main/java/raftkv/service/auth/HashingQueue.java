@@ -20,7 +20,7 @@ import raftkv.ports.Worker;
 final class HashingQueue {
   static final int PLACES = 16;
 
-  private static final Refusal FULL = Refusal.overloaded("passwords that wait to be checked");
+  private static final Refusal FULL = Refusal.overloaded("queued password checks");
 
   private final EventLoop loop;
   private final Worker worker;

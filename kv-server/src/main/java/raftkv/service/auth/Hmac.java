@@ -20,7 +20,7 @@ final class Hmac {
       mac = Mac.getInstance(ALGORITHM);
       mac.init(new SecretKeySpec(key, ALGORITHM));
     } catch (GeneralSecurityException impossible) {
-      throw new IllegalStateException("this Java has no " + ALGORITHM, impossible);
+      throw new IllegalStateException(ALGORITHM + " is not available", impossible);
     }
   }
 

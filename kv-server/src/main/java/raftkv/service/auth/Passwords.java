@@ -113,7 +113,7 @@ final class Passwords {
     } else if (sharing.size() < MAX_ATTEMPTS_PER_CHECK) {
       sharing.add(done);
     } else {
-      done.accept(Outcome.refused(Refusal.overloaded("logins of this user")));
+      done.accept(Outcome.refused(Refusal.overloaded("concurrent logins for this user")));
     }
   }
 

@@ -45,7 +45,7 @@ public record TokenKey(long index, Bytes digest, Bytes secret) {
       byte[] digest = MessageDigest.getInstance("SHA-256").digest(copy);
       return new TokenKey(index, Bytes.wrap(digest), Bytes.wrap(copy));
     } catch (NoSuchAlgorithmException impossible) {
-      throw new IllegalStateException("every JVM has SHA-256", impossible);
+      throw new IllegalStateException("SHA-256 is not available", impossible);
     }
   }
 
