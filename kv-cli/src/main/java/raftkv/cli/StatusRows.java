@@ -217,19 +217,7 @@ final class StatusRows {
 
   private static Row withoutStatus(String endpoint, String note) {
     return new Row(
-        0,
-        endpoint,
-        false,
-        "-",
-        0,
-        0,
-        0,
-        0,
-        "-",
-        "",
-        note,
-        Stored.UNKNOWN,
-        LoopTiming.UNKNOWN);
+        0, endpoint, false, "-", 0, 0, 0, 0, "-", "", note, Stored.UNKNOWN, LoopTiming.UNKNOWN);
   }
 
   private static String portOf(String endpoint) {

@@ -215,7 +215,7 @@ class MemberCommandTest {
     assertThat(hash.out()).contains("removed").endsWith("equal at index 1\n");
     assertThat(fixture.callAt(3, "hash").code()).isEqualTo(3);
     assertThat(fixture.callAt(3, "status", "--wait", "leader", "--timeout", "200ms").err())
-        .contains("no endpoint is a member");
+        .contains("all queried nodes were removed");
   }
 
   @Test

@@ -306,7 +306,8 @@ public final class KvService {
       throws Rejection {
     if (request.consistency() instanceof ReadRequest.Stale
         && exchange.responder.credentials().needNewerState(machine)) {
-      catchUp(request.deadlineNanos(), exchange, () -> requireLevel(request, level, exchange, step));
+      catchUp(
+          request.deadlineNanos(), exchange, () -> requireLevel(request, level, exchange, step));
     } else {
       requireLevel(request, level, exchange, step);
     }

@@ -212,8 +212,7 @@ public final class KvStateMachine implements StateMachine {
   public Bytes tokenKeyCommand(RandomGenerator secure, long wallMillis) {
     Bytes secret = TokenKey.newSecret(secure, wallMillis);
     long replaced = auth().settings().keyIndex();
-    return CommandCodec.encode(
-        new AuthCommand(new AuthChange.RotateTokenKey(replaced, secret)));
+    return CommandCodec.encode(new AuthCommand(new AuthChange.RotateTokenKey(replaced, secret)));
   }
 
   @Override

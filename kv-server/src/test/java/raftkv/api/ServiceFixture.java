@@ -124,7 +124,14 @@ final class ServiceFixture implements AutoCloseable {
 
   private UserService users(KvService service) {
     Authenticator authenticator =
-        new Authenticator(machine, () -> RebuildMonitor.Phase.DONE, loop, Runnable::run, line -> {}, () -> 0, new Random(1));
+        new Authenticator(
+            machine,
+            () -> RebuildMonitor.Phase.DONE,
+            loop,
+            Runnable::run,
+            line -> {},
+            () -> 0,
+            new Random(1));
     return new UserService(service, machine, authenticator, () -> null);
   }
 

@@ -142,7 +142,8 @@ class CallMetricsTest {
     assertThatThrownBy(() -> KvServiceGrpc.newBlockingStub(channel).put(put))
         .hasMessageStartingWith("UNAVAILABLE");
     var pipeline = KvServiceGrpc.newBlockingV2Stub(channel).pipeline();
-    pipeline.write(PipelineRequest.newBuilder().addCalls(PipelineCall.newBuilder().setPut(put)).build());
+    pipeline.write(
+        PipelineRequest.newBuilder().addCalls(PipelineCall.newBuilder().setPut(put)).build());
 
     awaitMetric("grpc_server_handled_total" + PUT + ",grpc_code=\"Unavailable\"} 2");
     assertThat(metrics())

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a node answers before it has rebuilt its users and permissions (safety rule 14.10). */
 @Timeout(120)
 class WipedNodeAccessTest {
-  private static final String STALE_GET = "{'key':'a/1','read':{'consistency':'CONSISTENCY_STALE'}}";
+  private static final String STALE_GET =
+      "{'key':'a/1','read':{'consistency':'CONSISTENCY_STALE'}}";
 
   @TempDir private Path directory;
 

@@ -64,7 +64,8 @@ public final class FakeAuth implements ServerInterceptor {
   /** Makes that node name itself and its leader when it rejects a call; 0 for no leader. */
   public synchronized void reportLeader(FakeNode node, int leaderId) {
     Refusal refusal =
-        Refusal.of(Code.UNAUTHENTICATED, "UNAUTHENTICATED", "NOT_APPLIED").with("node_id", node.id());
+        Refusal.of(Code.UNAUTHENTICATED, "UNAUTHENTICATED", "NOT_APPLIED")
+            .with("node_id", node.id());
     rejections.put(node.port(), leaderId == 0 ? refusal : refusal.with("leader_id", leaderId));
   }
 

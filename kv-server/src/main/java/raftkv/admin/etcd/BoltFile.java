@@ -124,7 +124,8 @@ final class BoltFile {
         Damage.unless(start >= used, page.offset(), "elements of the page overlap");
         byte[] key = page.part(start, elements.getInt(at + 8)).toArray();
         Extent value = page.part(start + key.length, elements.getInt(at + 12));
-        Damage.unless(Arrays.compareUnsigned(key, lastKey) > 0, page.offset(), "keys are out of order");
+        Damage.unless(
+            Arrays.compareUnsigned(key, lastKey) > 0, page.offset(), "keys are out of order");
         used = start + key.length + value.length();
         lastKey = key;
         visitor.accept(key, value);

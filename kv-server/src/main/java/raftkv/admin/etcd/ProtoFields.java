@@ -31,7 +31,9 @@ final class ProtoFields {
       long tag = varint(in);
       long type = tag & 7;
       Damage.unless(
-          type == VARINT || type == LENGTH_DELIMITED, message.offset(), "unknown protobuf wire type");
+          type == VARINT || type == LENGTH_DELIMITED,
+          message.offset(),
+          "unknown protobuf wire type");
       // Field 0 does not exist, so its slot takes the skipped ones.
       int field = tag >>> 3 <= MAX_FIELD ? (int) (tag >>> 3) : 0;
       long number = varint(in);

@@ -210,8 +210,8 @@ final class EtcdSnapshotTest {
     byte[] loop = database.build(root -> database.branch(List.of(database.nextPage())));
     byte[] shared = database.build(root -> database.branch(List.of(root, root)));
 
-    assertFails(ExitCode.DAMAGED, "used twice", () -> read(loop));
-    assertFails(ExitCode.DAMAGED, "used twice", () -> read(shared));
+    assertFails(ExitCode.DAMAGED, "referenced twice", () -> read(loop));
+    assertFails(ExitCode.DAMAGED, "referenced twice", () -> read(shared));
     assertThat(read(withDepth(database, BoltFile.MAX_DEPTH)).entries()).hasSize(1);
     assertFails(
         ExitCode.DAMAGED, "too deep", () -> read(withDepth(database, BoltFile.MAX_DEPTH + 1)));

@@ -122,7 +122,7 @@ class PasswordsTest {
       start("user" + i, "guess", "a", 0);
     }
     for (int i = 0; i < 5; i++) {
-      assertThat(start("ann", "guess" + i, "a", 0).get()).contains("wait to be checked");
+      assertThat(start("ann", "guess" + i, "a", 0).get()).contains("queued password checks");
     }
 
     assertThat(start("ann", "right", "a", 0).get()).contains("failed logins");
