@@ -121,8 +121,11 @@ class PortFuzzTest {
         for (byte[] piece : fuzzer.split(opening)) {
           socket.getOutputStream().write(piece);
         }
+        // A node that sees the half-close together with the preface may never send its SETTINGS.
+        int awaited = new String(opening, ISO_8859_1).startsWith("PRI ") ? 1 : 0;
+        String first = new String(socket.getInputStream().readNBytes(awaited), ISO_8859_1);
         socket.shutdownOutput();
-        return new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
+        return first + new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
       } catch (SocketException reset) {
         return "";
       }
