@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,6 +122,7 @@ class BadStartsIT {
     }
   }
 
+  @Tag("long")
   @Test
   void logIsDamagedInTheMiddle() throws IOException {
     try (Cluster cluster = Cluster.of(1, directory)) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.EntryCodec;
 import raftkv.proto.kv.v1.GetRequest;
@@ -89,6 +90,7 @@ class PipelineFlowTest {
    * A small request can have a large response. Such responses are not made while the client does
    * not read.
    */
+  @Tag("long")
   @Test
   void readsWaitWhileAnswersAreUnsent() {
     store("k", "x".repeat(MEBIBYTE));

@@ -2,6 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -10,6 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * rule 5.4). Until then the cluster tolerates one failure less.
  */
 class AdmissionUnderLoadTest {
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(longs = {20, 200, 500, 1_000})
   void aWipedNodeIsAdmittedUnderSteadyLoad(long forceMillis) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.SnapshotPolicy;
@@ -85,6 +86,7 @@ class LimitMonitorTest {
     assertThat(state().historyBytes()).isBetween(heap / 16 - 11_000, heap / 16);
   }
 
+  @Tag("long")
   @Test
   void historyCountsAsNewAfterAllNodesRestart() {
     long first = overwrite(100, 10_000);

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -190,6 +191,7 @@ class EtcdRangesTest {
         .hasMessageContaining("request is too large");
   }
 
+  @Tag("long")
   @Test
   void transactionOfSerializableReadsNeedsNoQuorum() {
     try (LocalCluster three = new LocalCluster(directory.resolve("three"), 3).start()) {

@@ -19,6 +19,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,6 +45,7 @@ final class ExternalCaClusterTest {
     assertThat(cluster.failures).isEmpty();
   }
 
+  @Tag("long")
   @Test
   void commonNamesDecideWhoMayDoWhat() throws Exception {
     Path secret = Files.writeString(directory.resolve("secret"), "s".repeat(32));

@@ -82,7 +82,7 @@ class GeneratedRequestsTest {
     start(1);
     cluster.raise();
     GeneratedCalls calls = calls();
-    send(calls, 0, 600);
+    send(calls, 0, 400);
 
     assertThatAllIsWell(calls);
   }

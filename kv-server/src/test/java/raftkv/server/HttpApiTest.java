@@ -239,6 +239,7 @@ class HttpApiTest {
     assertThat(response.json().get("outcome").getAsString()).isEqualTo("NOT_APPLIED");
   }
 
+  @Tag("long")
   @Test
   void everyOutcomeReturnsItsBodyToTheBudget() throws IOException {
     String padding = " ".repeat(HttpLimits.CLIENTS.bodyBytes() - 1);
@@ -249,6 +250,7 @@ class HttpApiTest {
     }
   }
 
+  @Tag("long")
   @Test
   void waitingCallsKeepTheirBodiesInTheBudget() throws IOException {
     String padding = " ".repeat(HttpLimits.CLIENTS.bodyBytes() - 100);

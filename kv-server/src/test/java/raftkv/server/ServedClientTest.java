@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,6 +102,7 @@ class ServedClientTest {
     next.close();
   }
 
+  @Tag("long")
   @Test
   void lockSurvivesTheEndOfEachNode() {
     LockOptions patient = LockOptions.DEFAULT.withTtl(Duration.ofSeconds(60));
@@ -119,6 +121,7 @@ class ServedClientTest {
     Objects.requireNonNull(second.join()).close();
   }
 
+  @Tag("long")
   @Test
   void watchSurvivesTheEndOfEachNode() throws InterruptedException {
     List<String> seen = new ArrayList<>();

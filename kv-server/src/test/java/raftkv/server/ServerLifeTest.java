@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +63,7 @@ class ServerLifeTest {
     }
   }
 
+  @Tag("long")
   @Test
   void newClusterWaitsForAllItsMembersAndSaysSo() throws Exception {
     try (LocalCluster cluster = new LocalCluster(directory, 3)) {
@@ -137,6 +139,7 @@ class ServerLifeTest {
   }
 
   /** Without --peers, the node would never serve, or serve alone. */
+  @Tag("long")
   @Test
   void otherMembersThanThoseOfTheDataAreRefused() throws Exception {
     try (LocalCluster cluster = new LocalCluster(directory, 3)) {

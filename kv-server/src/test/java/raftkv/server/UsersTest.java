@@ -193,6 +193,7 @@ class UsersTest {
     }
   }
 
+  @Tag("long")
   @Test
   void tokensAreIgnoredWhileAuthenticationIsOffAndWinOverCertificates() throws IOException {
     node.anonymous.withToken("nonsense").ok("KV/Put", KEY);
@@ -248,6 +249,7 @@ class UsersTest {
     }
   }
 
+  @Tag("long")
   @Test
   void auditLogHasEachChangeBeforeItsResponseAndNoSecrets() throws IOException {
     Path file = node.dataDirectory.resolve(AuditFile.NAME);
