@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.proto.kv.v1.StatusResponse;
 
 /** Users on three nodes. */
 @Tag("long")
@@ -93,13 +94,28 @@ class ClusterWithUsersTest {
     start(secret);
     awaitSuccess(nodes.get(0), "Auth/AuthEnable");
     ApiClient root = NodeWithUsers.logIn(nodes.get(0), "root", "secret of root");
+    int early =
+        ((StatusResponse) root.ok("ClusterService/Status", "{}")).getLeaderId() == 2 ? 3 : 2;
+    ApiClient anonymous = nodes.get(early - 1);
+    NodeWithUsers.awaitServing(anonymous);
+    cluster.stop(early);
     root.ok("KV/Put", "{'key':'<a>'}");
     List.of(1, 2, 3).forEach(cluster::stop);
+
     cluster.start(1, secret);
     awaitSuccess(root, "ClusterService/Status");
-
     root.ok("KV/Range", STALE_READ);
     assertThat(nodes.get(0).error("KV/Range", STALE_READ)).isEqualTo(NodeWithUsers.NO_CREDENTIALS);
+    cluster.stop(1);
+
+    // AuthEnable is this node's last entry, so its commit hint usually precedes it.
+    cluster.start(early, secret);
+    awaitSuccess(anonymous, "Health/Check");
+    try (var read = anonymous.open("KV/Range", STALE_READ);
+        var diagnosis = anonymous.open("ClusterService/Diagnose", "{}")) {
+      assertThat(read.nextError()).isNotEmpty();
+      assertThat(diagnosis.nextError()).isNotEmpty();
+    }
   }
 
   private static void awaitSuccess(ApiClient node, String method) {
