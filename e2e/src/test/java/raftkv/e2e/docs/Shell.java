@@ -33,8 +33,6 @@ final class Shell implements AutoCloseable {
           "ETCDCTL_DIAL_TIMEOUT", "60s",
           "ETCDCTL_COMMAND_TIMEOUT", "60s");
 
-  private static final int MAX_REPEATS = 5;
-
   private final Path directory;
   private final Addresses addresses;
   private final Map<String, String> variables = new HashMap<>(SETTINGS);
@@ -115,17 +113,11 @@ final class Shell implements AutoCloseable {
     }
   }
 
-  /**
-   * Repeats a write with a given identity if the output differs. On a busy machine the client may
-   * have sent it twice, and then cannot tell whether an earlier request was the first.
-   */
   private void expect(String command, String expected) throws IOException {
-    String printed = blurred(launch(command).awaitSuccess());
-    int repeats = command.contains(" --seq ") ? MAX_REPEATS : 0;
-    while (repeats-- > 0 && !printed.equals(expected)) {
-      printed = blurred(launch(command).awaitSuccess());
-    }
-    assertThat(printed).as(command).isEqualTo(expected);
+    // A slow client sends a write to a second node too, and then cannot report it as a duplicate.
+    String oneNode = "export KV_ENDPOINTS=" + addresses.founders().get(0) + "\n";
+    String script = command.contains(" --seq ") ? oneNode + command : command;
+    assertThat(blurred(launch(script).awaitSuccess())).as(command).isEqualTo(expected);
   }
 
   /** Removes what differs between runs: log indexes, hashes and the width of columns. */
