@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -172,6 +173,7 @@ class DataCommandsTest {
   }
 
   /** The file has more entries than a client accepts at once. */
+  @Tag("long")
   @Test
   void fileOfAnySizeIsStored() {
     StringBuilder lines = new StringBuilder();

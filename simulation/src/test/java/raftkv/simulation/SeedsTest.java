@@ -110,6 +110,7 @@ class SeedsTest {
         hours / seconds);
   }
 
+  @Tag("long")
   @Test
   void sameSeedGivesTheSameTrace() {
     RunResult first = new SimWorld(4_711, null).run();

@@ -9,6 +9,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks that each rule catches code that violates it, and accepts similar code that is allowed.
  */
 final class PlantedViolationsTest {
+  @Tag("long")
   @ParameterizedTest
   @MethodSource("violations")
   void violationIsCaught(LayerRule rule, String sources, @TempDir Path directory) {
@@ -27,6 +29,7 @@ final class PlantedViolationsTest {
     assertThat(result.hasViolation()).as(rule + " on " + sources).isTrue();
   }
 
+  @Tag("long")
   @ParameterizedTest
   @MethodSource("allowed")
   void allowedCodeIsNotCaught(LayerRule rule, String sources, @TempDir Path directory) {
