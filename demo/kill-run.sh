@@ -10,5 +10,5 @@ kills=${1:-50}
 case $kills in
   *[!0-9]* | '') echo "kill-run.sh: '$kills' is not a number of kills" >&2; exit 2 ;;
 esac
-exec mvn -B verify -pl e2e -am -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false \
+exec mvn -B -Plong verify -pl e2e -am -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false \
   -Dit.test=KillRunIT -Dfailsafe.failIfNoSpecifiedTests=false -Dkills="$kills"

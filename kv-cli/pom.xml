@@ -12,6 +12,7 @@
   <properties>
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
     <main.class>raftkv.cli.Main</main.class>
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>

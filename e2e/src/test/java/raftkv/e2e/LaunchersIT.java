@@ -51,6 +51,7 @@ class LaunchersIT {
     Files.copy(Path.of(System.getProperty("java.home"), "release"), telling.resolve("release"));
   }
 
+  @Tag("long")
   @Test
   void textIsKeptWhenTheLocaleIsNotInstalled() {
     Map<String, String> missing = Map.of("LC_ALL", "", "LANG", "xx_XX.UTF-8");

@@ -35,6 +35,7 @@ import raftkv.e2e.cluster.Program;
  * Goal: writes sent through a pipeline are applied exactly once, even when nodes fail. Method: each
  * key is put once, so a version above 1 means that a write was applied twice.
  */
+@Tag("long")
 class PipelineIT {
   private static final int KEYS = 6_000;
   private static final Pattern CLIENT_ID = Pattern.compile("--client-id (\\S+)");
@@ -42,7 +43,6 @@ class PipelineIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
-  @Tag("long")
   @Test
   void everyPutIsAppliedOnceWhenTwoLeadersAreKilled() {
     try (Cluster cluster = Cluster.started(directory);
@@ -65,7 +65,6 @@ class PipelineIT {
     }
   }
 
-  @Tag("long")
   @Test
   void stoppingLeaderAnswersTheRequestsThatItHasRead() {
     try (Cluster cluster = Cluster.started(directory);
@@ -104,7 +103,6 @@ class PipelineIT {
   }
 
   /** Kills the command while it runs, and starts it again with the same client id. */
-  @Tag("long")
   @Test
   void interruptedLoadContinuesWhereItStopped() throws IOException, InterruptedException {
     try (Cluster cluster = Cluster.started(directory);

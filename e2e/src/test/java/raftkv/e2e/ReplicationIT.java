@@ -99,6 +99,7 @@ class ReplicationIT {
    * A read is sent to a paused leader. The others elect a new leader and change the key. When the
    * old leader resumes, it must not answer the read from its old state.
    */
+  @Tag("long")
   @Test
   void stoppedLeaderStepsDownAndServesNoStaleRead() {
     NodeProcess old = cluster.awaitLeader();

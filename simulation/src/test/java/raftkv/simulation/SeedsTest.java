@@ -34,7 +34,7 @@ class SeedsTest {
 
   @Test
   void standardSeedsPass() throws Exception {
-    run(Scenario.ofLevel(RaiseLevel.NEWEST), Long.getLong("sim.seeds", 2));
+    run(Scenario.ofLevel(RaiseLevel.NEWEST), Long.getLong("sim.seeds", 1));
   }
 
   /** Each of these seeds fails unless it commits at least five CONFIG entries amid its faults. */

@@ -14,27 +14,17 @@ import raftkv.e2e.cluster.Cluster;
 /**
  * Goal: when nodes fail, no acknowledged write is lost, no write is applied twice, and no read is
  * stale. Method: eight clients write and read while leaders are killed; then every answer is
- * checked. The system property {@code kills} sets the number of kills; the default is 1.
+ * checked. The system property {@code kills} sets the number of kills; with four, each of the other
+ * faults happens once.
  */
+@Tag("long")
 class KillRunIT {
-  private static final int KILLS = Integer.getInteger("kills", 1);
-
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
   @Test
   void killedLeadersCostNoWriteAndCauseNoStaleRead() throws IOException {
-    run(KILLS);
-  }
-
-  /** Four kills are enough for each of the other faults to happen once. */
-  @Tag("long")
-  @Test
-  void manyKilledLeadersCostNoWriteAndCauseNoStaleRead() throws IOException {
-    run(Boolean.getBoolean("exhaustive") ? 10 : 4);
-  }
-
-  private void run(int kills) throws IOException {
+    int kills = Integer.getInteger("kills", Boolean.getBoolean("exhaustive") ? 10 : 4);
     long start = System.nanoTime();
     try (Cluster cluster = Cluster.started(directory);
         Load load = Load.start(cluster)) {
