@@ -10,5 +10,5 @@ times=${1:-20}
 case $times in
   *[!0-9]* | '') echo "wipe-run.sh: '$times' is not a number of times" >&2; exit 2 ;;
 esac
-exec mvn -B verify -pl e2e -am -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false \
+exec mvn -B -Plong verify -pl e2e -am -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false \
   -Dit.test=WipeRunIT -Dfailsafe.failIfNoSpecifiedTests=false -Dwipes="$times"

@@ -5,10 +5,11 @@
  * <p>{@link raftkv.e2e.kill.Load} runs the clients, {@link raftkv.e2e.kill.Faults} injects the
  * faults, and {@link raftkv.e2e.kill.Audit} checks the data afterwards. {@link
  * raftkv.e2e.kill.KillRunIT} kills leaders, and {@link raftkv.e2e.kill.WipeRunIT} deletes disks.
- * {@code mvn verify} does short runs, {@code demo/kill-run.sh} and {@code demo/wipe-run.sh} do long
- * ones. {@link raftkv.e2e.kill.UpgradeRun} upgrades a cluster from an earlier release, which {@code
- * demo/upgrade-run.sh} builds. {@link raftkv.e2e.kill.MembersRunIT} exchanges all members, and
- * {@link raftkv.e2e.kill.InterruptedChangesIT} kills nodes in the middle of a membership change.
+ * {@code mvn -Plong verify} does short runs, {@code demo/kill-run.sh} and {@code demo/wipe-run.sh}
+ * do long ones. {@link raftkv.e2e.kill.UpgradeRun} upgrades a cluster from an earlier release,
+ * which {@code demo/upgrade-run.sh} builds. {@link raftkv.e2e.kill.MembersRunIT} exchanges all
+ * members, and {@link raftkv.e2e.kill.InterruptedChangesIT} kills nodes in the middle of a
+ * membership change.
  */
 @NullMarked
 package raftkv.e2e.kill;
