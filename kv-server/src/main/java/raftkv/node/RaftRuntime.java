@@ -386,7 +386,7 @@ public final class RaftRuntime {
 
   /** Tells the links what they must know before the messages of this Ready are sent. */
   private void updateLinks(Ready ready) {
-    level.beforeSending(ready.write());
+    level.beforeSending(ready);
     announceClusterId();
     members.updates.onWrite(ready.write());
     Configuration configuration = ready.configuration();

@@ -5,7 +5,6 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
-import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TextFormat;
@@ -15,7 +14,9 @@ import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.MemberLevel;
 import raftkv.raft.NodeId;
+import raftkv.raft.Notice;
 import raftkv.raft.ProposeResult;
+import raftkv.raft.Ready;
 import raftkv.raft.StoredLog;
 import raftkv.raft.Write;
 
@@ -84,14 +85,19 @@ final class StateLevel {
     updateLinks();
   }
 
-  /** Called with each write to the log, before the messages of the same turn are sent. */
-  void beforeSending(@Nullable Write write) {
+  /** Follows the changes to the log. Called before the messages of the same turn are sent. */
+  void beforeSending(Ready ready) {
+    // A write has no cut for an entry that was truncated before it was written.
+    for (Notice notice : ready.notices()) {
+      if (notice instanceof Notice.LogTruncated cut) {
+        raises.removeIf(raise -> raise.index() >= cut.fromIndex());
+      }
+    }
+    Write write = ready.write();
     if (write != null && mayRise()) {
       if (write.reset() != null) {
         raises.clear();
         hasData = true;
-      } else if (write.cutAt() > 0) {
-        raises.removeIf(raise -> raise.index() >= write.cutAt());
       }
       write.entries().forEach(this::look);
     }

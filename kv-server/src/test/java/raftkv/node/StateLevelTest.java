@@ -186,6 +186,29 @@ class StateLevelTest {
     assertThat(Collections.frequency(first.machine.commands, RAISE)).isEqualTo(1);
   }
 
+  /** An entry that was never handed to the disk is truncated without a cut in any write. */
+  @Test
+  void raiseThatWasDroppedBeforeItsWriteIsProposedOnceMore() {
+    MemoryCluster cluster = formed(312, 3_000);
+    cluster.await(cluster.leaderNow().write("a=1"));
+    replaceAll(cluster);
+    ClusterNode first = cluster.leaderNow();
+    first.machine.onRaiseProposed = first::pause;
+    ClusterNode second = cluster.awaitLeaderOtherThan(first);
+    first.machine.onRaiseProposed = () -> {};
+    // While a member is down, the second leader proposes no raise of its own.
+    ClusterNode third = cluster.otherThan(first, second);
+    third.kill();
+    first.resume();
+    cluster.pass(100);
+    assertThat(cluster.await(second.transfer(first.id))).matches(Outcome::isDone);
+    assertThat(endsWithRaise(first)).isFalse();
+
+    third.start();
+
+    awaitLevel(cluster, 2);
+  }
+
   private static boolean endsWithRaise(ClusterNode node) {
     return node.log.durable().entries().toList().stream().anyMatch(StateLevelTest::isRaise);
   }

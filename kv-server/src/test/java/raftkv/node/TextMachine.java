@@ -35,6 +35,8 @@ public final class TextMachine implements StateMachine {
   private final TreeMap<String, String> values = new TreeMap<>();
   public final List<String> commands = new ArrayList<>();
   Runnable onCommand = () -> {};
+
+  Runnable onRaiseProposed = () -> {};
   private long appliedIndex;
   private StateHash hash = StateHash.EMPTY;
   private @Nullable Membership membership;
@@ -98,6 +100,7 @@ public final class TextMachine implements StateMachine {
 
   @Override
   public Bytes raiseCommand(int level) {
+    onRaiseProposed.run();
     return command(LEVEL + "=" + level);
   }
 
