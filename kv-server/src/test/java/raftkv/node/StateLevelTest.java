@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
@@ -136,6 +138,26 @@ class StateLevelTest {
     cluster.awaitLeader();
 
     awaitLevel(cluster, 2);
+  }
+
+  /** Clients that were started together with the nodes write at the first opportunity. */
+  @ParameterizedTest
+  @ValueSource(longs = {313, 314, 315})
+  void earlyWritesDoNotDelayANewCluster(long seed) {
+    MemoryCluster cluster = new MemoryCluster(3, seed);
+    cluster.tuning = config -> config.withUpgradeDelay(60_000 * VirtualTime.MILLI);
+    for (int id = 1; id <= 3; id++) {
+      cluster.node(id).newestLevel = 2;
+    }
+    cluster.startAll();
+
+    for (int millis = 0; millis < 600; millis += 5) {
+      cluster.running().forEach(node -> node.write("a=1"));
+      cluster.pass(5);
+    }
+
+    awaitLevel(cluster, 2);
+    assertThat(cluster.leaderNow().machine.commands).contains("a=1");
   }
 
   @Test
