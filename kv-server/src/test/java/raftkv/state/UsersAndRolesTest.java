@@ -186,6 +186,18 @@ class UsersAndRolesTest extends AuthFixture {
   }
 
   @Test
+  void aRoleSortsItsPermissionsAndKeepsTheLastOfEachRange() {
+    Permission readKey = new Permission(bytes("b"), Bytes.EMPTY, Access.READ);
+    Permission writeKey = new Permission(bytes("b"), Bytes.EMPTY, Access.WRITE);
+    Permission range = new Permission(bytes("b"), bytes("c"), Access.READ);
+    Permission first = new Permission(bytes("a"), Bytes.EMPTY, Access.READ);
+
+    Role role = new Role("r", List.of(range, writeKey, first, readKey));
+
+    assertThat(role.permissions()).containsExactly(first, readKey, range);
+  }
+
+  @Test
   void theNumbersOfUsersRolesAndPermissionsAreLimited() throws Rejection {
     List<User> users = new ArrayList<>();
     List<Role> roles = new ArrayList<>();

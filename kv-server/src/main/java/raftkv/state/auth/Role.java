@@ -2,7 +2,6 @@ package raftkv.state.auth;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Access;
@@ -28,15 +27,30 @@ public final class Role {
 
   /** Creates a role. Of several permissions with the same range, the last one counts. */
   public Role(String name, List<Permission> granted) {
-    TreeSet<Permission> sorted = new TreeSet<>(Permission.BY_RANGE);
-    for (int i = granted.size() - 1; i >= 0; i--) {
-      MalformedInput.unless(granted.get(i).isValid(), "a permission has no keys");
-      sorted.add(granted.get(i));
-    }
     this.name = name;
-    this.permissions = List.copyOf(sorted);
+    this.permissions = sortedByRange(granted);
     this.readable = rangesWith(Access.READ, permissions);
     this.writable = rangesWith(Access.WRITE, permissions);
+  }
+
+  /**
+   * Every grant and revocation rebuilds its role on the loop, from a list that is almost sorted. A
+   * stable merge sort does that in linear time.
+   */
+  private static List<Permission> sortedByRange(List<Permission> granted) {
+    List<Permission> sorted = new ArrayList<>(granted);
+    sorted.sort(Permission.BY_RANGE);
+    List<Permission> distinct = new ArrayList<>(sorted.size());
+    for (Permission next : sorted) {
+      MalformedInput.unless(next.isValid(), "a permission has no keys");
+      int last = distinct.size() - 1;
+      if (last >= 0 && Permission.BY_RANGE.compare(distinct.get(last), next) == 0) {
+        distinct.set(last, next);
+      } else {
+        distinct.add(next);
+      }
+    }
+    return List.copyOf(distinct);
   }
 
   private static RangeSet rangesWith(Access access, List<Permission> permissions) {
