@@ -98,7 +98,7 @@ final class LeaseCommand implements Callable<Integer> {
       return Long.parseLong(text);
     } catch (NumberFormatException notANumber) {
       throw new UsageError(
-          "invalid lease id '" + text + "': use the one that 'lease grant' printed");
+          "invalid lease id '" + text + "': expected a decimal number; convert an id from etcdctl with 'printf %d 0xID'");
     }
   }
 

@@ -197,8 +197,7 @@ final class StatusRows {
   private Row fromOther(Member member, MembersResponse said) {
     int teller = said.getHeader().getNodeId();
     String link = member.getReachable() ? "link up" : "no link";
-    // If every endpoint answered, this member is not among them.
-    String silence = view.statuses().contains(null) ? "no answer" : "not asked";
+    String silence = mayHaveBeenAsked(member, said) ? "no answer" : "not asked";
     return new Row(
         member.getNodeId(),
         member.getEndpoint(),
@@ -213,6 +212,19 @@ final class StatusRows {
         silence + "; as node " + teller + " sees it: " + link,
         Stored.UNKNOWN,
         LoopTiming.UNKNOWN);
+  }
+
+  /** A silent endpoint may be an alias of this member, unless it is another member's address. */
+  private boolean mayHaveBeenAsked(Member member, MembersResponse said) {
+    Set<String> others = new HashSet<>();
+    said.getMembersList().forEach(each -> others.add(each.getEndpoint()));
+    others.remove(member.getEndpoint());
+    for (int i = 0; i < view.endpoints().size(); i++) {
+      if (view.statuses().get(i) == null && !others.contains(view.endpoints().get(i))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static Row withoutStatus(String endpoint, String note) {

@@ -47,6 +47,7 @@ class LeaseAndLockTest {
     assertThat(fixture.call("get", "k", "-o", "json").out()).contains("\"lease_id\":\"" + id);
     assertThat(fixture.call("lease", "revoke", id).out()).endsWith("keys deleted: 1\n");
 
+    assertThat(fixture.call("lease", "info", "58f7a2b0505c9305").err()).contains("printf %d 0xID");
     Call gone = fixture.call("lease", "info", id);
     assertThat(gone.code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(gone.err()).contains("lease " + id + " not found");

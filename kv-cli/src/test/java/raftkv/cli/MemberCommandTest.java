@@ -266,6 +266,17 @@ class MemberCommandTest {
   }
 
   @Test
+  void statusTellsASilentMemberFromOneThatWasNotAsked() {
+    cluster.publishEndpoints();
+    cluster.node(3).stop();
+    String endpoints = cluster.node(1).endpoint() + "," + cluster.node(3).endpoint();
+
+    assertThat(fixture.call(Map.of("KV_ENDPOINTS", endpoints), "status").out())
+        .containsPattern("2\\* .* not asked;")
+        .containsPattern("3\\* .* no answer;");
+  }
+
+  @Test
   void discoveryFindsALeaderThatIsNotAmongTheEndpoints() {
     cluster.publishEndpoints();
     fixture.call("put", "k", "v");
