@@ -137,7 +137,16 @@ class BackupIT {
         assertThat(restored.hashAt(restored.node(2), index)).isEqualTo(hash);
         assertThat(restored.hashAt(restored.node(3), index)).isEqualTo(hash);
       }
+      assertRejoinsEmpty(restored.without(restored.awaitLeader()).get(0));
     }
+  }
+
+  /** The node gets the restored state as a snapshot, so the index gap is not replayed. */
+  private static void assertRejoinsEmpty(NodeProcess node) {
+    node.kill();
+    node.wipe();
+    node.start();
+    assertThat(node.awaitLine(" ready: ")).contains("replayed 0 entries");
   }
 
   private Program run(String program, Object... words) {

@@ -98,7 +98,9 @@ final class LeaseCommand implements Callable<Integer> {
       return Long.parseLong(text);
     } catch (NumberFormatException notANumber) {
       throw new UsageError(
-          "invalid lease id '" + text + "': expected a decimal number; convert an id from etcdctl with 'printf %d 0xID'");
+          "invalid lease id '"
+              + text
+              + "': expected a decimal number; convert an id from etcdctl with 'printf %d 0xID'");
     }
   }
 

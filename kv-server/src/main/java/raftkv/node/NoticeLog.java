@@ -24,8 +24,8 @@ final class NoticeLog {
   final LeaderHistory leaders;
   private long startedNanos;
 
-  /** The index of the snapshot from which the node started. */
-  private long restoredIndex;
+  /** The entries to replay from this node's own log; a snapshot from a peer adds none. */
+  private long entriesToReplay;
 
   private @Nullable NodeId lastLeader;
   private long replayedNanos = -1;
@@ -48,7 +48,7 @@ final class NoticeLog {
   /** Starts the timer that logs regularly what the node waits for. */
   void start() {
     startedNanos = context.now();
-    restoredIndex = machine.appliedIndex();
+    entriesToReplay = Math.max(0, context.replayTarget() - machine.appliedIndex());
     context.deadlines.at(context.now() + REPEAT_NANOS, this::onRepeat);
   }
 
@@ -117,7 +117,7 @@ final class NoticeLog {
         leader,
         context.raft.term(),
         machine.summary(),
-        TextFormat.count(Math.max(0, context.replayTarget() - restoredIndex)),
+        TextFormat.count(entriesToReplay),
         TextFormat.seconds(replayedNanos),
         context.self());
   }

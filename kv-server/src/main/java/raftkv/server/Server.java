@@ -302,7 +302,9 @@ public final class Server {
     ServerConfig.Tls tls = config.tls();
     if (tls != null) {
       if (tls.isOptional()) {
-        LOG.warn("--tls-optional: anyone who connects without TLS has full access");
+        LOG.warn(
+            "--tls-optional: anyone who connects without TLS has full access unless"
+                + " authentication is enabled");
       }
       return;
     }
