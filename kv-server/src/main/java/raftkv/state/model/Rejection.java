@@ -77,7 +77,7 @@ public final class Rejection extends Exception {
     NAME_TOO_LONG("the name is too long; the limit in bytes is"),
     PASSWORD_HASH_TOO_LONG("the password hash is too long; the limit in bytes is"),
     TOO_MANY_USERS("too many users; the limit is"),
-    TOO_MANY_ROLES("too many roles; the limit is"),
+    TOO_MANY_ROLES("too many roles in the cluster or for one user; the limit is"),
     TOO_MANY_PERMISSIONS("too many permissions in one role; the limit is"),
     ROLE_TOO_LARGE("the ranges of one role are too large; the limit in bytes is"),
     ACCOUNTS_TOO_LARGE("users and roles need too much memory; the limit in bytes is");
