@@ -225,6 +225,8 @@ class UpgradeRun {
     assertThat(node.exitCode()).isZero();
     install(node, released);
     node.start();
+    // It may first restore a large snapshot and replay the log up to the upgrade.
+    cluster.awaitValue("its exit", () -> node.isRunning() ? null : true);
     assertThat(node.exitCode()).isEqualTo(CANNOT_READ);
     node.wipe();
     node.start();
