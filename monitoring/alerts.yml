@@ -19,10 +19,11 @@ groups:
         expr: >-
           max without (instance, state) (raftkv_cluster_health{state="unavailable"}) == 1
           unless max without (instance, state) (raftkv_cluster_health{state=~"healthy|degraded"}) == 1
+          or max without (instance) (up{job=~".*raftkv.*"}) == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "The cluster has no quorum: writes fail"
+          summary: "{{ if $value }}The cluster has no quorum: writes fail{{ else }}No node can be scraped{{ end }}"
       - alert: RaftkvLoopStalled
         expr: max without (instance, problem) (raftkv_cluster_problem{problem="loop_stalled"})
         for: 1m

@@ -5,6 +5,7 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'up{instance="kv1:9101",job="raftkv"}', values: '1x4 0x10'}
+      - {series: 'up{instance="kv2:9101",job="raftkv"}', values: '1x9 0x5'}
     alert_rule_test:
       - {eval_time: 1m, alertname: RaftkvMemberDown, exp_alerts: []}
       - eval_time: 8m
@@ -12,6 +13,12 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
             exp_annotations: {summary: "kv1:9101 cannot be scraped"}
+      - {eval_time: 8m, alertname: RaftkvNoQuorum, exp_alerts: []}
+      - eval_time: 12m
+        alertname: RaftkvNoQuorum
+        exp_alerts:
+          - exp_labels: {job: "raftkv", severity: "critical"}
+            exp_annotations: {summary: "No node can be scraped"}
   - interval: 1m
     input_series:
       - {series: 'raftkv_has_leader{instance="kv1:9101",job="raftkv"}', values: '1x4 0x10'}

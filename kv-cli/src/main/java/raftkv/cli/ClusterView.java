@@ -236,6 +236,11 @@ record ClusterView(
     return health == null ? null : new HealthReport(health);
   }
 
+  /** Whether a node that responded supports the {@code Health} call. */
+  boolean supportsHealth() {
+    return IntStream.range(0, statuses.size()).anyMatch(endpoint -> insight(endpoint) > 0);
+  }
+
   /** Ranks how much an endpoint knows. Releases without {@code Health} report no free space. */
   private int insight(int endpoint) {
     StatusResponse status = statuses.get(endpoint);

@@ -137,8 +137,11 @@ final class StatusCommand implements Callable<Integer> {
       return "a node is down or not ready";
     }
     String lag = catchUp.lag(view);
-    HealthReport health = lag == null ? attempt.health() : null;
-    return health == null ? lag : health.firstProblem(view::hasStatusOf);
+    if (lag != null || !view.supportsHealth()) {
+      return lag;
+    }
+    HealthReport health = attempt.health();
+    return health == null ? "the health check failed" : health.firstProblem(view::hasStatusOf);
   }
 
   private static void print(RootCommand shared, Attempt attempt) {

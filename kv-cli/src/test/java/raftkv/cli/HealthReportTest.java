@@ -69,6 +69,17 @@ class HealthReportTest {
   }
 
   @Test
+  void waitForHealthyNeedsAVerdict() {
+    report(HEALTHY);
+    assertThat(fixture.call("status", "--wait", "healthy", "--timeout", "20s").code()).isZero();
+    fixture.cluster().node(1).failHealth();
+
+    Call waited = fixture.call("status", "--wait", "healthy", "--timeout", "500ms");
+
+    assertThat(waited.code()).isEqualTo(3);
+  }
+
+  @Test
   void earlierReleaseLeadsAndAnUpgradedFollowerJudges() {
     assertThat(fixture.call("status", "--timeout", "20s").err()).isEmpty();
 

@@ -56,6 +56,9 @@ class MonitoringTest {
           .contains(
               "raftkv_is_leader 1",
               "etcd_server_has_leader 1",
+              "# TYPE etcd_server_proposals_committed_total counter",
+              "# TYPE etcd_server_proposals_applied_total counter",
+              "etcd_server_proposals_pending 0",
               "etcd_server_leader_changes_seen_total 1",
               "raftkv_healthy{condition=\"\"} 1",
               "raftkv_keys 1",

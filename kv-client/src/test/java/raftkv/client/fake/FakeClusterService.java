@@ -87,6 +87,10 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
 
   @Override
   public void health(HealthRequest request, StreamObserver<HealthResponse> observer) {
+    if (node.failsHealth()) {
+      observer.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
+      return;
+    }
     node.onStatus(node::health, observer);
   }
 

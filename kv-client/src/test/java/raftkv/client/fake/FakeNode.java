@@ -38,6 +38,7 @@ public final class FakeNode implements AutoCloseable {
   private long lag;
   private String condition = "";
   private @Nullable HealthResponse health;
+  private boolean failsHealth;
   private boolean old;
   private volatile String clusterId = "00112233445566778899aabbccddeeff";
 
@@ -158,6 +159,15 @@ public final class FakeNode implements AutoCloseable {
   /** Makes this node serve {@code Health}, unlike an earlier release. */
   public synchronized void report(HealthResponse reported) {
     health = reported;
+  }
+
+  /** Makes {@code Health} fail, while {@code Status} still succeeds. */
+  public synchronized void failHealth() {
+    failsHealth = true;
+  }
+
+  synchronized boolean failsHealth() {
+    return failsHealth;
   }
 
   synchronized @Nullable HealthResponse health() {

@@ -88,6 +88,12 @@ public record Metrics(
         .value(raft.commitIndex());
     text.gauge("raftkv_applied_index", "Highest log index applied to the state.")
         .value(raft.appliedIndex());
+    text.counter("etcd_server_proposals_committed_total", "Alias of raftkv_commit_index.")
+        .value(raft.commitIndex());
+    text.counter("etcd_server_proposals_applied_total", "Alias of raftkv_applied_index.")
+        .value(raft.appliedIndex());
+    text.gauge("etcd_server_proposals_pending", "Log entries that are not committed yet.")
+        .value(raft.lastIndex() - raft.commitIndex());
     text.gauge("raftkv_waiting_requests", "Requests in flight.").value(status.waitingRequests());
     text.gauge("raftkv_loop_lateness_seconds", "Scheduling delay of the event loop.")
         .value(raft.latenessNanos() / NANOS);
