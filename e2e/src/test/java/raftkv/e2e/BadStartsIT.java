@@ -30,6 +30,7 @@ import raftkv.e2e.cluster.Program;
  * A node that is started wrongly ends at once, with a one-line message and the documented exit
  * code.
  */
+@Tag("long")
 class BadStartsIT {
   private static final Duration LIMIT = Duration.ofSeconds(20);
 
@@ -122,7 +123,6 @@ class BadStartsIT {
     }
   }
 
-  @Tag("long")
   @Test
   void logIsDamagedInTheMiddle() throws IOException {
     try (Cluster cluster = Cluster.of(1, directory)) {

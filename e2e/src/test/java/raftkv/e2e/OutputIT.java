@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +17,7 @@ import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
 
 /** How {@code kv-cli} writes to terminals, pipes and outputs that fail. */
+@Tag("long")
 class OutputIT {
   private static final Duration LIMIT = Duration.ofSeconds(20);
   private static final Path FULL = Path.of("/dev/full");

@@ -98,6 +98,7 @@ final class ExternalCaClusterTest {
     assertThat(responseTo("\u0016\u0003\u0001\u0002\u0000")).startsWith("HTTP/1.1 400");
   }
 
+  @Tag("long")
   @Test
   void contradictingOptionsEndTheStart() {
     cluster = new LocalCluster(directory, 1);

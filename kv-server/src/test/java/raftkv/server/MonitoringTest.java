@@ -69,6 +69,7 @@ class MonitoringTest {
   }
 
   /** Alerts, dashboard and manual name only metrics and alerts that exist. */
+  @Tag("long")
   @Test
   void filesForMonitoringFitTheMetrics() throws Exception {
     Path files = Path.of("../monitoring");

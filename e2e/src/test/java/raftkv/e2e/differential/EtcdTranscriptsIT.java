@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * -Detcd.server=etcd} asks a real etcd instead, or the server at {@code HOST:PORT}, and with {@code
  * -Dgolden.update=true} writes the transcripts anew.
  */
+@Tag("long")
 class EtcdTranscriptsIT {
   private static final Path TRANSCRIPTS = Path.of("src/test/resources/etcd");
   private static final String OURS = "ours";
