@@ -20,6 +20,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,21 +66,26 @@ class ExhaustiveSearchTest {
             NONE.with(ADD, 1).with(CRASH, 1).with(CAMPAIGN, 2)));
   }
 
-  /** Searches that take up to a minute each. They run in parallel, so the longest comes first. */
-  static List<Scene> largerScenes() {
+  /** Searches that take a minute or two each. They run in parallel, so the longest comes first. */
+  static List<Scene> largestScenes() {
     return List.of(
         new Scene(
             "old disk put back",
             () -> ExploreScenes.led(FAST),
             NONE.with(HEARTBEAT, 2).with(WIPE, 1).with(REMOUNT, 1).losing(3)),
         new Scene(
+            "elections",
+            () -> ExploreScenes.campaigned(FAST),
+            NONE.with(CAMPAIGN, 1).with(PROPOSE, 1)));
+  }
+
+  /** Searches that take up to half a minute each. */
+  static List<Scene> largerScenes() {
+    return List.of(
+        new Scene(
             "crash of a leader with a slow disk",
             () -> ExploreScenes.led(List.of(1)),
             NONE.with(PROPOSE, 1).with(CRASH, 1).with(CAMPAIGN, 1)),
-        new Scene(
-            "elections",
-            () -> ExploreScenes.campaigned(FAST),
-            NONE.with(CAMPAIGN, 1).with(PROPOSE, 1)),
         new Scene("slow disks", () -> ExploreScenes.campaigned(ALL_SLOW), NONE.with(CAMPAIGN, 1)),
         new Scene(
             "crash in an election",
@@ -149,6 +155,15 @@ class ExhaustiveSearchTest {
   @MethodSource("largerScenes")
   @Execution(ExecutionMode.CONCURRENT)
   void staysSafeInEveryStateOfLargerScenes(Scene scene) {
+    exploreAll(scene);
+  }
+
+  @Tag("long")
+  @EnabledIfSystemProperty(named = "exhaustive", matches = "true")
+  @ParameterizedTest
+  @MethodSource("largestScenes")
+  @Execution(ExecutionMode.CONCURRENT)
+  void staysSafeInEveryStateOfTheLargestScenes(Scene scene) {
     exploreAll(scene);
   }
 
