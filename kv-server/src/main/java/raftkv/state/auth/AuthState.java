@@ -1,10 +1,7 @@
 package raftkv.state.auth;
 
 import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.state.model.Principal;
 import raftkv.state.model.Rejection;
@@ -19,19 +16,18 @@ public final class AuthState {
   /** The state of a cluster that has never had a user or role. */
   public static final AuthState NONE = of(0, AuthSettings.OFF, List.of(), List.of());
 
-  final SortedMap<String, User> users;
-  final SortedMap<String, Role> roles;
+  final NameMap<User> users;
+  final NameMap<Role> roles;
 
   private final long revision;
   private final AuthSettings settings;
   private final long heapBytes;
 
-  /** The maps are shared between states, and never changed. */
   AuthState(
       long revision,
       AuthSettings settings,
-      SortedMap<String, User> users,
-      SortedMap<String, Role> roles,
+      NameMap<User> users,
+      NameMap<Role> roles,
       long heapBytes) {
     this.revision = revision;
     this.settings = settings;
@@ -43,10 +39,14 @@ public final class AuthState {
   /** Creates the state of a snapshot. The names must be distinct. */
   public static AuthState of(
       long revision, AuthSettings settings, Collection<User> users, Collection<Role> roles) {
-    SortedMap<String, User> usersByName = new TreeMap<>();
-    SortedMap<String, Role> rolesByName = new TreeMap<>();
-    users.forEach(user -> usersByName.put(user.name(), user));
-    roles.forEach(role -> rolesByName.put(role.name(), role));
+    NameMap<User> usersByName = new NameMap<>();
+    NameMap<Role> rolesByName = new NameMap<>();
+    for (User user : users) {
+      usersByName = usersByName.with(user.name(), user);
+    }
+    for (Role role : roles) {
+      rolesByName = rolesByName.with(role.name(), role);
+    }
     long heapBytes =
         users.stream().mapToLong(User::heapBytes).sum()
             + roles.stream().mapToLong(Role::heapBytes).sum();
@@ -111,14 +111,14 @@ public final class AuthState {
     return roles.get(name);
   }
 
-  /** All users, by ascending name. */
+  /** Lists all users by ascending name, in linear time. */
   public Collection<User> users() {
-    return Collections.unmodifiableCollection(users.values());
+    return users.values();
   }
 
-  /** All roles, by ascending name. */
+  /** Lists all roles by ascending name, in linear time. */
   public Collection<Role> roles() {
-    return Collections.unmodifiableCollection(roles.values());
+    return roles.values();
   }
 
   /** The approximate heap that users and roles take. */

@@ -1,8 +1,6 @@
 package raftkv.state.auth;
 
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Accounts;
@@ -13,8 +11,8 @@ import raftkv.state.store.HashSum;
 
 /**
  * Applies changes of users, roles and token keys by etcd's rules, and updates the state hash. A
- * change copies a map whose size {@link AuthLimits} bounds; in return a capture costs nothing.
- * Owned by the loop.
+ * change creates a new state that shares most of its maps, so a capture costs nothing. Owned by the
+ * loop.
  */
 public final class AuthTable implements Accounts {
   private final HashSum hash;
@@ -178,19 +176,19 @@ public final class AuthTable implements Accounts {
 
   /** Changes of users and roles that take effect together, if they stay within the limits. */
   private final class Draft {
-    private final SortedMap<String, User> users = new TreeMap<>(state.users);
-    private final SortedMap<String, Role> roles = new TreeMap<>(state.roles);
+    private NameMap<User> users = state.users;
+    private NameMap<Role> roles = state.roles;
     private final HashSum hashChange = new HashSum();
     private long heapBytes = state.heapBytes();
 
     void replace(@Nullable User before, @Nullable User after) {
       if (before != null) {
-        users.remove(before.name());
+        users = users.without(before.name());
         hashChange.subtract(before.hash());
         heapBytes -= before.heapBytes();
       }
       if (after != null) {
-        users.put(after.name(), after);
+        users = users.with(after.name(), after);
         hashChange.add(after.hash());
         heapBytes += after.heapBytes();
       }
@@ -198,12 +196,12 @@ public final class AuthTable implements Accounts {
 
     void replace(@Nullable Role before, @Nullable Role after) {
       if (before != null) {
-        roles.remove(before.name());
+        roles = roles.without(before.name());
         hashChange.subtract(before.hash());
         heapBytes -= before.heapBytes();
       }
       if (after != null) {
-        roles.put(after.name(), after);
+        roles = roles.with(after.name(), after);
         hashChange.add(after.hash());
         heapBytes += after.heapBytes();
       }

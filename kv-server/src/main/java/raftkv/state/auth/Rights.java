@@ -3,7 +3,6 @@ package raftkv.state.auth;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.Access;
@@ -39,7 +38,7 @@ public final class Rights {
     this.roles = roles;
   }
 
-  static Rights of(User user, Map<String, Role> allRoles) {
+  static Rights of(User user, NameMap<Role> allRoles) {
     List<Role> roles = new ArrayList<>(user.roles().size());
     for (String name : user.roles()) {
       Role role = allRoles.get(name);
