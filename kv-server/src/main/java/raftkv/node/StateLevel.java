@@ -32,6 +32,11 @@ final class StateLevel {
   /** In this time, the members of a new cluster tell its leader which levels they know. */
   private static final long NEW_CLUSTER_NANOS = 1_000_000_000L;
 
+  /** For this long, a leader that began without data may still skip the delay of a raise. */
+  private static final long EARLY_WRITES_NANOS = 10_000_000_000L;
+
+  private static final long NO_DATA = Long.MAX_VALUE;
+
   /** An entry in the log that raises the level, and may not be applied yet. */
   private record Raise(long index, int level) {}
 
@@ -42,8 +47,11 @@ final class StateLevel {
   /** The raises in the log to levels above {@link #reached}. */
   private final Set<Raise> raises = new LinkedHashSet<>();
 
-  /** Whether there may be data, for which the earlier version would have to come back. */
-  private boolean hasData;
+  /**
+   * The first term that may have written data, which an earlier version would need after a
+   * rollback. It is 0 for data in a snapshot.
+   */
+  private long firstDataTerm = NO_DATA;
 
   /** The level that the links require of peers. */
   private int required = 1;
@@ -61,6 +69,9 @@ final class StateLevel {
 
   private long ledNanos;
 
+  /** Whether this node, as leader, has seen a member that runs an older program. */
+  private boolean sawOlderProgram;
+
   StateLevel(NodeContext context, NodePorts ports) {
     this.context = context;
     this.machine = ports.machine();
@@ -70,7 +81,7 @@ final class StateLevel {
 
   /** Looks for raises in the log that this run begins with. Blocks; called before the loop runs. */
   void scan(StoredLog log) {
-    hasData = machine.appliedIndex() > 0;
+    firstDataTerm = machine.appliedIndex() > 0 ? 0 : NO_DATA;
     long last = context.raft.view().lastIndex();
     Iterator<LogEntry> entries = log.after(machine.appliedIndex()).iterator();
     for (long index = machine.appliedIndex();
@@ -97,7 +108,7 @@ final class StateLevel {
     if (write != null && mayRise()) {
       if (write.reset() != null) {
         raises.clear();
-        hasData = true;
+        firstDataTerm = 0;
       }
       write.entries().forEach(this::look);
     }
@@ -112,7 +123,7 @@ final class StateLevel {
     if (level > reached) {
       raises.add(new Raise(entry.index(), level));
     } else if (level == 0) {
-      hasData = true;
+      firstDataTerm = Math.min(firstDataTerm, entry.term());
     }
   }
 
@@ -150,11 +161,18 @@ final class StateLevel {
   /** Proposes to raise the level if nothing holds it back. Called once a turn. */
   void watch() {
     updateLinks();
+    if (mayRise() && context.raft.isLeader() && ledTerm != context.raft.term()) {
+      ledTerm = context.raft.term();
+      ledNanos = context.now();
+    }
     context.levelRises(rises());
     if (!mayRise() || !context.raft.isLeader() || context.now() < lookNanos) {
       return;
     }
     lookNanos = context.now() + context.config.raft().elections().heartbeatNanos();
+    for (MemberLevel member : context.raft.memberLevels()) {
+      sawOlderProgram |= member.newestLevel() > 0 && member.newestLevel() < machine.newestLevel();
+    }
     if (heldBack().isEmpty()) {
       propose(newestOfAll());
     }
@@ -171,11 +189,7 @@ final class StateLevel {
     if (!raises.isEmpty()) {
       return true;
     }
-    if (ledTerm != context.raft.term()) {
-      ledTerm = context.raft.term();
-      ledNanos = context.now();
-    }
-    return !hasData
+    return firstDataTerm == NO_DATA
         && context.now() - ledNanos < NEW_CLUSTER_NANOS
         && context.raft.memberLevels().stream()
             .noneMatch(member -> member.newestLevel() == machine.level());
@@ -225,13 +239,24 @@ final class StateLevel {
       }
       held = Math.min(held, member.heldNanos());
     }
-    long delay = hasData && !isFinished ? context.config.upgradeDelayNanos() : 0;
+    long delay = isNewCluster() || isFinished ? 0 : context.config.upgradeDelayNanos();
     return held >= delay
         ? ""
         : "all members support level "
             + newestOfAll()
             + "; the upgrade starts in "
             + TextFormat.seconds(delay - held);
+  }
+
+  /**
+   * Whether there is nothing to roll back to: the cluster has no data, or only writes that reached
+   * this leader just before it could propose the raise.
+   */
+  private boolean isNewCluster() {
+    return firstDataTerm == NO_DATA
+        || (firstDataTerm == ledTerm
+            && !sawOlderProgram
+            && context.now() - ledNanos < EARLY_WRITES_NANOS);
   }
 
   private static String obstacle(NodeId node, int newestLevel) {

@@ -50,7 +50,7 @@ class StateLevelTest {
         () -> cluster.running().stream().allMatch(node -> node.machine.level() == level));
   }
 
-  private static boolean isRaise(PeerMessage message) {
+  static boolean isRaise(PeerMessage message) {
     return message instanceof PeerMessage.Core core
         && core.envelope().message() instanceof RaftMessage.AppendEntries append
         && append.entries().stream().anyMatch(StateLevelTest::isRaise);
