@@ -35,7 +35,12 @@ class AddressesIT {
   void nameTheNodes() throws IOException {
     Path hosts = directory.resolve("hosts");
     Files.writeString(hosts, "127.0.0.1 kv_node1\n127.0.0.1 kv.2\n127.0.0.1 localhost\n");
-    names = Map.of("KV_JAVA_OPTS", "-Djdk.net.hosts.file=" + hosts, "KV_HEAP", "128m");
+    names =
+        Map.of(
+            "KV_JAVA_OPTS",
+            "-XX:TieredStopAtLevel=1 -Djdk.net.hosts.file=" + hosts,
+            "KV_HEAP",
+            "128m");
   }
 
   @AfterEach

@@ -63,7 +63,7 @@ class BackupIT {
     long before;
     long highestIndex;
     try (Cluster old = started();
-        KvClient client = old.connect()) {
+        KvClient client = old.connect(LIMIT)) {
       Writer writer = new Writer(client);
       writer.start();
       old.awaitValue("writes", () -> writer.acknowledged > 100 ? writer : null);
@@ -90,7 +90,7 @@ class BackupIT {
     long before;
     long highestIndex;
     try (Cluster old = started();
-        KvClient client = old.connect()) {
+        KvClient client = old.connect(LIMIT)) {
       Writer writer = new Writer(client);
       writer.start();
       old.awaitValue("writes", () -> writer.acknowledged > 100 ? writer : null);
@@ -128,7 +128,7 @@ class BackupIT {
       }
       restored.startAll();
       restored.awaitHealthy();
-      try (KvClient client = restored.connect()) {
+      try (KvClient client = restored.connect(LIMIT)) {
         KvEntry kept = Objects.requireNonNull(client.get("number").entry());
         assertThat(Long.parseLong(kept.value().toText())).isGreaterThanOrEqualTo(atLeast);
         long index = client.put("number", "new").modIndex();

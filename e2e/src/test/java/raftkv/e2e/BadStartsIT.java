@@ -32,7 +32,7 @@ import raftkv.e2e.cluster.Program;
  */
 @Tag("long")
 class BadStartsIT {
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration LIMIT = Duration.ofMinutes(1);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;

@@ -212,7 +212,7 @@ class ClusterHealthIT {
     Map<Integer, String> scrapes = new TreeMap<>();
     await(expected.toString())
         .atMost(LIMIT)
-        .pollInterval(Duration.ofMillis(200))
+        .pollInterval(Duration.ofMillis(700))
         .ignoreExceptionsInstanceOf(CompletionException.class)
         .untilAsserted(
             () -> {

@@ -2,8 +2,8 @@ package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -61,8 +61,7 @@ class CopyOnWriteDiskIT {
 
         assertThatWritesAreRefused(cluster, client);
         disk.makeRoom();
-        await("service without a restart")
-            .atMost(Duration.ofSeconds(30))
+        eventually("service without a restart")
             .ignoreExceptionsInstanceOf(KvException.class)
             .untilAsserted(() -> client.put("fourth", "4"));
         node.kill();
@@ -93,7 +92,7 @@ class CopyOnWriteDiskIT {
     assertThat(refused.outcome().toString()).isEqualTo("NOT_APPLIED");
     assertThat(node.isRunning()).isTrue();
     assertThat(client.get("first").found()).isTrue();
-    await("the status names the full disk")
+    eventually("the status names the full disk")
         .untilAsserted(
             () -> {
               StatusResponse status = cluster.status(node);

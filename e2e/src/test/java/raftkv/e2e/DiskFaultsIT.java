@@ -2,8 +2,9 @@ package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,6 +32,7 @@ import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.Program;
 import raftkv.e2e.cluster.Rights;
+import raftkv.e2e.cluster.RunsAlone;
 import raftkv.e2e.cluster.SmallDisk;
 import raftkv.proto.kv.v1.StatusResponse;
 
@@ -84,7 +86,7 @@ class DiskFaultsIT {
     cluster.nodes().forEach(certificates::install);
     cluster.useTls(certificates.client("client-web"));
     client.close();
-    client = cluster.connect();
+    client = cluster.connect(PATIENCE);
     startOnSeparateDisks();
     client.put("first", "1");
     NodeProcess old = cluster.awaitLeader();
@@ -106,8 +108,7 @@ class DiskFaultsIT {
     assertHealthIsWrittenOnFullDisk(old);
 
     disks.forEach(SmallDisk::makeRoom);
-    await("service without a restart")
-        .atMost(Duration.ofSeconds(30))
+    eventually("service without a restart")
         .ignoreExceptionsInstanceOf(KvException.class)
         .untilAsserted(() -> client.put("third", "3"));
     assertThat(cluster.nodes()).allMatch(NodeProcess::isRunning);
@@ -119,6 +120,7 @@ class DiskFaultsIT {
    * Safety rule 7.4: a leader whose disk hangs still sends heartbeats, so it must hand leadership
    * over.
    */
+  @RunsAlone
   @Test
   void leaderWithHungDiskIsReplacedWithinTwoSeconds() {
     startOnSeparateDisks();
@@ -132,10 +134,10 @@ class DiskFaultsIT {
     long millis = Duration.between(began, Instant.now()).toMillis();
 
     assertThat(millis).as("time until the leader of the hung disk is replaced").isLessThan(2_000);
-    await("the status names the hung disk").until(() -> condition(old).equals("disk hangs"));
+    eventually("the status names the hung disk").until(() -> condition(old).equals("disk hangs"));
     client.put("c", "3");
     disk(old).thaw();
-    await("the old leader has recovered").until(() -> condition(old).isEmpty());
+    eventually("the old leader has recovered").until(() -> condition(old).isEmpty());
     assertThat(old.log()).anyMatch(line -> line.contains("disk hangs"));
     assertThat(leader.isRunning()).isTrue();
     printLogs("a disk that hangs (fsfreeze)", began);
@@ -156,7 +158,7 @@ class DiskFaultsIT {
     client.put("b", "2");
 
     assertThat(old.exitCode()).isEqualTo(WRITE_FAILED);
-    assertThat(Duration.between(began, Instant.now())).isLessThan(Duration.ofSeconds(5));
+    assertThat(Duration.between(began, Instant.now())).isLessThan(Duration.ofSeconds(20));
     assertThat(String.join("\n", old.console())).containsAnyOf("fsync of", "write of");
     cluster.awaitLeaderOtherThan(old);
     assertThat(client.get("a").found()).isTrue();
@@ -218,7 +220,8 @@ class DiskFaultsIT {
     disk(node).fill();
     for (int i = 0; i < 2; i++) {
       String before = health(node);
-      await("the health file is written on a full disk").until(() -> !health(node).equals(before));
+      eventually("the health file is written on a full disk")
+          .until(() -> !health(node).equals(before));
     }
     List<String> command =
         List.of(

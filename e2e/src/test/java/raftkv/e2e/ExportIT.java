@@ -63,8 +63,10 @@ class ExportIT {
     Map<String, KvValue> hostile = hostile();
     Path one = Files.createDirectory(directory.resolve("one"));
     Path other = Files.createDirectory(directory.resolve("other"));
-    try (Cluster from = Cluster.started(one, Cluster.PATIENT_ELECTIONS)) {
-      try (KvClient client = from.connect()) {
+    try (Cluster from = Cluster.of(1, one)) {
+      from.startAll();
+      from.awaitHealthy();
+      try (KvClient client = from.connect(LIMIT)) {
         hostile.entrySet().stream()
             .map(e -> client.async().put(e.getKey(), e.getValue(), WriteOptions.DEFAULT))
             .toList()
@@ -81,11 +83,13 @@ class ExportIT {
       assertThat(full.exitCode()).isEqualTo(3);
       assertThat(left.err()).isEqualTo("kv-cli: could not write all of the output\n3\n");
     }
-    try (Cluster to = Cluster.started(other, Cluster.PATIENT_ELECTIONS)) {
+    try (Cluster to = Cluster.of(1, other)) {
+      to.startAll();
+      to.awaitHealthy();
       Program load = shell(to, "\"$0\" load dump");
 
       assertThat(load.exitCode()).as(load.err()).isZero();
-      try (KvClient client = to.connect()) {
+      try (KvClient client = to.connect(LIMIT)) {
         assertThat(contents(client)).isEqualTo(hostile);
       }
     }
@@ -107,7 +111,8 @@ class ExportIT {
   }
 
   private Program shell(Cluster cluster, String script) {
-    Map<String, String> environment = Map.of("KV_ENDPOINTS", String.join(",", cluster.endpoints()));
+    Map<String, String> environment =
+        Map.of("KV_ENDPOINTS", String.join(",", cluster.endpoints()), "KV_TIMEOUT", "50s");
     String launcher = Installation.launcher("kv-cli").toString();
     return Program.run(directory, environment, LIMIT, List.of("sh", "-c", script, launcher));
   }

@@ -1,13 +1,13 @@
 package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -27,7 +27,6 @@ import raftkv.proto.kv.v1.StatusResponse;
 @Tag("long")
 class HealingIT {
   private static final int SECTOR = 512;
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -35,10 +34,10 @@ class HealingIT {
   @Test
   void damagedNodesRepairEachOther() throws IOException {
     try (Cluster cluster = Cluster.started(directory);
-        KvClient client = cluster.connect()) {
-      put(client, 1, 10);
-      handOver(cluster, client);
-      put(client, 11, 100);
+        KvClient client = cluster.connect(PATIENCE)) {
+      replicate(cluster, client, 1, 10);
+      cluster.makeLeader(cluster.without(cluster.awaitLeader()).get(0));
+      replicate(cluster, client, 11, 100);
       cluster.nodes().forEach(NodeProcess::terminate);
       cluster.nodes().forEach(NodeProcess::exitCode);
       destroyBatchWith("value20", cluster.node(1));
@@ -46,7 +45,7 @@ class HealingIT {
       destroyBatchWith("value80", cluster.node(3));
 
       cluster.node(1).start();
-      await("node 1 is recovering").until(() -> isRecovering(cluster.status(cluster.node(1))));
+      eventually("node 1 is recovering").until(() -> isRecovering(cluster.status(cluster.node(1))));
       cluster.startAll();
       cluster.awaitHealthy();
 
@@ -72,11 +71,11 @@ class HealingIT {
   @ValueSource(booleans = {false, true})
   void flippedBitIsRepairedFromSnapshot(boolean oneComesBackEmpty) throws IOException {
     try (Cluster cluster = Cluster.started(directory, List.of("--retained-log-bytes", "0"));
-        KvClient client = cluster.connect()) {
-      put(client, 1, 60);
+        KvClient client = cluster.connect(PATIENCE)) {
+      replicate(cluster, client, 1, 60);
       long covered = client.cluster().snapshot(1, PATIENCE).join().getIndex();
       assertThat(covered).as("the snapshot covers value20").isGreaterThan(30);
-      put(client, 61, 100);
+      replicate(cluster, client, 61, 100);
       cluster.nodes().forEach(NodeProcess::terminate);
       cluster.nodes().forEach(NodeProcess::exitCode);
       flipBitIn("value20", cluster.node(3));
@@ -111,23 +110,15 @@ class HealingIT {
     Files.write(segment, bytes);
   }
 
-  private static void put(KvClient client, int from, int to) {
+  /** Writes the keys one by one, and waits until every node has them. */
+  private static void replicate(Cluster cluster, KvClient client, int from, int to) {
+    long index = 0;
     for (int i = from; i <= to; i++) {
-      client.put("key" + i, "value" + i);
+      index = client.put("key" + i, "value" + i).modIndex();
     }
-  }
-
-  /** Repeats the transfer until another node leads, because the leader gives up a slow transfer. */
-  private static void handOver(Cluster cluster, KvClient client) {
-    NodeProcess old = cluster.awaitLeader();
-    int next = cluster.without(old).get(0).id();
-    cluster.awaitValue(
-        "another leader",
-        () -> {
-          client.cluster().transferLeadership(next).exceptionally(e -> null).join();
-          NodeProcess leader = cluster.leader();
-          return leader == old ? null : leader;
-        });
+    for (NodeProcess node : cluster.nodes()) {
+      cluster.hashAt(node, index);
+    }
   }
 
   private static boolean isRecovering(@Nullable StatusResponse status) {

@@ -23,7 +23,7 @@ import raftkv.e2e.cluster.Program;
 
 /** Tests {@code kv-server health}, which reports the health of a node without starting Java. */
 class HealthIT {
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration LIMIT = Duration.ofMinutes(1);
 
   /** Points to a Java that does not exist, so that a launcher that needs Java fails. */
   private static final Map<String, String> NO_JAVA = Map.of("JAVA_HOME", "/nowhere");
@@ -45,7 +45,8 @@ class HealthIT {
       awaitHealth(node, 0, "serving");
 
       node.pause();
-      awaitHealth(node, 1, "has been silent for 5 s");
+      awaitHealth(node, 1, "has been silent for ");
+      assertThat(health(node).err()).containsPattern("silent for ([5-9]|\\d{2,}) s");
       node.resume();
       awaitHealth(node, 0, "serving");
 

@@ -61,7 +61,7 @@ class InboundLoadIT {
           .start(new ClientCall.Listener<>() {}, new Metadata());
     }
 
-    assertThat(put(0, ByteString.EMPTY).get(20, TimeUnit.SECONDS).hasHeader()).isTrue();
+    assertThat(put(0, ByteString.EMPTY).get().hasHeader()).isTrue();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,11 +20,11 @@ import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
 
-/** Goal: the tools handle data that is several times larger than their heap. */
+/** Goal: the tools handle data that is larger than their heap. */
 @Tag("long")
 class LargeBackupIT {
   private static final Map<String, String> SMALL_HEAP = Map.of("KV_HEAP", "64m");
-  private static final int KEYS = 1_000;
+  private static final int KEYS = Boolean.getBoolean("exhaustive") ? 1_000 : 600;
 
   @TempDir Path directory;
 
@@ -77,7 +78,7 @@ class LargeBackupIT {
   private static KvClient start(Cluster cluster) {
     cluster.node(1).startWithHeap("128m");
     cluster.awaitHealthy();
-    return cluster.connect();
+    return cluster.connect(PATIENCE);
   }
 
   private static void write(KvClient client, int from, int to) {

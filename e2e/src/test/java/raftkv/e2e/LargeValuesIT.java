@@ -2,19 +2,20 @@ package raftkv.e2e;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
 
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
@@ -27,20 +28,30 @@ import raftkv.e2e.cluster.NodeProcess;
 class LargeValuesIT {
   private static final int VALUES = 20;
   private static final int READERS = 150;
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
   private static final String RECOGNISABLE = "do-not-log-me-";
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-  Path directory;
+  static Path directory;
+
+  private static Cluster cluster;
+
+  @BeforeAll
+  static void startCluster() {
+    cluster = Cluster.started(directory, Cluster.STABLE_LEADER);
+  }
+
+  @AfterAll
+  static void stopCluster() {
+    cluster.close();
+  }
 
   /** The responses are larger than the node's memory for buffers. */
   @Test
   void manyConcurrentReadsEndNoNode() throws Exception {
     String value = "x".repeat(1 << 20);
     ExecutorService readers = Executors.newFixedThreadPool(READERS);
-    try (Cluster cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS);
-        KvClient client =
-            KvClient.connect(ClientConfig.of(cluster.endpoints()).withTimeout(PATIENCE))) {
+    try (KvClient client = cluster.connect(PATIENCE)) {
       client.put("large", value);
       NodeProcess leader = cluster.awaitLeader();
 
@@ -62,15 +73,14 @@ class LargeValuesIT {
   @Test
   void followerCatchesUpOnLargeValuesAndNoLogShowsThem() {
     String value = RECOGNISABLE + "x".repeat((1 << 20) - RECOGNISABLE.length());
-    try (Cluster cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS)) {
+    try (KvClient client = cluster.connect(PATIENCE)) {
       NodeProcess follower = cluster.without(cluster.awaitLeader()).get(0);
       follower.kill();
 
       long index = 0;
-      try (KvClient client = cluster.connect()) {
-        for (int i = 0; i < VALUES; i++) {
-          index = client.put("large" + i, value).modIndex();
-        }
+
+      for (int i = 0; i < VALUES; i++) {
+        index = client.put("large" + i, value).modIndex();
       }
       follower.start();
 

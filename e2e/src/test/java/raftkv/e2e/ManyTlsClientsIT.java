@@ -9,7 +9,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,12 +16,13 @@ import raftkv.e2e.cluster.Certificates;
 import raftkv.e2e.cluster.ClientCrowd;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
+import raftkv.e2e.cluster.RunsAlone;
 
 /**
  * Many clients exchange keys with the remaining nodes at once, when their leader ends. A thousand
  * take two minutes on two cores: {@code -Dtest.clients=1000}.
  */
-@Tag("long")
+@RunsAlone
 class ManyTlsClientsIT {
   private static final int CLIENTS = Integer.getInteger("test.clients", 200);
 

@@ -1,6 +1,7 @@
 package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ class MemberMistakesIT {
 
   @BeforeAll
   static void startCluster() {
-    cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS);
+    cluster = Cluster.started(directory, Cluster.STABLE_LEADER);
     cluster.awaitNewestLevel();
     operator = new Operator(cluster);
   }
@@ -173,14 +174,19 @@ class MemberMistakesIT {
   }
 
   private static void assertSendsClientsAway(NodeProcess removed) {
-    cluster.awaitValue(
-        removed + " knows of its removal",
-        () -> statusOf(removed).getCondition().contains("removed") ? true : null);
+    eventually(removed + " knows of its removal")
+        .until(
+            () -> cluster.status(removed),
+            now -> now != null && now.getCondition().contains("removed"));
     assertThat(statusOf(removed).getMemberRole())
         .isIn(MemberRole.MEMBER_ROLE_REMOVED, MemberRole.MEMBER_ROLE_SUSPENDED);
-    Program read = operator.attemptAt(removed, "get", "serving", "--consistency=stale");
+    // A cold JVM can reach its timeout before the first refusal arrives.
+    Program read =
+        eventually("an answer of " + removed)
+            .until(
+                () -> operator.attemptAt(removed, "get", "serving", "--consistency=stale"),
+                attempt -> attempt.exitCode() != UNAVAILABLE || attempt.err().contains("removed"));
     assertThat(read.exitCode()).as(read.err()).isEqualTo(UNAVAILABLE);
-    assertThat(read.err()).contains("removed");
   }
 
   /** Safety rule 13.12: both see five members and want four. */

@@ -3,18 +3,17 @@ package raftkv.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import raftkv.client.ClientConfig;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
@@ -44,9 +43,9 @@ class MemoryIT {
   void nodeThatRunsOutOfMemoryEndsAndLosesNothing() {
     try (Cluster cluster = Cluster.of(1, directory)) {
       NodeProcess node = cluster.node(1);
-      node.startWithHeap("512m");
+      start(node, "512m");
       cluster.awaitLeader();
-      try (KvClient client = cluster.connect()) {
+      try (KvClient client = cluster.connect(PATIENCE)) {
         for (int i = 0; i < WRITES; i++) {
           client.put(key(i), VALUE);
         }
@@ -54,12 +53,12 @@ class MemoryIT {
       node.terminate();
       assertThat(node.exitCode()).isZero();
 
-      node.startWithHeap("40m");
+      start(node, "40m");
 
       assertThat(node.exitCode()).as("out of memory: %s", node.console()).isIn(3, 16);
-      node.startWithHeap("512m");
+      start(node, "512m");
       cluster.awaitLeader();
-      try (KvClient client = cluster.connect()) {
+      try (KvClient client = cluster.connect(PATIENCE)) {
         for (int i = 0; i < WRITES; i++) {
           assertThat(client.get(key(i)).found()).as("key %d", i).isTrue();
         }
@@ -73,33 +72,32 @@ class MemoryIT {
     Certificates certificates = Certificates.in(directory);
     try (Cluster cluster = Cluster.of(1, directory)) {
       NodeProcess node = cluster.node(1);
-      certificates.install(node);
-      cluster.useTls(certificates.client("client-web"));
-      node.startWithHeap("128m");
+      start(node, "128m");
       cluster.awaitLeader();
-      ClientConfig config = cluster.config(cluster.endpoints()).withTimeout(Duration.ofSeconds(2));
-      try (KvClient client = KvClient.connect(config)) {
-        KvException refused =
-            catchThrowableOfType(KvException.class, () -> putUntilRefused(client));
-        assertThat(refused).hasMessageContaining("store is full");
-        Rights.assertTheyHold(cluster, certificates, refused.reason());
-
-        for (int i = 0; i < 10; i++) {
-          client.deleteRange(KeyRange.prefix(key(i)));
-        }
-
-        assertThat(client.put(key(0), VALUE).modIndex()).isPositive();
+      KvException refused;
+      // Without TLS, because encrypting the keys takes longer than storing them.
+      try (KvClient client = cluster.connect(PATIENCE)) {
+        refused = catchThrowableOfType(KvException.class, () -> putUntilRefused(client));
       }
+      assertThat(refused).hasMessageContaining("store is full");
       assertThat(node.isRunning()).isTrue();
-
       node.terminate();
       assertThat(node.exitCode()).isZero();
-      node.startWithHeap("128m");
+
+      certificates.install(node);
+      cluster.useTls(certificates.client("client-web"));
+      node.start();
       cluster.awaitLeader();
-      try (KvClient client = cluster.connect()) {
+
+      try (KvClient client = cluster.connect(PATIENCE)) {
         assertThat(client.get(key(WRITES)).found())
             .as("after a restart with a full index")
             .isTrue();
+        Rights.assertTheyHold(cluster, certificates, refused.reason());
+        for (int i = 0; i < 10; i++) {
+          client.deleteRange(KeyRange.prefix(key(i)));
+        }
+        assertThat(client.put(key(0), VALUE).modIndex()).isPositive();
       }
     }
   }
@@ -108,7 +106,7 @@ class MemoryIT {
   @Test
   void etcdClientsFillTheStoreWithoutOtherErrorsAndSeeTheAlarm() {
     try (Cluster cluster = Cluster.of(1, directory)) {
-      cluster.node(1).startWithHeap("128m");
+      start(cluster.node(1), "128m");
       cluster.awaitLeader();
       ManagedChannel channel =
           ManagedChannelBuilder.forTarget(cluster.endpoints().get(0)).usePlaintext().build();
@@ -131,6 +129,11 @@ class MemoryIT {
         channel.shutdownNow();
       }
     }
+  }
+
+  private static void start(NodeProcess node, String heap) {
+    node.limitHeap(heap);
+    node.start();
   }
 
   private static List<AlarmType> alarms(ManagedChannel channel) {

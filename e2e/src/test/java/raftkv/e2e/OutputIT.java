@@ -19,7 +19,7 @@ import raftkv.e2e.cluster.Program;
 /** How {@code kv-cli} writes to terminals, pipes and outputs that fail. */
 @Tag("long")
 class OutputIT {
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration LIMIT = Duration.ofMinutes(1);
   private static final Path FULL = Path.of("/dev/full");
   private static final Path SCRIPT = Path.of("/usr/bin/script");
 

@@ -1,6 +1,7 @@
 package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,8 +15,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.ClientConfig;
@@ -30,6 +35,7 @@ import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.Program;
+import raftkv.e2e.cluster.RunsAlone;
 
 /**
  * Goal: writes sent through a pipeline are applied exactly once, even when nodes fail. Method: each
@@ -41,12 +47,33 @@ class PipelineIT {
   private static final Pattern CLIENT_ID = Pattern.compile("--client-id (\\S+)");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-  Path directory;
+  static Path directory;
+
+  private static Cluster cluster;
+
+  /** The tests share the cluster, and each writes under its own prefix. */
+  private String prefix;
+
+  @BeforeAll
+  static void startCluster() {
+    cluster = Cluster.started(directory);
+  }
+
+  @AfterAll
+  static void stopCluster() {
+    cluster.close();
+  }
+
+  @BeforeEach
+  void restoreCluster(TestInfo test) {
+    prefix = test.getTestMethod().orElseThrow().getName() + "/";
+    cluster.startAll();
+    cluster.awaitHealthy();
+  }
 
   @Test
   void everyPutIsAppliedOnceWhenTwoLeadersAreKilled() {
-    try (Cluster cluster = Cluster.started(directory);
-        KvClient client = connect(cluster.endpoints())) {
+    try (KvClient client = connect(cluster.endpoints())) {
       AtomicInteger done = new AtomicInteger();
       List<CompletableFuture<PutResult>> puts = puts(client, done);
       for (int kill = 1; kill <= 2; kill++) {
@@ -65,10 +92,10 @@ class PipelineIT {
     }
   }
 
+  @RunsAlone
   @Test
   void stoppingLeaderAnswersTheRequestsThatItHasRead() {
-    try (Cluster cluster = Cluster.started(directory);
-        KvClient client = connect(cluster.endpoints())) {
+    try (KvClient client = connect(cluster.endpoints())) {
       AtomicInteger done = new AtomicInteger();
       List<CompletableFuture<PutResult>> puts = puts(client, done);
       cluster.awaitValue("puts", () -> done.get() >= KEYS / 4 ? Boolean.TRUE : null);
@@ -87,26 +114,24 @@ class PipelineIT {
 
   @Test
   void followerForwardsRequests() {
-    try (Cluster cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS)) {
-      NodeProcess follower = cluster.without(cluster.awaitLeader()).get(0);
-      try (KvClient pinned = connect(List.of(follower.endpoint()))) {
-        List<CompletableFuture<PutResult>> puts = new ArrayList<>();
-        for (int i = 0; i < 500; i++) {
-          puts.add(pinned.async().put(key(i), KvValue.of("v")));
-        }
-        puts.forEach(put -> assertThat(put.join().by().nodeId()).isEqualTo(follower.id()));
 
-        assertThat(pinned.async().get(key(499), ReadMode.LINEARIZABLE).join().found()).isTrue();
-        assertEachWasPutOnce(pinned, 500);
+    NodeProcess follower = cluster.without(cluster.awaitLeader()).get(0);
+    try (KvClient pinned = connect(List.of(follower.endpoint()))) {
+      List<CompletableFuture<PutResult>> puts = new ArrayList<>();
+      for (int i = 0; i < 500; i++) {
+        puts.add(pinned.async().put(key(i), KvValue.of("v")));
       }
+      puts.forEach(put -> assertThat(put.join().by().nodeId()).isEqualTo(follower.id()));
+
+      assertThat(pinned.async().get(key(499), ReadMode.LINEARIZABLE).join().found()).isTrue();
+      assertEachWasPutOnce(pinned, 500);
     }
   }
 
   /** Kills the command while it runs, and starts it again with the same client id. */
   @Test
   void interruptedLoadContinuesWhereItStopped() throws IOException, InterruptedException {
-    try (Cluster cluster = Cluster.started(directory);
-        KvClient client = connect(cluster.endpoints())) {
+    try (KvClient client = connect(cluster.endpoints())) {
       Path file = directory.resolve("entries");
       List<String> lines = new ArrayList<>();
       for (int i = 0; i < 40_000; i++) {
@@ -119,15 +144,15 @@ class PipelineIT {
           List.of(
               Installation.launcher("kv-cli").toString(),
               "load",
+              "--timeout=60s",
               "--endpoints",
               endpoints,
               file.toString());
       Process first = new ProcessBuilder(load).redirectError(said.toFile()).start();
-      cluster.awaitValue(
-          "the first keys",
-          () -> client.count("k", ReadMode.LINEARIZABLE).count() > 500 ? Boolean.TRUE : null);
+      eventually("the first keys")
+          .until(() -> client.count(prefix, ReadMode.LINEARIZABLE).count() > 500);
       first.destroyForcibly().waitFor();
-      long left = client.count("k", ReadMode.LINEARIZABLE).count();
+      long left = client.count(prefix, ReadMode.LINEARIZABLE).count();
       Matcher id = CLIENT_ID.matcher(Files.readString(said));
       assertThat(id.find()).isTrue();
 
@@ -144,10 +169,10 @@ class PipelineIT {
 
   private static KvClient connect(List<String> endpoints) {
     return KvClient.connect(
-        ClientConfig.of(endpoints).withTimeout(Duration.ofSeconds(30)).withMaxInFlight(300));
+        ClientConfig.of(endpoints).withTimeout(Duration.ofMinutes(2)).withMaxInFlight(300));
   }
 
-  private static List<CompletableFuture<PutResult>> puts(KvClient client, AtomicInteger done) {
+  private List<CompletableFuture<PutResult>> puts(KvClient client, AtomicInteger done) {
     List<CompletableFuture<PutResult>> puts = new ArrayList<>();
     for (int i = 0; i < KEYS; i++) {
       puts.add(
@@ -159,17 +184,17 @@ class PipelineIT {
     return puts;
   }
 
-  private static String key(int number) {
-    return "k" + number;
+  private String key(int number) {
+    return prefix + number;
   }
 
-  private static void assertEachWasPutOnce(KvClient client, int count) {
+  private void assertEachWasPutOnce(KvClient client, int count) {
     int seen = 0;
     String token = "";
     do {
       ListPage page =
           client.list(
-              new PageRequest("k", 1_000, token, PageRequest.Part.KEYS), ReadMode.LINEARIZABLE);
+              new PageRequest(prefix, 1_000, token, PageRequest.Part.KEYS), ReadMode.LINEARIZABLE);
       assertThat(page.entries()).allMatch(PipelineIT::isFirstVersion);
       seen += page.entries().size();
       token = page.nextPageToken();

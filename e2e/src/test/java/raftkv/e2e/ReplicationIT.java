@@ -2,13 +2,16 @@ package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
 
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,6 +19,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.ClientConfig;
 import raftkv.client.GetResult;
+import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
@@ -35,21 +39,32 @@ import raftkv.proto.kv.v1.StatusResponse;
  */
 class ReplicationIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
-  Path directory;
+  static Path directory;
 
-  private Cluster cluster;
+  private static Cluster cluster;
   private KvClient client;
 
+  @BeforeAll
+  static void startCluster() {
+    cluster = Cluster.started(directory, Cluster.STABLE_LEADER);
+  }
+
+  @AfterAll
+  static void stopCluster() {
+    cluster.close();
+  }
+
   @BeforeEach
-  void start() {
-    cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS);
-    client = cluster.connect();
+  void restoreEmptyCluster() {
+    client = cluster.connect(PATIENCE);
+    cluster.startAll();
+    cluster.awaitHealthy();
+    client.deleteRange(KeyRange.prefix("key"));
   }
 
   @AfterEach
-  void stop() {
+  void disconnect() {
     client.close();
-    cluster.close();
   }
 
   @Test
@@ -104,7 +119,7 @@ class ReplicationIT {
   void stoppedLeaderStepsDownAndServesNoStaleRead() {
     NodeProcess old = cluster.awaitLeader();
     client.put("key1", "old");
-    try (KvClient pinned = Cluster.connectTo(old)) {
+    try (KvClient pinned = connectTo(old, PATIENCE)) {
       assertThat(text(pinned.get("key1"))).isEqualTo("old");
       old.pause();
       CompletableFuture<GetResult> read = pinned.async().get("key1", ReadMode.LINEARIZABLE);
@@ -137,13 +152,16 @@ class ReplicationIT {
     putKeys(1, 10);
     NodeProcess leader = cluster.awaitLeader();
     cluster.without(leader).forEach(NodeProcess::kill);
-    var config = ClientConfig.of(List.of(leader.endpoint())).withTimeout(Duration.ofSeconds(1));
-
-    try (KvClient pinned = KvClient.connect(config)) {
-      assertThat(pinned.get("key1", ReadMode.STALE).found()).isTrue();
+    try (KvClient patient = connectTo(leader, PATIENCE);
+        KvClient pinned = connectTo(leader, Duration.ofSeconds(1))) {
+      assertThat(patient.get("key1", ReadMode.STALE).found()).isTrue();
       assertRefused(() -> pinned.get("key1"));
       assertRefused(() -> pinned.put("key1", "minority"));
     }
+  }
+
+  private static KvClient connectTo(NodeProcess node, Duration timeout) {
+    return KvClient.connect(ClientConfig.of(List.of(node.endpoint())).withTimeout(timeout));
   }
 
   private static void assertRefused(Runnable call) {
@@ -168,7 +186,7 @@ class ReplicationIT {
 
   /** Checks the keys in the state of one node at the given index. */
   private static void assertHolds(NodeProcess node, int keys, long index) {
-    try (KvClient own = Cluster.connectTo(node)) {
+    try (KvClient own = connectTo(node, PATIENCE)) {
       ReadMode mode = ReadMode.staleFrom(index);
       ListPage page = own.list(new PageRequest("key", 1_000, "", PageRequest.Part.ENTRIES), mode);
 

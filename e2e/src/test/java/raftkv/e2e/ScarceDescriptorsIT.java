@@ -2,7 +2,7 @@ package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
-import static org.awaitility.Awaitility.await;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,7 +63,7 @@ class ScarceDescriptorsIT {
 
     assertThat(cluster.nodes()).allMatch(NodeProcess::isRunning);
     assertThat(client.get("first").found()).as("reads still work").isTrue();
-    await("the status names the cause")
+    eventually("the status names the cause")
         .untilAsserted(
             () ->
                 assertThat(cluster.nodes())
@@ -73,8 +73,7 @@ class ScarceDescriptorsIT {
             node -> node.log().stream().anyMatch(line -> line.contains("too many open files")));
 
     cluster.nodes().forEach(node -> limitDescriptors(node, "1024"));
-    await("service without a restart")
-        .atMost(Duration.ofSeconds(30))
+    eventually("service without a restart")
         .ignoreExceptionsInstanceOf(KvException.class)
         .untilAsserted(() -> client.put("last", "1"));
     assertThat(cluster.nodes()).allMatch(NodeProcess::isRunning);

@@ -1,12 +1,13 @@
 package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +50,7 @@ class SnapshotIT {
     List<String> options = new ArrayList<>(Cluster.PATIENT_ELECTIONS);
     options.addAll(List.of("--snapshot-log-bytes", "1000000", "--retained-log-bytes", "100000"));
     cluster = Cluster.started(directory, options);
-    client = cluster.connect();
+    client = cluster.connect(PATIENCE);
   }
 
   @AfterEach
@@ -65,7 +66,10 @@ class SnapshotIT {
     NodeProcess follower = cluster.without(cluster.awaitLeader()).get(0);
     follower.kill();
     long index = overwrite(4_096);
-    assertThat(status(cluster.awaitLeader()).getFirstLogIndex()).isGreaterThan(1_000);
+    for (NodeProcess node : cluster.without(follower)) {
+      eventually(node + " compacts its log")
+          .until(() -> status(node).getFirstLogIndex(), oldest -> oldest > 1_000);
+    }
 
     follower.start();
 
@@ -75,7 +79,7 @@ class SnapshotIT {
     assertThat(follower.log()).anyMatch(line -> line.contains("state restored from a snapshot"));
     assertThat(status(follower).getStanding()).isEqualTo("member");
     assertThat(status(follower).getSnapshotIndex()).isGreaterThan(1_000);
-    makeLeader(follower);
+    cluster.makeLeader(follower);
     PutResult again = client.put("once", KvValue.of("first"), once);
     assertThat(again.modIndex()).isEqualTo(first.modIndex());
     assertThat(again.by().deduplicated()).isTrue();
@@ -93,11 +97,11 @@ class SnapshotIT {
 
     for (NodeProcess node : cluster.nodes()) {
       cluster.hashAt(node, index);
-      assertThat(status(node).getSnapshotIndex()).isGreaterThan(12_000);
+      eventually("a recent snapshot on " + node)
+          .until(() -> status(node).getSnapshotIndex(), last -> last > 12_000);
       // The log, and up to twice the history.
-      assertThat(bytesOn(node))
-          .as("of " + ((long) writes * VALUE.length()))
-          .isLessThan((88 + 2 * 12) << 20);
+      eventually("the disk use of " + node + " after writing " + writes * VALUE.length() + " bytes")
+          .until(() -> bytesOn(node), bytes -> bytes < (88 + 2 * 12) << 20);
     }
   }
 
@@ -106,8 +110,7 @@ class SnapshotIT {
     long index = overwrite(100);
     for (NodeProcess node : cluster.nodes()) {
       cluster.hashAt(node, index);
-      SnapshotResponse taken =
-          client.cluster().snapshot(node.id() - 1, Duration.ofSeconds(20)).join();
+      SnapshotResponse taken = client.cluster().snapshot(node.id() - 1, PATIENCE).join();
       assertThat(taken.getIndex()).isGreaterThanOrEqualTo(index);
       assertThat(taken.getStateHash()).isEqualTo(cluster.hashAt(node, taken.getIndex()));
     }
@@ -141,26 +144,13 @@ class SnapshotIT {
     return last;
   }
 
-  private void makeLeader(NodeProcess next) {
-    client.cluster().transferLeadership(next.id()).join();
-    cluster.awaitValue("that node leads", () -> cluster.leader() == next ? next : null);
-  }
-
   private StatusResponse status(NodeProcess node) {
     return cluster.awaitValue("a status of " + node, () -> cluster.status(node));
   }
 
   private static long bytesOn(NodeProcess node) {
     try (Stream<Path> files = Files.list(node.dataDirectory())) {
-      return files.mapToLong(SnapshotIT::size).sum();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private static long size(Path file) {
-    try {
-      return Files.exists(file) ? Files.size(file) : 0;
+      return files.mapToLong(file -> file.toFile().length()).sum();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

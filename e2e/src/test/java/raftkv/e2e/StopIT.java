@@ -1,6 +1,7 @@
 package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ConnectivityState;
@@ -18,7 +19,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,6 +26,7 @@ import raftkv.client.KvClient;
 import raftkv.client.KvException;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
+import raftkv.e2e.cluster.RunsAlone;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.RangeRequest;
@@ -39,6 +40,7 @@ class StopIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
+  @RunsAlone
   @Test
   void leaderHandsOverAndEndsWithinTwoSeconds() {
     try (Cluster cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS)) {
@@ -55,7 +57,7 @@ class StopIT {
     }
   }
 
-  @Tag("long")
+  @RunsAlone
   @Test
   void followerEndsWithinTwoSecondsAndTheLeaderStays() {
     try (Cluster cluster = Cluster.started(directory, Cluster.PATIENT_ELECTIONS)) {
@@ -68,7 +70,7 @@ class StopIT {
     }
   }
 
-  @Tag("long")
+  @RunsAlone
   @Test
   void clusterOfOneEndsWithinTwoSeconds() {
     try (Cluster cluster = Cluster.of(1, directory)) {
@@ -79,16 +81,26 @@ class StopIT {
       }
 
       assertThat(terminate(node)).isLessThan(LIMIT_MILLIS);
-
-      node.start();
-      cluster.awaitLeader();
-      try (KvClient client = cluster.connect()) {
-        assertThat(client.get("key1").found()).isTrue();
-      }
     }
   }
 
-  @Tag("long")
+  @Test
+  void stoppedNodeExitsWithZeroAndKeepsItsData() {
+    try (Cluster cluster = Cluster.of(1, directory);
+        KvClient client = cluster.connect(PATIENCE)) {
+      cluster.startAll();
+      NodeProcess node = cluster.awaitLeader();
+      client.put("key1", "value1");
+
+      terminate(node);
+      node.start();
+      cluster.awaitLeader();
+
+      assertThat(client.get("key1").found()).isTrue();
+    }
+  }
+
+  @RunsAlone
   @Test
   void nodeWithoutMajorityEndsWithinTwoSeconds() {
     try (Cluster cluster = Cluster.of(3, directory)) {
@@ -101,7 +113,7 @@ class StopIT {
   }
 
   /** Clients write without pause while the nodes are restarted one by one. */
-  @Tag("long")
+  @RunsAlone
   @Test
   void rollingRestartCausesNoUnknownOutcome() {
     try (Cluster cluster = Cluster.started(directory);
@@ -122,12 +134,10 @@ class StopIT {
   }
 
   /** Otherwise a busy node never drains, and the outcome of its last writes is unknown. */
-  @Tag("long")
+  @RunsAlone
   @Test
   void clientsAreSentAwayWhileWritesAreStillInFlight() {
-    List<String> timeouts =
-        List.of("--election-timeout-min-ms", "3000", "--election-timeout-max-ms", "4000");
-    try (Cluster cluster = Cluster.started(directory, timeouts)) {
+    try (Cluster cluster = Cluster.started(directory, Cluster.STABLE_LEADER)) {
       NodeProcess leader = cluster.awaitLeader();
       ManagedChannel channel =
           ManagedChannelBuilder.forTarget(leader.endpoint())

@@ -21,7 +21,7 @@ import raftkv.e2e.cluster.Program;
 
 /** Tests the tools that inspect a data directory, called as a user would. */
 class ToolsIT {
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration LIMIT = Duration.ofMinutes(1);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;

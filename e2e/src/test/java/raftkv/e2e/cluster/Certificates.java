@@ -1,13 +1,15 @@
 package raftkv.e2e.cluster;
 
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import raftkv.client.TlsConfig;
+import raftkv.tls.CertTool;
 
-/** Certificates for three nodes, a client and an operator, made by {@code kv-server cert}. */
+/** Certificates for three nodes, a client and an operator, made by {@link CertTool}. */
 public final class Certificates {
   private final Path directory;
 
@@ -36,13 +38,13 @@ public final class Certificates {
 
   private void run(String... words) {
     List<String> command = new ArrayList<>();
-    command.add(Installation.launcher("kv-server").toString());
     command.add("cert");
     command.addAll(List.of(words));
     command.addAll(List.of("--dir", directory.toString()));
-    Program run = Program.run(directory.getParent(), Map.of(), Duration.ofMinutes(1), command);
-    if (run.exitCode() != 0) {
-      throw new AssertionError(run.err());
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    PrintStream console = new PrintStream(output, true, StandardCharsets.UTF_8);
+    if (CertTool.run(command.toArray(String[]::new), console, console).code() != 0) {
+      throw new AssertionError(output.toString(StandardCharsets.UTF_8));
     }
   }
 

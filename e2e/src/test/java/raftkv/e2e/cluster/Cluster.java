@@ -1,13 +1,17 @@
 package raftkv.e2e.cluster;
 
 import static org.awaitility.Awaitility.await;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ClientConfig;
@@ -21,14 +25,15 @@ import raftkv.state.model.RaiseLevel;
 
 /** The nodes of one cluster, with a client that asks them for their status. Owned by one thread. */
 public final class Cluster implements AutoCloseable {
-  /** Long enough for three nodes to start on a busy machine. */
-  static final Duration PATIENCE = Duration.ofSeconds(60);
-
   private static final Duration QUESTION = Duration.ofMillis(500);
 
   /** Long election timeouts, for tests in which a busy machine must not cause an election. */
   public static final List<String> PATIENT_ELECTIONS =
       List.of("--election-timeout-min-ms", "1000", "--election-timeout-max-ms", "2000");
+
+  /** For tests that assert an unchanged leader or term. Each election takes seconds. */
+  public static final List<String> STABLE_LEADER =
+      List.of("--election-timeout-min-ms", "4000", "--election-timeout-max-ms", "5000");
 
   private final Path directory;
   private final List<String> moreOptions;
@@ -221,27 +226,33 @@ public final class Cluster implements AutoCloseable {
 
   /** Waits for a leader. */
   public NodeProcess awaitLeader() {
-    return awaitValue("a leader", this::leader);
+    return eventually("a leader").until(this::leader, Objects::nonNull);
   }
 
   /** Waits for a leader other than the old one. */
   public NodeProcess awaitLeaderOtherThan(NodeProcess old) {
-    return awaitValue(
-        "a leader other than " + old,
-        () -> {
-          NodeProcess leader = leader();
-          return leader == old ? null : leader;
-        });
+    return eventually("a leader other than " + old)
+        .until(this::leader, leader -> leader != null && leader != old);
+  }
+
+  /** Transfers leadership until the node leads, because a leader abandons a slow transfer. */
+  public void makeLeader(NodeProcess next) {
+    eventually(next + " leads")
+        .ignoreExceptionsInstanceOf(CompletionException.class)
+        .until(
+            () -> {
+              if (leader() != next) {
+                observer.cluster().transferLeadership(next.id()).join();
+              }
+              return leader() == next;
+            });
   }
 
   /** Waits until every node runs, knows a leader, and has applied what the leader had committed. */
   public NodeProcess awaitHealthy() {
     NodeProcess leader = awaitLeader();
-    StatusResponse ofLeader = status(leader);
-    long index = ofLeader == null ? 0 : ofLeader.getCommitIndex();
-    await(this + " healthy")
-        .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(20))
+    long index = awaitValue("the status of " + leader, () -> status(leader)).getCommitIndex();
+    eventually(this + " healthy")
         .until(() -> nodes.stream().allMatch(node -> follows(status(node), index)));
     return awaitLeader();
   }
@@ -249,8 +260,7 @@ public final class Cluster implements AutoCloseable {
   /** Waits until the cluster is healthy and has the format level that membership changes need. */
   public void awaitNewestLevel() {
     NodeProcess leader = awaitHealthy();
-    await("the newest level")
-        .atMost(PATIENCE)
+    eventually("the newest level")
         .until(() -> status(leader), now -> now != null && now.getLevel() == RaiseLevel.NEWEST);
   }
 
@@ -260,10 +270,7 @@ public final class Cluster implements AutoCloseable {
    */
   public NodeProcess awaitVoters() {
     List<String> expected = nodes.stream().map(node -> node.id() + " votes").toList();
-    await("the members of " + this)
-        .atMost(PATIENCE)
-        .pollInterval(Duration.ofMillis(20))
-        .until(this::listedMembers, expected::equals);
+    eventually("the members of " + this).until(this::listedMembers, expected::equals);
     return awaitHealthy();
   }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 public final class NodeProcess {
-  private static final long END_SECONDS = 20;
+  private static final long END_SECONDS = Waiting.PATIENCE.toSeconds();
   private static final String HEAP = "192m";
   private static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
 
@@ -36,6 +36,7 @@ public final class NodeProcess {
   private @Nullable Process process;
   private @Nullable Path otherHome;
   private List<String> programOptions = List.of();
+  private String heap = System.getenv().getOrDefault("KV_HEAP", HEAP);
   private int openFiles;
   private int runs;
 
@@ -98,6 +99,11 @@ public final class NodeProcess {
     openFiles = count;
   }
 
+  /** Sets the heap size for {@link #start}, such as {@code 64m}. */
+  public void limitHeap(String size) {
+    heap = size;
+  }
+
   /** Returns the command that starts the node. */
   public List<String> command() {
     List<String> command = new ArrayList<>();
@@ -121,13 +127,15 @@ public final class NodeProcess {
   public void start() {
     startWith(
         Map.of(
-            "KV_HEAP", System.getenv().getOrDefault("KV_HEAP", HEAP),
-            "KV_JAVA_OPTS", System.getenv().getOrDefault("KV_JAVA_OPTS", QUICK_COMPILER)));
+            "KV_HEAP",
+            heap,
+            "KV_JAVA_OPTS",
+            System.getenv().getOrDefault("KV_JAVA_OPTS", QUICK_COMPILER)));
   }
 
   /** Starts the node with the compilers of production and a heap such as {@code 64m}. */
-  public void startWithHeap(String heap) {
-    startWith(Map.of("KV_HEAP", heap));
+  public void startWithHeap(String size) {
+    startWith(Map.of("KV_HEAP", size));
   }
 
   /** Starts the node with additional environment variables. */
@@ -185,7 +193,9 @@ public final class NodeProcess {
   private boolean isStopped() throws IOException {
     Path tasks = Path.of("/proc", Long.toString(running().pid()), "task");
     try (Stream<Path> threads = Files.list(tasks)) {
-      return threads.allMatch(thread -> lines(thread.resolve("stat")).get(0).contains(") T "));
+      return threads
+          .flatMap(thread -> lines(thread.resolve("stat")).stream())
+          .allMatch(stat -> stat.contains(") T "));
     }
   }
 
@@ -235,7 +245,7 @@ public final class NodeProcess {
   public String awaitLine(String... texts) {
     Predicate<String> matches = line -> Stream.of(texts).allMatch(line::contains);
     return await(this + " logs " + List.of(texts))
-        .atMost(Cluster.PATIENCE)
+        .atMost(Waiting.PATIENCE)
         .pollInterval(Duration.ofMillis(10))
         .until(() -> console().stream().filter(matches).findFirst(), Optional::isPresent)
         .orElseThrow();

@@ -2,6 +2,7 @@ package raftkv.e2e.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
 
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +18,6 @@ import raftkv.client.TxnOperation;
 
 /** What a cluster with TLS lets its callers do while it accepts only deletes. */
 public final class Rights {
-  private static final Duration LIMIT = Duration.ofSeconds(10);
 
   private Rights() {}
 
@@ -27,7 +27,7 @@ public final class Rights {
    * @param reason of that refusal
    */
   public static void assertTheyHold(Cluster cluster, Certificates certificates, String reason) {
-    ClientConfig config = cluster.config(cluster.endpoints()).withTimeout(Duration.ofSeconds(2));
+    ClientConfig config = cluster.config(cluster.endpoints()).withTimeout(PATIENCE);
     try (KvClient client = KvClient.connect(config.withTls(certificates.client("client-web")));
         KvClient operator =
             KvClient.connect(config.withTls(certificates.client("operator-alice")));
@@ -36,7 +36,7 @@ public final class Rights {
                 ClientConfig.of(cluster.endpoints()).withTimeout(Duration.ofSeconds(1)))) {
       assertThat(operatorCalls(client.cluster()))
           .allSatisfy(call -> assertThat(reasonOf(call)).isEqualTo("NOT_PERMITTED"));
-      assertThat(reasonOf(operator.cluster().diagnose(0, LIMIT))).isEmpty();
+      assertThat(reasonOf(operator.cluster().diagnose(0, PATIENCE))).isEmpty();
       assertThat(catchThrowableOfType(KvException.class, () -> stranger.get("k"))).isNotNull();
 
       assertThat(reasonOf(client.async().put("more", KvValue.of("v")))).isEqualTo(reason);
@@ -49,9 +49,9 @@ public final class Rights {
 
   private static List<CompletableFuture<?>> operatorCalls(ClusterCalls calls) {
     return List.of(
-        calls.diagnose(0, LIMIT),
-        calls.snapshot(0, LIMIT),
-        calls.backup(0, LIMIT, message -> {}),
+        calls.diagnose(0, PATIENCE),
+        calls.snapshot(0, PATIENCE),
+        calls.backup(0, PATIENCE, message -> {}),
         calls.transferLeadership(0),
         calls.finishUpgrade());
   }
