@@ -105,17 +105,17 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
             exp_annotations: {summary: "kv1:9101 has under two minutes of history: see kv-cli limits and the free disk space"}
-  # The clock of these tests begins at 0.
-  - interval: 1h
+  # The clock of these tests begins at 0, and the certificate expires after 7 days and 10 minutes.
+  - interval: 1m
     input_series:
-      - {series: 'raftkv_certificate_end_seconds{instance="kv1:9101",job="raftkv"}', values: '3456000x1000'}
+      - {series: 'raftkv_certificate_end_seconds{instance="kv1:9101",job="raftkv"}', values: '605400x20'}
     alert_rule_test:
-      - {eval_time: 32d, alertname: RaftkvCertificateEndsThisWeek, exp_alerts: []}
-      - eval_time: 34d
+      - {eval_time: 9m, alertname: RaftkvCertificateEndsThisWeek, exp_alerts: []}
+      - eval_time: 11m
         alertname: RaftkvCertificateEndsThisWeek
         exp_alerts:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "critical"}
-            exp_annotations: {summary: "The certificate of kv1:9101 expires in 6d 0h 0m 0s"}
+            exp_annotations: {summary: "The certificate of kv1:9101 expires in 6d 23h 59m 0s"}
   - interval: 1m
     input_series:
       - {series: 'grpc_server_handled_total{grpc_code="OK",instance="kv1:9101",job="raftkv"}', values: '0+90x40'}
