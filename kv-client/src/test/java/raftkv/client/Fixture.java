@@ -8,13 +8,30 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
+import raftkv.client.fake.BusyMachine;
 import raftkv.client.fake.FakeCluster;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
+import raftkv.client.session.RetryPolicy;
 import raftkv.proto.kv.v1.PutRequest;
 
 /** A fake cluster and one client of it. */
 final class Fixture implements AutoCloseable {
+  /**
+   * The pause is longer than all deadlines here, so that only the first round of copies is sent.
+   */
+  private static final RetryPolicy ONE_ROUND =
+      new RetryPolicy(
+          RetryPolicy.DEFAULT.silenceNanos(),
+          RetryPolicy.DEFAULT.questionGapNanos(),
+          Duration.ofMinutes(2).toNanos(),
+          Duration.ofMinutes(2).toNanos(),
+          RetryPolicy.DEFAULT.graceNanos(),
+          RetryPolicy.DEFAULT.lastWordNanos(),
+          RetryPolicy.DEFAULT.distrustNanos(),
+          RetryPolicy.DEFAULT.maxOutstandingCopies());
+
   private final FakeCluster cluster = new FakeCluster();
   private final List<String> trace = Collections.synchronizedList(new ArrayList<>());
   private final CallStyle style;
@@ -53,11 +70,16 @@ final class Fixture implements AutoCloseable {
 
   /** Replaces the client by one that knows only the given nodes. */
   KvClient clientFor(Duration timeout, int... ids) {
-    List<String> endpoints = new ArrayList<>();
-    for (int id : ids) {
-      endpoints.add(cluster.node(id).endpoint());
-    }
-    return connect(ClientConfig.of(endpoints).withTimeout(timeout));
+    return connect(configFor(ids).withTimeout(timeout));
+  }
+
+  /** Like {@link #clientFor}, but a call fails after one round of copies, not at its deadline. */
+  KvClient clientForOneRound(int... ids) {
+    return connect(configFor(ids).withTimeout(BusyMachine.TIMEOUT).withPolicy(ONE_ROUND));
+  }
+
+  private ClientConfig configFor(int... ids) {
+    return ClientConfig.of(IntStream.of(ids).mapToObj(id -> cluster.node(id).endpoint()).toList());
   }
 
   KvException failureOf(Runnable call) {

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.client.fake.BusyMachine;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
 import raftkv.client.session.Outcome;
@@ -167,7 +168,7 @@ class KvClientTest {
 
   @Test
   void leaderOnlyWriteIsRefusedWithTheLeaderHint() {
-    KvClient pinned = fixture.clientFor(Duration.ofSeconds(2), 2);
+    KvClient pinned = fixture.clientFor(BusyMachine.TIMEOUT, 2);
     fixture.cluster().node(2).next(notLeader(1, 1));
     WriteOptions leaderOnly = WriteOptions.DEFAULT.withRouting(WriteOptions.Routing.LEADER_ONLY);
 

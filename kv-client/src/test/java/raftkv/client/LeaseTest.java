@@ -13,6 +13,9 @@ import raftkv.proto.kv.v1.LeaseKeepAliveRequest;
 /** Leases that the client keeps alive, and what it tells their owner. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LeaseTest {
+  /** A keep-alive is sent every second, and may be two seconds late. */
+  private static final Duration TTL = Duration.ofSeconds(3);
+
   private final Fixture fixture = new Fixture();
 
   @AfterEach
@@ -22,7 +25,7 @@ class LeaseTest {
 
   @Test
   void leaseIsKeptAliveUntilItIsClosed() {
-    Lease lease = fixture.client().openLease(Duration.ofMillis(600));
+    Lease lease = fixture.client().openLease(TTL);
 
     await().until(() -> keepAlives(1) >= 3);
     assertThat(lease.isAlive()).isTrue();
@@ -36,7 +39,7 @@ class LeaseTest {
 
   @Test
   void ownerIsToldThatTheLeaseIsGone() {
-    Lease lease = fixture.client().openLease(Duration.ofSeconds(1));
+    Lease lease = fixture.client().openLease(TTL);
 
     fixture.cluster().store().endLease(lease.id());
 
@@ -48,7 +51,7 @@ class LeaseTest {
   /** The client counts from the last keep-alive that was answered, at its sending. */
   @Test
   void ownerIsToldWhenNoNodeConfirmsTheLeaseInTime() {
-    Lease lease = fixture.client().openLease(Duration.ofMillis(600));
+    Lease lease = fixture.client().openLease(TTL);
     await().until(() -> keepAlives(1) >= 1);
 
     for (int id = 1; id <= 3; id++) {
@@ -62,7 +65,7 @@ class LeaseTest {
 
   @Test
   void anotherNodeKeepsTheLeaseAlive() {
-    Lease lease = fixture.client().openLease(Duration.ofSeconds(1));
+    Lease lease = fixture.client().openLease(TTL);
     fixture.cluster().lead(2, 2);
     fixture.cluster().node(1).stop();
 

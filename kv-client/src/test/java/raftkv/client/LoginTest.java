@@ -305,7 +305,7 @@ class LoginTest {
 
   @Test
   void lockOutlivesItsToken() {
-    LockOptions brief = LockOptions.DEFAULT.withTtl(Duration.ofSeconds(2));
+    LockOptions brief = LockOptions.DEFAULT.withTtl(Duration.ofSeconds(4));
     try (Lock lock = connect(CallStyle.UNARY).tryLock("job", brief)) {
       auth.expireTokens();
       long before = keepAlives();

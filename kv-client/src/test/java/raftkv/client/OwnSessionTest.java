@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
+import raftkv.client.fake.BusyMachine;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
 import raftkv.client.session.Outcome;
@@ -107,7 +108,7 @@ class OwnSessionTest {
   /** The counter-example of safety rule 4.4: a retry under a new session would apply it twice. */
   @Test
   void expiredSessionIsNotReplacedWhenAnEarlierCopyWasLost() {
-    KvClient pinned = fixture.clientFor(Duration.ofSeconds(2), 1);
+    KvClient pinned = fixture.clientFor(BusyMachine.TIMEOUT, 1);
     fixture
         .cluster()
         .node(1)
@@ -217,13 +218,14 @@ class OwnSessionTest {
   @Test
   void failureContainsTheRequestIdForAskingItsFate() {
     fixture.cluster().store().skipTo(500);
-    KvClient pinned = fixture.clientFor(Duration.ofSeconds(1), 1);
+    KvClient pinned = fixture.clientFor(Duration.ofSeconds(2), 1);
     fixture.cluster().node(1).next(Treatment.applyAndSwallow());
     KvException failure = fixture.failureOf(() -> pinned.put("k", "v"));
     RequestId id = Objects.requireNonNull(failure.requestId());
 
-    FateResult fate = pinned.fateOf(id);
-    pinned.cancel(id);
+    KvClient patient = fixture.clientFor(BusyMachine.TIMEOUT, 1);
+    FateResult fate = patient.fateOf(id);
+    patient.cancel(id);
 
     assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
     assertThat(fate.fate()).isEqualTo(FateResult.Fate.APPLIED);
@@ -238,7 +240,7 @@ class OwnSessionTest {
 
   @Test
   void failureOfAGivenIdentityNamesItsStart() {
-    KvClient pinned = fixture.clientFor(Duration.ofSeconds(1), 1);
+    KvClient pinned = fixture.clientFor(BusyMachine.TIMEOUT, 1);
     fixture.cluster().node(1).next(refuse(Code.FAILED_PRECONDITION, "SEQ_NUM_TOO_OLD", "UNKNOWN"));
     WriteOptions mine = WriteOptions.DEFAULT.withId(new RequestId("me", 5), 3L);
 
@@ -261,10 +263,9 @@ class OwnSessionTest {
   /** The lost cancel may have sealed the number. A plain question for the fate changes nothing. */
   @Test
   void cancelWithoutAnAnswerIsUnknown() {
-    KvClient pinned = fixture.clientFor(Duration.ofSeconds(1), 1);
-    for (int i = 0; i < 60; i++) {
-      fixture.cluster().node(1).next(Treatment.fail(Status.UNAVAILABLE));
-    }
+    KvClient pinned = fixture.clientForOneRound(1);
+    Treatment lose = Treatment.fail(Status.UNAVAILABLE);
+    fixture.cluster().node(1).next(lose, lose);
     RequestId id = new RequestId("me", 5);
 
     assertThat(fixture.failureOf(() -> pinned.cancel(id)).outcome()).isEqualTo(Outcome.UNKNOWN);
@@ -273,10 +274,11 @@ class OwnSessionTest {
 
   @Test
   void refusedCancelIsNotApplied() {
-    KvClient pinned = fixture.clientFor(Duration.ofMillis(300), 1);
-    for (int i = 0; i < 60; i++) {
-      fixture.cluster().node(1).next(refuse(Code.UNAVAILABLE, "NO_LEADER", "NOT_APPLIED"));
-    }
+    KvClient pinned = fixture.clientFor(BusyMachine.TIMEOUT, 1);
+    Treatment now = refuse(Code.UNAVAILABLE, "NO_LEADER", "NOT_APPLIED");
+    Refusal beyondTheDeadline =
+        Refusal.of(Code.UNAVAILABLE, "NO_LEADER", "NOT_APPLIED").retryAfterMillis(60_000);
+    fixture.cluster().node(1).next(now, now, Treatment.refuse(beyondTheDeadline));
 
     KvException failure = fixture.failureOf(() -> pinned.cancel(new RequestId("me", 5)));
 

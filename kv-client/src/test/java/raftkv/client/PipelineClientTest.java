@@ -1,11 +1,9 @@
 package raftkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status.Code;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -13,6 +11,7 @@ import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.client.fake.BusyMachine;
 import raftkv.client.fake.FakeNode;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
@@ -83,10 +82,13 @@ class PipelineClientTest {
    */
   @Test
   void writesOfABrokenStreamAreSentToAnotherNode() {
-    node(1).next(Treatment.answer(), Treatment.applyAndSwallow(), Treatment.applyAndCrash());
+    node(1)
+        .next(
+            Treatment.answer(),
+            Treatment.applyAndSwallow(),
+            Treatment.then(() -> fixture.cluster().lead(2, 2), Treatment.applyAndCrash()));
     CompletableFuture<PutResult> first = put(0);
     first.join();
-    fixture.cluster().lead(2, 2);
 
     CompletableFuture<PutResult> applied = put(1);
     CompletableFuture<PutResult> crashing = put(2);
@@ -96,17 +98,9 @@ class PipelineClientTest {
     assertThat(fixture.cluster().store().applied()).hasSize(3).doesNotHaveDuplicates();
   }
 
-  /** On a busy machine, the first request of a process can take longer than its timeout. */
-  private static KvClient connected(KvClient client) {
-    await()
-        .ignoreExceptions()
-        .until(() -> client.async().get("a", ReadMode.LINEARIZABLE).join() != null);
-    return client;
-  }
-
   @Test
   void brokenStreamWithoutAnotherNodeIsUnknown() {
-    KvClient lonely = connected(fixture.clientFor(Duration.ofMillis(400), 1));
+    KvClient lonely = fixture.clientForOneRound(1);
     lonely.async().put("a", KvValue.of("v")).join();
     node(1).next(Treatment.applyAndCrash());
 
@@ -117,7 +111,7 @@ class PipelineClientTest {
 
   @Test
   void writeWithoutAReachableNodeIsNotApplied() {
-    KvClient lonely = connected(fixture.clientFor(Duration.ofSeconds(2), 1));
+    KvClient lonely = fixture.clientForOneRound(1);
     lonely.async().put("a", KvValue.of("v")).join();
     node(1).stop();
     // A refused request shows that the client has noticed the end of the connection.
@@ -188,13 +182,15 @@ class PipelineClientTest {
 
   @Test
   void callInAPipelineHasATimeout() {
-    KvClient hurried = fixture.clientFor(Duration.ofMillis(200), 1);
-    node(1).next(Treatment.swallow());
+    node(1).hang();
 
-    CompletableFuture<GetResult> get = hurried.async().get("k", ReadMode.LINEARIZABLE);
+    KvException failure =
+        BusyMachine.timeOutAfter(
+            result -> !result.reason().equals("NOT_CONNECTED"),
+            timeout ->
+                failureOf(fixture.clientFor(timeout, 1).async().get("k", ReadMode.LINEARIZABLE)));
 
-    assertThatThrownBy(get::join).hasCauseInstanceOf(KvException.class);
-    assertThat(failureOf(get).reason()).isEqualTo(KvException.DEADLINE);
+    assertThat(failure.reason()).isEqualTo(KvException.DEADLINE);
   }
 
   /** A session allows 128 open writes, so more concurrent writes need more sessions. */

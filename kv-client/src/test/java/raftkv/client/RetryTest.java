@@ -15,7 +15,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -28,7 +27,6 @@ import raftkv.client.fake.Treatment;
 import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.RequestId;
-import raftkv.client.session.RetryPolicy;
 import raftkv.proto.kv.v1.PutRequest;
 
 /**
@@ -39,20 +37,6 @@ import raftkv.proto.kv.v1.PutRequest;
 @ParameterizedClass
 @EnumSource(CallStyle.class)
 class RetryTest {
-  /**
-   * The pause is longer than all deadlines here, so that only the first round of copies is sent.
-   */
-  private static final RetryPolicy ONE_ROUND =
-      new RetryPolicy(
-          RetryPolicy.DEFAULT.silenceNanos(),
-          RetryPolicy.DEFAULT.questionGapNanos(),
-          Duration.ofMinutes(2).toNanos(),
-          Duration.ofMinutes(2).toNanos(),
-          RetryPolicy.DEFAULT.graceNanos(),
-          RetryPolicy.DEFAULT.lastWordNanos(),
-          RetryPolicy.DEFAULT.distrustNanos(),
-          RetryPolicy.DEFAULT.maxOutstandingCopies());
-
   private final Fixture fixture;
 
   RetryTest(CallStyle style) {
@@ -109,7 +93,7 @@ class RetryTest {
 
   @Test
   void writeWithoutAReachableNodeIsNotApplied() {
-    KvClient lonely = clientForOneRound(1, 2);
+    KvClient lonely = fixture.clientForOneRound(1, 2);
     fixture.cluster().node(1).stop();
     fixture.cluster().node(2).stop();
 
@@ -201,7 +185,7 @@ class RetryTest {
 
   @Test
   void brokenConnectionWithoutAnotherNodeIsUnknown() {
-    KvClient pinned = clientForOneRound(1);
+    KvClient pinned = fixture.clientForOneRound(1);
     fixture.cluster().node(1).next(Treatment.applyAndCrash());
 
     KvException failure = fixture.failureOf(() -> pinned.put("k", "v"));
@@ -224,7 +208,7 @@ class RetryTest {
     "INVALID_ARGUMENT"
   })
   void statusWithoutDetailsIsUnknown(Code code) {
-    KvClient pinned = clientForOneRound(1);
+    KvClient pinned = fixture.clientForOneRound(1);
     fixture.cluster().node(1).next(Treatment.fail(Status.fromCode(code)));
 
     assertThat(fixture.failureOf(() -> pinned.put("k", "v")).outcome()).isEqualTo(Outcome.UNKNOWN);
@@ -289,7 +273,7 @@ class RetryTest {
 
   @Test
   void oneLostCopyMakesALaterRefusalUnknown() {
-    KvClient two = clientForOneRound(1, 2);
+    KvClient two = fixture.clientForOneRound(1, 2);
     fixture.cluster().node(1).next(Treatment.fail(Status.UNAVAILABLE));
     fixture.cluster().node(2).next(refuse(Code.RESOURCE_EXHAUSTED, "DISK_FULL", "NOT_APPLIED"));
 
@@ -349,13 +333,6 @@ class RetryTest {
         .next(Treatment.fail(Status.UNAVAILABLE), Treatment.fail(Status.INTERNAL));
 
     assertThat(fixture.client().get("k").found()).isTrue();
-  }
-
-  private KvClient clientForOneRound(int... ids) {
-    List<String> endpoints =
-        IntStream.of(ids).mapToObj(id -> fixture.cluster().node(id).endpoint()).toList();
-    return fixture.connect(
-        ClientConfig.of(endpoints).withTimeout(Duration.ofSeconds(25)).withPolicy(ONE_ROUND));
   }
 
   private KvClient other(int id) {

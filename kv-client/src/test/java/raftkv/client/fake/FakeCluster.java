@@ -34,6 +34,7 @@ public final class FakeCluster implements AutoCloseable {
 
   /** Starts three nodes; node 1 leads in term 1. */
   public FakeCluster() {
+    BusyMachine.prepareOnce();
     for (int id = 1; id <= 3; id++) {
       startNode();
       membership.found(id, internalNameOf(id));
@@ -137,7 +138,7 @@ public final class FakeCluster implements AutoCloseable {
 
   /** A client configuration with the endpoints of all nodes. */
   public ClientConfig config() {
-    return ClientConfig.of(endpoints());
+    return ClientConfig.of(endpoints()).withTimeout(BusyMachine.TIMEOUT);
   }
 
   @Override

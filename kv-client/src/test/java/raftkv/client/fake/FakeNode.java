@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -25,7 +26,8 @@ import raftkv.proto.kv.v1.ResponseHeader;
 public final class FakeNode implements AutoCloseable {
   private final FakeCluster cluster;
   private final int id;
-  private final int port;
+  private final Socket reservation = reservePort();
+  private final int port = reservation.getLocalPort();
   private Server server;
   private final Deque<Treatment> script = new ArrayDeque<>();
   private final List<MessageLite> received = new ArrayList<>();
@@ -45,8 +47,7 @@ public final class FakeNode implements AutoCloseable {
   FakeNode(FakeCluster cluster, int id) {
     this.cluster = cluster;
     this.id = id;
-    this.server = start(0);
-    this.port = server.getPort();
+    this.server = start();
   }
 
   /** The node's id. */
@@ -130,7 +131,7 @@ public final class FakeNode implements AutoCloseable {
 
   /** Starts the node again on the same port. */
   public void restart() {
-    server = start(port);
+    server = start();
   }
 
   /** The data requests that the node has received, in order. */
@@ -255,9 +256,24 @@ public final class FakeNode implements AutoCloseable {
     }
   }
 
-  private Server start(int wanted) {
+  /**
+   * Binds a socket that never listens. While the node is stopped, connections to its port are
+   * refused, and the port is not given to a node of another test.
+   */
+  private static Socket reservePort() {
     try {
-      return NettyServerBuilder.forAddress(new InetSocketAddress("localhost", wanted))
+      Socket socket = new Socket();
+      socket.setReuseAddress(true);
+      socket.bind(null);
+      return socket;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Server start() {
+    try {
+      return NettyServerBuilder.forAddress(new InetSocketAddress("localhost", port))
           .directExecutor()
           .addService(new FakeKvService(this))
           .addService(new FakeClusterService(this))
@@ -274,6 +290,11 @@ public final class FakeNode implements AutoCloseable {
   @Override
   public void close() {
     server.shutdownNow();
+    try {
+      reservation.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** What a treatment can do with a call. */
