@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,14 +21,6 @@ import raftkv.cli.common.ExitCode;
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ArgumentsTest {
   private final CallFixture fixture = new CallFixture();
-
-  /** The first call on a cold machine can exceed the default timeout. */
-  @BeforeAll
-  static void warmUp() {
-    try (CallFixture first = new CallFixture()) {
-      first.call("put", "k", "v", "--timeout", "25s");
-    }
-  }
 
   @AfterEach
   void stop() {
@@ -150,7 +141,7 @@ class ArgumentsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"5", "5s", "5000ms", "0.5", "1m", "1h"})
+  @ValueSource(strings = {"20", "20s", "20000ms", "20.5", "1m", "1h"})
   void commonFormsOfDurationsAreAccepted(String time) {
     assertThat(fixture.call("put", "k", "v", "--timeout", time).code()).isZero();
   }

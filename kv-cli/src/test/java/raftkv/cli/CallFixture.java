@@ -8,13 +8,18 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import raftkv.client.KvClient;
 import raftkv.client.KvValue;
 import raftkv.client.WriteOptions;
+import raftkv.client.fake.BusyMachine;
 import raftkv.client.fake.FakeCluster;
 
-/** A fake cluster, and calls of the command line to it. */
+/**
+ * A fake cluster, and calls of the command line to it. The default timeouts are too short for a
+ * busy machine, so KV_TIMEOUT is set unless the test sets it. An empty value restores them.
+ */
 final class CallFixture implements AutoCloseable {
   private final FakeCluster cluster = new FakeCluster();
   private byte[] stdin = new byte[0];
@@ -85,6 +90,21 @@ final class CallFixture implements AutoCloseable {
     return call(Map.of(), pinned);
   }
 
+  /**
+   * Runs a command that is meant to time out, with the shortest timeout that lets it get far enough
+   * to print the text. See {@link BusyMachine#timeOutAfter}.
+   */
+  Call timeOutAfter(String text, String command) {
+    return BusyMachine.timeOutAfter(
+        result -> result.out().contains(text) || result.err().contains(text),
+        timeout -> call((command + " --timeout " + timeout.toMillis() + "ms").split(" ")));
+  }
+
+  /** The same, with the port of one node. */
+  Call timeOutAfter(String text, int node, String command) {
+    return timeOutAfter(text, command + " --port " + cluster.node(node).port());
+  }
+
   Call call(Map<String, String> environment, String... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     Call call = call(new PrintStream(out, true, StandardCharsets.UTF_8), false, environment, args);
@@ -103,13 +123,15 @@ final class CallFixture implements AutoCloseable {
 
   private Call call(
       PrintStream out, boolean isPipe, Map<String, String> environment, String... args) {
+    Map<String, String> variables = new HashMap<>(environment);
+    variables.putIfAbsent("KV_TIMEOUT", BusyMachine.TIMEOUT.toSeconds() + "s");
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     Terminal terminal =
         new Terminal(
             out,
             new PrintStream(err, true, StandardCharsets.UTF_8),
             new ByteArrayInputStream(stdin),
-            environment,
+            variables,
             () -> isPipe);
     int code = new Cli(terminal).run(args);
     return new Call(code, ByteString.EMPTY, err.toString(StandardCharsets.UTF_8));

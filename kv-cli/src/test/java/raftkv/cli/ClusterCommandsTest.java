@@ -11,10 +11,10 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,14 +27,6 @@ import raftkv.client.fake.Treatment;
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClusterCommandsTest {
   private final CallFixture fixture = new CallFixture();
-
-  /** The first call on a cold machine can exceed the timeout of one second. */
-  @BeforeAll
-  static void warmUp() {
-    try (CallFixture first = new CallFixture()) {
-      first.call("status", "--wait", "healthy", "--timeout", "20s");
-    }
-  }
 
   @AfterEach
   void stop() {
@@ -86,7 +78,7 @@ class ClusterCommandsTest {
     fixture.call("put", "k", "v");
     fixture.cluster().node(3).stop();
 
-    Call all = fixture.call("snapshot", "--timeout", "3s");
+    Call all = fixture.call("snapshot");
 
     assertThat(all.code()).isEqualTo(3);
     assertThat(all.out()).containsPattern("1 +localhost:\\d+ +1 +4096 ");
@@ -94,10 +86,13 @@ class ClusterCommandsTest {
 
   @Test
   void hungNodeDelaysStatusByAtMostASecond() {
+    // This call also loads the classes of the command, which must not be timed.
+    assertThat(fixture.call("status").code()).isZero();
     fixture.cluster().node(2).hang();
+    String endpoints = String.join(",", fixture.cluster().endpoints());
     long begin = System.nanoTime();
 
-    Call status = fixture.call("status");
+    Call status = fixture.call(Map.of("KV_ENDPOINTS", endpoints, "KV_TIMEOUT", ""), "status");
 
     assertThat(status.out()).containsPattern("2\\* ");
     assertThat((System.nanoTime() - begin) / 1_000_000).isBetween(900L, 4_500L);
@@ -144,7 +139,7 @@ class ClusterCommandsTest {
     fixture.cluster().node(3).stop();
     assertThat(fixture.call("status", "--wait", "leader").code()).isZero();
 
-    Call healthy = fixture.call("status", "--wait", "healthy", "--timeout", "200ms");
+    Call healthy = fixture.timeOutAfter("timed out waiting:", "status --wait healthy");
 
     assertThat(healthy.code()).isEqualTo(3);
     assertThat(healthy.err()).contains("timed out waiting");
@@ -193,9 +188,9 @@ class ClusterCommandsTest {
   /** The leader is not asked, but the followers hear from it. */
   @Test
   void followerAloneKnowsTheLeader() {
-    assertThat(fixture.callAt(2, "status", "--wait", "leader", "--timeout", "5s").code()).isZero();
-    assertThat(fixture.callAt(2, "status", "--wait", "healthy", "--timeout", "5s").code()).isZero();
-    assertThat(fixture.callAt(1, "status", "--wait", "healthy", "--timeout", "5s").code()).isZero();
+    assertThat(fixture.callAt(2, "status", "--wait", "leader").code()).isZero();
+    assertThat(fixture.callAt(2, "status", "--wait", "healthy").code()).isZero();
+    assertThat(fixture.callAt(1, "status", "--wait", "healthy").code()).isZero();
 
     fixture.cluster().lead(0, 5);
 
@@ -235,7 +230,7 @@ class ClusterCommandsTest {
   void waitEndsWithoutALeader() {
     fixture.cluster().lead(0, 5);
 
-    Call status = fixture.call("status", "--wait", "leader", "--timeout", "200ms");
+    Call status = fixture.timeOutAfter("no leader", "status --wait leader");
 
     assertThat(status.code()).isEqualTo(3);
     assertThat(status.out()).contains("no leader");
@@ -354,7 +349,7 @@ class ClusterCommandsTest {
     fixture.call("put", "k", "v");
     fixture.cluster().node(3).stop();
 
-    Call hash = fixture.call("hash", "--timeout", "10s");
+    Call hash = fixture.call("hash");
 
     assertThat(hash.code()).isEqualTo(3);
     assertThat(hash.out()).contains("no answer").endsWith("as far as nodes answered at index 1\n");

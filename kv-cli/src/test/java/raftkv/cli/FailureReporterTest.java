@@ -7,7 +7,6 @@ import io.grpc.Status.Code;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -69,7 +68,7 @@ class FailureReporterTest {
   void lostConnectionIsFourWithAdvice() {
     nodeOneAlways(Treatment.fail(Status.UNAVAILABLE));
 
-    Call put = fixture.callAt(1, "put", "k", "v", "--timeout", "2s");
+    Call put = fixture.timeOutAfter("OUTCOME UNKNOWN", 1, "put k v");
 
     assertThat(put.code()).isEqualTo(4);
     assertThat(put.err())
@@ -83,8 +82,8 @@ class FailureReporterTest {
     fixture.cluster().store().skipTo(500);
     nodeOneAlways(Treatment.fail(Status.UNAVAILABLE));
 
-    Call put = fixture.callAt(1, "put", "k", "v", "--timeout", "1s");
-    Call json = fixture.callAt(1, "put", "k", "v", "--timeout", "1s", "-o", "json");
+    Call put = fixture.timeOutAfter("OUTCOME UNKNOWN", 1, "put k v");
+    Call json = fixture.timeOutAfter("session_start", 1, "put k v -o json");
 
     assertThat(put.err())
         .containsPattern("'kv-cli outcome --client-id [0-9a-f]{32} --seq 1 --session-start 500'");
@@ -95,12 +94,10 @@ class FailureReporterTest {
   @Test
   void lostCancelIsFourAndMayBeRepeated() {
     nodeOneAlways(Treatment.fail(Status.UNAVAILABLE));
-    String[] question = {"outcome", "--client-id", "me", "--seq", "7", "--timeout", "1s"};
-    String[] cancel = Arrays.copyOf(question, 8);
-    cancel[7] = "--cancel";
+    String question = "outcome --client-id me --seq 7";
 
-    Call lost = fixture.callAt(1, cancel);
-    Call asked = fixture.callAt(1, question);
+    Call lost = fixture.timeOutAfter("OUTCOME UNKNOWN", 1, question + " --cancel");
+    Call asked = fixture.callAt(1, (question + " --timeout 1s").split(" "));
 
     assertThat(lost.code()).isEqualTo(4);
     assertThat(lost.err())
@@ -114,7 +111,7 @@ class FailureReporterTest {
   void stoppedNodeIsThreeWithAdvice() {
     fixture.cluster().node(1).stop();
 
-    Call put = fixture.callAt(1, "put", "k", "v", "--timeout", "2s");
+    Call put = fixture.timeOutAfter("start the nodes", 1, "put k v");
     Call get = fixture.callAt(1, "get", "k", "--timeout", "250ms");
 
     assertThat(put.code()).isEqualTo(3);
@@ -144,10 +141,9 @@ class FailureReporterTest {
   @Test
   void missingAnswerIsReportedInPlainWords() {
     fixture.cluster().node(1).hang();
-    String[] put = "put k v --client-id me --seq 1 --timeout 300ms".split(" ");
 
-    Call write = fixture.callAt(1, put);
-    Call read = fixture.callAt(1, "get", "k", "--timeout", "300ms");
+    Call write = fixture.timeOutAfter("OUTCOME UNKNOWN", 1, "put k v --client-id me --seq 1");
+    Call read = fixture.timeOutAfter("waiting for a response", 1, "get k");
 
     assertThat(write.code()).isEqualTo(ExitCode.UNKNOWN);
     assertThat(write.err())

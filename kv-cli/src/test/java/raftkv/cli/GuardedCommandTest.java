@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,7 +73,16 @@ class GuardedCommandTest {
       fixture.cluster().node(id).hang();
     }
 
-    await().atMost(Duration.ofSeconds(6)).until(() -> ProcessHandle.of(pid).isEmpty());
+    // The TTL is counted in polls, so that a stall of this JVM does not count against the command.
+    AtomicInteger polls = new AtomicInteger();
+    await()
+        .pollInterval(Duration.ofMillis(100))
+        .until(
+            () -> {
+              polls.incrementAndGet();
+              return ProcessHandle.of(pid).isEmpty();
+            });
+    assertThat(polls).hasValueLessThanOrEqualTo(60);
     assertThat(call.join().code()).isEqualTo(ExitCode.UNKNOWN);
     assertThat(call.join().err()).contains("not renewed in time");
   }

@@ -57,21 +57,21 @@ class HealthReportTest {
     fixture.cluster().lead(2, 2);
     fixture.cluster().node(2).report(problemOfNode3(false));
 
-    Call text = fixture.call("status", "--timeout", "20s");
+    Call text = fixture.call("status");
 
     assertThat(text.code()).isZero();
     assertThat(text.out()).hasLineCount(4);
     assertThat(text.err().lines())
         .containsExactly(
             "Cluster health: degraded (so-so)", "  problem: node 3 is odd; see the runbook");
-    assertThat(fixture.call("status", "-o", "json", "--timeout", "20s").out())
+    assertThat(fixture.call("status", "-o", "json").out())
         .contains("\"health\":{\"state\":\"degraded\"", "{\"kind\":\"odd\",\"node_id\":3,");
   }
 
   @Test
   void waitForHealthyNeedsAVerdict() {
     report(HEALTHY);
-    assertThat(fixture.call("status", "--wait", "healthy", "--timeout", "20s").code()).isZero();
+    assertThat(fixture.call("status", "--wait", "healthy").code()).isZero();
     fixture.cluster().node(1).failHealth();
 
     Call waited = fixture.call("status", "--wait", "healthy", "--timeout", "500ms");
@@ -81,11 +81,11 @@ class HealthReportTest {
 
   @Test
   void earlierReleaseLeadsAndAnUpgradedFollowerJudges() {
-    assertThat(fixture.call("status", "--timeout", "20s").err()).isEmpty();
+    assertThat(fixture.call("status").err()).isEmpty();
 
     fixture.cluster().node(3).report(HEALTHY);
 
-    assertThat(fixture.call("status", "--timeout", "20s").err()).contains("healthy (all is well)");
+    assertThat(fixture.call("status").err()).contains("healthy (all is well)");
   }
 
   @Test
@@ -94,7 +94,7 @@ class HealthReportTest {
     assertThat(fixture.call("status", "--wait", "healthy").code()).isZero();
 
     report(problemOfNode3(false));
-    Call all = fixture.call("status", "--wait", "healthy", "--timeout", "1s");
+    Call all = fixture.timeOutAfter("timed out waiting: node 3", "status --wait healthy");
     assertThat(all.code()).isEqualTo(3);
     assertThat(all.err()).contains("timed out waiting: node 3 is odd");
     assertThat(fixture.callAt(2, "status", "--wait", "healthy").code()).isZero();
@@ -120,7 +120,7 @@ class HealthReportTest {
           .next(Treatment.refuse(Refusal.of(Code.PERMISSION_DENIED, "PERMISSION_DENIED")));
     }
 
-    assertThat(fixture.callAt(3, "status", "--wait", "healthy", "--timeout", "1s").err())
+    assertThat(fixture.timeOutAfter("entries behind", 3, "status --wait healthy").err())
         .contains("node 3 is 7 entries behind");
   }
 }

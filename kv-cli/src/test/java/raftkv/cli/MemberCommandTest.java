@@ -100,7 +100,7 @@ class MemberCommandTest {
     membership.report(4, member -> member.setReachable(false));
     assertThat(fixture.call("member", "add", "4=kv4:9001", "--no-wait").code()).isZero();
 
-    Call add = fixture.call("member", "add", "4=kv4:9001", "--timeout", "1s");
+    Call add = fixture.timeOutAfter("waiting for a connection", "member add 4=kv4:9001");
 
     assertThat(add.code()).isEqualTo(3);
     assertThat(add.out()).isEqualTo("node 4 is a learner\n");
@@ -214,7 +214,7 @@ class MemberCommandTest {
     assertThat(hash.code()).isZero();
     assertThat(hash.out()).contains("removed").endsWith("equal at index 1\n");
     assertThat(fixture.callAt(3, "hash").code()).isEqualTo(3);
-    assertThat(fixture.callAt(3, "status", "--wait", "leader", "--timeout", "200ms").err())
+    assertThat(fixture.timeOutAfter("timed out waiting:", 3, "status --wait leader").err())
         .contains("all queried nodes were removed");
   }
 

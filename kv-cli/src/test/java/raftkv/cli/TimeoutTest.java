@@ -58,15 +58,18 @@ class TimeoutTest {
     for (int i = 0; i < 4; i++) {
       fixture.call("put", "k" + i, "v");
     }
-    Treatment later =
-        Treatment.refuse(Refusal.of(Code.UNAVAILABLE, "OVERLOADED").retryAfterMillis(1_500));
-    fixture.cluster().node(1).next(later, Treatment.answer(), later);
+    // After the first pause, the second one no longer fits into the timeout, and ends the call.
+    fixture.cluster().node(1).next(retryAfter(1_000), Treatment.answer(), retryAfter(19_200));
 
-    Call list = fixture.callAt(1, "list", "--page-size", "2", "--timeout", "2500ms");
+    Call list = fixture.callAt(1, "list", "--page-size", "2", "--timeout", "20s");
 
     assertThat(list.out()).isEqualTo("k0\tv\nk1\tv\n");
     assertThat(list.code()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(list.err()).contains("OVERLOADED");
+  }
+
+  private static Treatment retryAfter(int millis) {
+    return Treatment.refuse(Refusal.of(Code.UNAVAILABLE, "OVERLOADED").retryAfterMillis(millis));
   }
 
   @ParameterizedTest
