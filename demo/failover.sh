@@ -50,6 +50,10 @@ trap 'exit 130' INT TERM
 
 detection_limit=300
 election_limit=500
+# The default timeouts. Unless they are set, nodes on a busy machine extend them beyond these limits.
+node_options=(--election-timeout-min-ms 150 --election-timeout-max-ms 300)
+# On a busy machine, a cold kv-cli needs seconds for its first request.
+export KV_TIMEOUT=30s
 
 # watch_failover HOW ID: waits until the other nodes have noticed the failure and elected a leader. Sets
 # detection and election (the times in milliseconds), and detected and elected (the log lines).
@@ -62,9 +66,9 @@ watch_failover() {
     TERM) pattern="leader $dead handed over leadership" ;;
   esac
   # shellcheck disable=SC2086 # a list of nodes
-  wait_until 10 "a follower's line on its leader" has_line "$killed_at" "$pattern" $followers
+  wait_until 60 "a follower's line on its leader" has_line "$killed_at" "$pattern" $followers
   # shellcheck disable=SC2086
-  wait_until 10 "a new leader's line" has_line "$killed_at" "elected leader for term" $followers
+  wait_until 60 "a new leader's line" has_line "$killed_at" "elected leader for term" $followers
   # shellcheck disable=SC2086
   detected=$(first_line "$killed_at" "$pattern" $followers)
   # shellcheck disable=SC2086
@@ -90,7 +94,7 @@ step1() {
   export KV_ENDPOINTS
   local id
   for ((id = 1; id <= nodes; id++)); do node_start "$id"; done
-  old=$(await_leader 60s)
+  old=$(await_leader)
   await_healthy
   cli status 2>&1 | quote
   check_installation
@@ -150,7 +154,7 @@ step3() {
   say "$elected"
   # Either survivor may have been elected. The other one has to follow it.
   # shellcheck disable=SC2046 # a list of nodes
-  wait_until 20 "the survivors to agree on a leader" agree $(others_of "$old")
+  wait_until 60 "the survivors to agree on a leader" agree $(others_of "$old")
   new=$now_leads
   follower=$(others_of "$old" | grep -v "$new")
   if [ "$new" = "$old" ]; then fail "node $old is said to lead, but it was killed"; fi
@@ -207,7 +211,7 @@ step6() {
   back=$(now_ms)
   node_start "$old"
   await_healthy
-  wait_until 20 "all to agree on a leader" agree 1 2 3
+  wait_until 60 "all to agree on a leader" agree 1 2 3
   new=$now_leads
   new_term=$(seen "$new" term)
   quote <<<"$view"
@@ -231,10 +235,10 @@ step6b() {
   stopped=$ended
   stopped_at=$killed_at
   say "node $stopped is stopped; a read is sent to it and waits"
-  at "$stopped" --timeout 20s get witness >"$work/stale" 2>&1 &
+  at "$stopped" --timeout 60s get witness >"$work/stale" 2>&1 &
   reader=$!
   # shellcheck disable=SC2046 # a list of nodes
-  wait_until 10 "a new leader's line" has_line "$stopped_at" "elected leader for term" $(others_of "$stopped")
+  wait_until 60 "a new leader's line" has_line "$stopped_at" "elected leader for term" $(others_of "$stopped")
   # shellcheck disable=SC2046
   successor=$(first_line "$stopped_at" "elected leader for term" $(others_of "$stopped") | sed 's/^node \([0-9]*\):.*/\1/')
   at "$successor" put witness after | quote
@@ -249,10 +253,10 @@ step6b() {
   esac
   await_healthy
   story_since "$stopped" "$stopped_at" 4 | quote
-  wait_until 10 "node $stopped to say that it steps down" has_line "$stopped_at" "stepping down" "$stopped"
-  wait_until 10 "node $stopped to say whom it follows" has_line "$stopped_at" "following leader" "$stopped"
+  wait_until 60 "node $stopped to say that it steps down" has_line "$stopped_at" "stepping down" "$stopped"
+  wait_until 60 "node $stopped to say whom it follows" has_line "$stopped_at" "following leader" "$stopped"
   say "  ok: node $stopped saw the higher term, stepped down and follows"
-  wait_until 20 "node $stopped to follow a leader" agree "$stopped"
+  wait_until 60 "node $stopped to follow a leader" agree "$stopped"
   check "term of node $stopped" "$(seen "$stopped" term)" "$(seen "$now_leads" term)"
   check "witness read from node $stopped" "$(at "$stopped" get witness)" after
   at "$successor" del witness | quote

@@ -45,6 +45,8 @@ timeout_seconds=$((120 + megabytes / 5))
 require_disk $((3000 + 12 * megabytes))
 find_kubernetes
 create_work_directory
+# On a busy machine, a cold kv-cli needs seconds for its first request.
+export KV_TIMEOUT=30s
 
 # --- the workload
 

@@ -120,7 +120,7 @@ node_start() {
 # machine some threads may still answer a request after the signal was sent.
 node_signal() {
   kill -s "$2" "${pids[$1]}"
-  if [ "$2" = STOP ]; then wait_until 5 "node $1 to stop" is_stopped "${pids[$1]}"; fi
+  if [ "$2" = STOP ]; then wait_until 30 "node $1 to stop" is_stopped "${pids[$1]}"; fi
 }
 
 is_stopped() {
@@ -147,7 +147,7 @@ cluster_stop() {
 check_installation() {
   local id
   for ((id = 1; id <= nodes; id++)); do
-    wait_until 20 "node $id to write that it serves" "$home/bin/kv-server" health --data-dir "$work/node$id" >/dev/null 2>&1
+    wait_until 60 "node $id to write that it serves" "$home/bin/kv-server" health --data-dir "$work/node$id" >/dev/null 2>&1
   done
   say "  ok: kv-server health of all nodes: serving"
 }
@@ -238,16 +238,18 @@ status_of() { at "$1" status 2>/dev/null | column_of "$1" "$2"; }
 
 # Prints the leader. Repeats the question if the leader changed, or if not all nodes know it yet.
 await_leader() {
-  local id=
-  until [ -n "$id" ]; do
-    cli status --wait leader --timeout "${1:-20s}" >/dev/null 2>&1 || fail "no leader within ${1:-20s}"
-    if agree; then id=$now_leads; fi
+  for _ in {1..20}; do
+    cli status --wait leader --timeout "${1:-60s}" >/dev/null 2>&1 || fail "no leader within ${1:-60s}"
+    if agree; then
+      echo "$now_leads"
+      return
+    fi
   done
-  echo "$id"
+  fail "the nodes do not agree on a leader"
 }
 
 await_healthy() {
-  cli status --wait healthy --timeout "${1:-20s}" >/dev/null 2>&1 || fail "not healthy within ${1:-20s}"
+  cli status --wait healthy --timeout "${1:-60s}" >/dev/null 2>&1 || fail "not healthy within ${1:-60s}"
 }
 
 # has_voters ID...: whether these are the only members, and all of them vote.

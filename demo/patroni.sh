@@ -19,7 +19,7 @@ home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 kills=20
 from_etcd=no
 keep=no
-timeout_seconds=90
+timeout_seconds=180
 prefix=/service/demo/
 declare -a sql_ports=() rest_ports=() as_owner=()
 
@@ -122,7 +122,7 @@ etcd3:
 restapi: {listen: "127.0.0.1:${rest_ports[server]}", connect_address: "127.0.0.1:${rest_ports[server]}"}
 watchdog: {mode: "off"}
 bootstrap:
-  dcs: {ttl: 20, loop_wait: 1, retry_timeout: 3, postgresql: {use_pg_rewind: true}}
+  dcs: {ttl: 20, loop_wait: 1, retry_timeout: 9, postgresql: {use_pg_rewind: true}}
   initdb: [data-checksums, no-sync, {locale: C}]
 postgresql:
   listen: 127.0.0.1:${sql_ports[server]}
@@ -251,7 +251,7 @@ kill_and_restart_leader() {
   kill_leader
   eventually "node $ended is killed, node $successor leads, and pg1 renews its lease" has_renewals $(($(renewals) + 2))
   node_start "$ended"
-  await_healthy 60s
+  await_healthy
 }
 
 check_no_failover() {

@@ -103,7 +103,7 @@ configure_tls() {
 start_nodes() {
   local id
   for ((id = 1; id <= nodes; id++)); do node_start $id; done
-  await_healthy 60s
+  await_healthy
 }
 
 # Sets ended (the id of the killed node) and successor.
