@@ -271,7 +271,7 @@ class DiskFaultsIT {
               directory.resolve("disk" + node.id()), node.dataDirectory(), DISK_MEGABYTES));
     }
     cluster.startAll();
-    cluster.awaitHealthy();
+    cluster.awaitNewestLevel();
   }
 
   private SmallDisk disk(NodeProcess node) {

@@ -48,7 +48,7 @@ class MemberMistakesIT {
   @BeforeAll
   static void startCluster() {
     cluster = Cluster.started(directory, Cluster.STABLE_LEADER);
-    cluster.awaitNewestLevel();
+
     operator = new Operator(cluster);
   }
 

@@ -80,7 +80,8 @@ public final class Cluster implements AutoCloseable {
     Cluster cluster = new Cluster(directory, 3, moreOptions);
     try {
       cluster.startAll();
-      cluster.awaitHealthy();
+      // A write that precedes the raise would keep the cluster at level 1 for the rollback window.
+      cluster.awaitNewestLevel();
       return cluster;
     } catch (RuntimeException | Error failed) {
       cluster.close();

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -99,7 +100,7 @@ public final class NodeProcess {
     openFiles = count;
   }
 
-  /** Sets the heap size for {@link #start}, such as {@code 64m}. */
+  /** Sets the heap size for {@link #start()}, such as {@code 64m}. */
   public void limitHeap(String size) {
     heap = size;
   }
@@ -125,12 +126,16 @@ public final class NodeProcess {
    * most of the CPU time of its short life.
    */
   public void start() {
-    startWith(
-        Map.of(
-            "KV_HEAP",
-            heap,
-            "KV_JAVA_OPTS",
-            System.getenv().getOrDefault("KV_JAVA_OPTS", QUICK_COMPILER)));
+    start(Map.of());
+  }
+
+  /** Like {@link #start()}, with environment variables that add to or replace its defaults. */
+  public void start(Map<String, String> overrides) {
+    Map<String, String> environment = new HashMap<>();
+    environment.put("KV_HEAP", heap);
+    environment.put("KV_JAVA_OPTS", System.getenv().getOrDefault("KV_JAVA_OPTS", QUICK_COMPILER));
+    environment.putAll(overrides);
+    startWith(environment);
   }
 
   /** Starts the node with the compilers of production and a heap such as {@code 64m}. */
