@@ -44,6 +44,7 @@ import raftkv.storage.wal.WalConfig;
 
 /** A new cluster from a backup, or from the data directory of a survivor. */
 final class RestoreToolTest {
+  private static final boolean EXHAUSTIVE = Boolean.getBoolean("exhaustive");
   private static final long FIRST = RestoreRequest.DEFAULT_GAP + 33;
 
   @TempDir Path temporary;
@@ -143,11 +144,16 @@ final class RestoreToolTest {
   }
 
   private void flipAndTruncate(int flipStep) throws Exception {
-    for (Path file : List.of(backup, savedByEtcdctl())) {
+    Path padded = savedByEtcdctl();
+    // etcdctl's file repeats the backup, so only its footer and trailer are new cases.
+    long repeatedBytes = EXHAUSTIVE ? 0 : Files.size(backup) - 128;
+    for (Path file : List.of(backup, padded)) {
       byte[] intact = Files.readAllBytes(file);
       BackupSource.read(file, new Progress(line -> {}, () -> 0));
       for (int at = 0; at < intact.length; at += flipStep) {
-        assertRefused(flipped(intact, at), at);
+        if (!file.equals(padded) || at >= repeatedBytes || at % 97 == 0) {
+          assertRefused(flipped(intact, at), at);
+        }
       }
       for (int length = 0; length < intact.length; length += 97) {
         assertRefused(Arrays.copyOf(intact, length), length);
@@ -162,7 +168,7 @@ final class RestoreToolTest {
     NodeFiles.write(FileDisk.open(large), NodeFiles.Shape.FULL);
     byte[] intact = Files.readAllBytes(newestSnapshot(large));
     Random random = new Random(7);
-    int flips = Boolean.getBoolean("exhaustive") ? 1_000 : 200;
+    int flips = EXHAUSTIVE ? 1_000 : 200;
     for (int i = 0; i < flips; i++) {
       int at = random.nextInt(intact.length);
       assertRefused(flipped(intact, at), at);

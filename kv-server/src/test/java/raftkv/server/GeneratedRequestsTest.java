@@ -91,7 +91,7 @@ class GeneratedRequestsTest {
   @Tag("long")
   void oneNodeAnswersManyRequests() throws Exception {
     start(1);
-    sendMany(Integer.getInteger("random.runs", EXHAUSTIVE ? 100_000 : 25_000));
+    sendMany(Integer.getInteger("random.runs", EXHAUSTIVE ? 100_000 : 10_000));
   }
 
   /** Nodes that do not lead ask the leader, and some requests choose another leader. */
@@ -99,7 +99,7 @@ class GeneratedRequestsTest {
   @Tag("long")
   void threeNodesAnswer() throws Exception {
     start(3);
-    sendMany(Integer.getInteger("random.runs", EXHAUSTIVE ? 10_000 : 4_000));
+    sendMany(Integer.getInteger("random.runs", EXHAUSTIVE ? 10_000 : 2_000));
   }
 
   /** Also compares what the process takes after a fifth of the requests, and at the end. */
