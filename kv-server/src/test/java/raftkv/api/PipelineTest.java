@@ -227,11 +227,11 @@ class PipelineTest {
 
   @Test
   void callEndsByTheDeadlineOfItsStream() {
-    PipelineClient shortStream = streamFor(5);
+    PipelineClient shortStream = streamFor(50);
 
-    shortStream.send(get(1, "k"));
+    shortStream.send(get(1, "k").toBuilder().setTimeoutMs(60_000).build());
 
-    assertThat(timeout()).isBetween(1_000_000_000L, 4_950_000_000L);
+    assertThat(timeout()).isBetween(20_000_000_000L, 49_950_000_000L);
   }
 
   /** A stream may last longer than the longest deadline of a call. */

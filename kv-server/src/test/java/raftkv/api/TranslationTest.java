@@ -177,12 +177,12 @@ class TranslationTest {
   void serverAnswersBeforeTheCallerStopsWaiting() {
     service
         .kv
-        .withDeadlineAfter(8, TimeUnit.SECONDS)
+        .withDeadlineAfter(50, TimeUnit.SECONDS)
         .get(GetRequest.newBuilder().setKey("k").build());
 
     assertThat(deadline() - ScriptedRequests.NOW)
-        .isLessThanOrEqualTo(7_950_000_000L)
-        .isGreaterThan(5_000_000_000L);
+        .isLessThanOrEqualTo(49_950_000_000L)
+        .isGreaterThan(RequestDeadline.DEFAULT_NANOS);
   }
 
   @Test

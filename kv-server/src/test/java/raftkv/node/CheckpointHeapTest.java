@@ -1,6 +1,7 @@
 package raftkv.node;
 
 import java.lang.ref.WeakReference;
+import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import raftkv.state.model.KvEntry;
@@ -16,6 +17,7 @@ class CheckpointHeapTest extends ValueCluster {
     compact();
 
     Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
         .until(
             () -> {
               System.gc();

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.address.NodeAddress;
 import raftkv.net.NettyLoop;
+import raftkv.net.TestPorts;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSink;
@@ -51,8 +52,8 @@ class BadSnapshotTest {
 
   @BeforeEach
   void start() {
-    int port = TestLink.freePort();
-    two = new TestLink(TestLink.settings(2, 22, Map.of(1, TestLink.freePort())), port, RED).start();
+    int port = TestPorts.next();
+    two = new TestLink(TestLink.settings(2, 22, Map.of(1, TestPorts.next())), port, RED).start();
     two.onSnapshot = answer -> answer.accept(new SnapshotAnswer.Take(new NotingSink()));
     netty = new NettyLoop("kv-test-net");
     channel = netty.channelTo(new NodeId(1), new NodeAddress("127.0.0.1", port)).get();

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.net.TestPorts;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
 import raftkv.ports.Outcome;
@@ -37,9 +38,9 @@ final class ChangingLinksTest {
   private static final Incarnation FRESH = new Incarnation(99, 99);
 
   private final Hosts hosts = new Hosts();
-  private final int port1 = TestLink.freePort();
-  private final int port2 = TestLink.freePort();
-  private final int spare = TestLink.freePort();
+  private final int port1 = TestPorts.next();
+  private final int port2 = TestPorts.next();
+  private final int spare = TestPorts.next();
   private final Membership pair = listing(founded(1, 2), 5, Map.of(1, port1, 2, port2));
   private final Membership moved = listing(pair, 8, Map.of(1, port1, 2, spare));
   private final Membership withoutTwo = listing(pair, 812, Map.of(1, port1));
@@ -92,7 +93,7 @@ final class ChangingLinksTest {
   /** Safety rule 13.11: all machines have moved, and only node 1 was given the new address. */
   @Test
   void outdatedAddressesFallBackToPeersAndToTheHello() throws Exception {
-    int gone = TestLink.freePort();
+    int gone = TestPorts.next();
     Membership outdated = listing(founded(1, 2), 5, Map.of(1, gone, 2, spare));
     TestLink one = hosts.node(1, port1).peers(Map.of(2, port2)).data(outdated).start();
     TestLink two = hosts.node(2, port2).data(outdated).start();

@@ -44,14 +44,14 @@ class ForwardTest {
         Outcome.of(new Written(new LogPosition(9, 3), Bytes.wrap(new byte[] {1, 2, 3}), false));
     two.onForward = answer -> answer.accept(applied);
 
-    Outcome<Written> reply = forward(bytes(5), 5_000_000_000L).get(20, TimeUnit.SECONDS);
+    Outcome<Written> reply = forward(bytes(5), 20_000_000_000L).get(20, TimeUnit.SECONDS);
 
     assertThat(reply).isEqualTo(applied);
     Transport.ForwardRequest taken = two.forwarded;
     assertThat(taken).isNotNull();
     assertThat(taken.command()).isEqualTo(bytes(5));
     assertThat(taken.identified()).isTrue();
-    assertThat(taken.remainingNanos()).isEqualTo(5_000_000_000L);
+    assertThat(taken.remainingNanos()).isEqualTo(20_000_000_000L);
   }
 
   @Test
@@ -74,7 +74,7 @@ class ForwardTest {
     for (Refusal refusal : refusals) {
       Outcome<Written> refused = Outcome.refused(refusal);
       two.onForward = answer -> answer.accept(refused);
-      assertThat(forward(bytes(1), 5_000_000_000L).get(20, TimeUnit.SECONDS)).isEqualTo(refused);
+      assertThat(forward(bytes(1), 20_000_000_000L).get(20, TimeUnit.SECONDS)).isEqualTo(refused);
     }
   }
 
@@ -165,7 +165,7 @@ class ForwardTest {
 
   @Test
   void forwardWithoutLinkIsCertainlyNotApplied() throws Exception {
-    Outcome<Written> reply = forward(bytes(1), 5_000_000_000L).get(20, TimeUnit.SECONDS);
+    Outcome<Written> reply = forward(bytes(1), 20_000_000_000L).get(20, TimeUnit.SECONDS);
 
     assertThat(reply).matches(outcome -> outcome.isRefusedFor(Reason.NOT_READY));
   }

@@ -99,12 +99,12 @@ final class Hosts {
     }
 
     private PeerSettings settings() {
-      PeerSettings.Limits usual = PeerSettings.Limits.DEFAULT;
+      PeerSettings.Limits usual = TestLink.LIMITS;
       PeerSettings.Limits limits =
           new PeerSettings.Limits(
               usual.inboundMessageBytes(),
               usual.queuedBytes(),
-              4 * usual.connectNanos(),
+              usual.connectNanos(),
               usual.redialNanos(),
               usual.redialNanos(),
               PING_NANOS,

@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.net.TestPorts;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
 import raftkv.proto.raft.v1.AppendEntries;
@@ -61,7 +61,7 @@ class LinksTest {
     two.close();
     assertThat(one.nextEvent()).isEqualTo("lost 2");
     assertThat(one.nextEvent()).isEqualTo("lost 2");
-    Awaitility.await().until(() -> one.linkState(2).equals("refused"));
+    Hosts.until(() -> one.linkState(2).equals("refused"));
     TestLink again = nodes.start(2, 23, RED);
 
     assertThat(one.nextEvent()).isEqualTo("established 2");
@@ -83,8 +83,8 @@ class LinksTest {
   void nodeOfAnotherClusterIsRefusedByBoth() throws Exception {
     TestLink two = nodes.start(2, 22, BLUE);
 
-    Awaitility.await().until(() -> one.linkState(2).equals("refused: does not fit"));
-    Awaitility.await().until(() -> two.linkState(1).equals("refused: does not fit"));
+    Hosts.until(() -> one.linkState(2).equals("refused: does not fit"));
+    Hosts.until(() -> two.linkState(1).equals("refused: does not fit"));
 
     assertThat(one.events).isEmpty();
     assertThat(two.events).isEmpty();
@@ -107,8 +107,8 @@ class LinksTest {
     two.loop.execute(() -> two.transport.clusterIdKnown(BLUE));
 
     assertThat(one.nextEvent()).isEqualTo("lost 2");
-    Awaitility.await().until(() -> one.linkState(2).equals("refused: does not fit"));
-    Awaitility.await().until(() -> two.linkState(1).equals("refused: does not fit"));
+    Hosts.until(() -> one.linkState(2).equals("refused: does not fit"));
+    Hosts.until(() -> two.linkState(1).equals("refused: does not fit"));
   }
 
   @Test
@@ -130,7 +130,7 @@ class LinksTest {
     TestLink two =
         nodes.started(
             new TestLink(
-                TestLink.settings(2, 22, Map.of(1, nodes.port1), PeerSettings.Limits.DEFAULT, 2),
+                TestLink.settings(2, 22, Map.of(1, nodes.port1), TestLink.LIMITS, 2),
                 nodes.port2,
                 RED));
     assertThat(one.nextEvent()).isEqualTo("established 2");
@@ -140,8 +140,8 @@ class LinksTest {
 
     assertThat(two.nextEvent()).isEqualTo("lost 1");
     assertThat(one.nextEvent()).isEqualTo("lost 2");
-    Awaitility.await().until(() -> one.linkState(2).equals("refused: does not fit"));
-    Awaitility.await().until(() -> two.linkState(1).equals("refused: does not fit"));
+    Hosts.until(() -> one.linkState(2).equals("refused: does not fit"));
+    Hosts.until(() -> two.linkState(1).equals("refused: does not fit"));
   }
 
   @Test
@@ -153,8 +153,8 @@ class LinksTest {
                 nodes.port2,
                 RED));
 
-    Awaitility.await().until(() -> one.linkState(2).equals("refused: does not fit"));
-    Awaitility.await().until(() -> three.linkState(1).equals("refused: does not fit"));
+    Hosts.until(() -> one.linkState(2).equals("refused: does not fit"));
+    Hosts.until(() -> three.linkState(1).equals("refused: does not fit"));
   }
 
   @Test
@@ -162,11 +162,11 @@ class LinksTest {
     TestLink two =
         nodes.started(
             new TestLink(
-                TestLink.settings(2, 22, Map.of(1, nodes.port1, 3, TestLink.freePort())),
+                TestLink.settings(2, 22, Map.of(1, nodes.port1, 3, TestPorts.next())),
                 nodes.port2,
                 RED));
 
-    Awaitility.await().until(() -> two.linkState(1).equals("refused: does not fit"));
+    Hosts.until(() -> two.linkState(1).equals("refused: does not fit"));
 
     assertThat(one.events).isEmpty();
   }

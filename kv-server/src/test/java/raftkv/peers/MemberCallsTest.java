@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.net.NettyLoop;
+import raftkv.net.TestPorts;
 import raftkv.ports.Outcome;
 import raftkv.ports.Probe;
 import raftkv.ports.Refusal;
@@ -39,8 +40,8 @@ final class MemberCallsTest {
   private static final NodeId ONE = new NodeId(1);
 
   private final Hosts hosts = new Hosts();
-  private final int port1 = TestLink.freePort();
-  private final int port2 = TestLink.freePort();
+  private final int port1 = TestPorts.next();
+  private final int port2 = TestPorts.next();
   private final Membership pair = listing(founded(1, 2), 5, Map.of(1, port1, 2, port2));
 
   @AfterEach
@@ -172,7 +173,7 @@ final class MemberCallsTest {
   void certificateAuthorizesJoiningUnderItsOwnIdOnly() throws Exception {
     TestLink one = hosts.node(1, port1).data(founded(1)).tls(tls(1, false)).start();
     TestLink two = hosts.node(2, port2).tls(tls(2, false)).start();
-    TestLink mistyped = hosts.node(3, TestLink.freePort()).tls(tls(2, false)).start();
+    TestLink mistyped = hosts.node(3, TestPorts.next()).tls(tls(2, false)).start();
 
     assertThat(join(two, 1).isDone()).isTrue();
     assertThat(join(mistyped, 1).toString()).contains("in the name of node 3");
@@ -183,7 +184,7 @@ final class MemberCallsTest {
   void nodeWithOptionalTlsJoinsAClusterWithoutIt() throws Exception {
     hosts.node(1, port1).data(founded(1)).start();
     TestLink optional = hosts.node(2, port2).tls(tls(2, true)).start();
-    TestLink strict = hosts.node(3, TestLink.freePort()).tls(tls(3, false)).start();
+    TestLink strict = hosts.node(3, TestPorts.next()).tls(tls(3, false)).start();
 
     assertThat(join(optional, 1).isDone()).isTrue();
     assertThat(join(strict, 1).isDone()).isFalse();

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import raftkv.net.NettyLoop;
+import raftkv.net.TestPorts;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
 import raftkv.ports.Outcome;
@@ -35,8 +36,7 @@ final class PeerAuthenticationTest {
   private static final LogQuestion QUESTION = new LogQuestion(new LogPosition(5, 1), 1, false);
 
   private final Hosts hosts = new Hosts();
-  private final Map<Integer, Integer> ports =
-      Map.of(1, TestLink.freePort(), 2, TestLink.freePort());
+  private final Map<Integer, Integer> ports = Map.of(1, TestPorts.next(), 2, TestPorts.next());
   private final AtomicBoolean authEnabled = new AtomicBoolean();
 
   @AfterEach
@@ -195,7 +195,7 @@ final class PeerAuthenticationTest {
     member(1, required("a")).tls(external(CallerRules.DEFAULT)).start();
     TestLink joiner =
         hosts
-            .node(3, TestLink.freePort())
+            .node(3, TestPorts.next())
             .secret(required("a"))
             .tls(external(CallerRules.DEFAULT))
             .start();
@@ -248,7 +248,7 @@ final class PeerAuthenticationTest {
   }
 
   private Outcome<Bytes> join(PeerSecurity security) throws Exception {
-    return join(hosts.node(3, TestLink.freePort()).secret(security).start());
+    return join(hosts.node(3, TestPorts.next()).secret(security).start());
   }
 
   private Outcome<Bytes> join(TestLink joiner) throws Exception {

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.net.TestPorts;
 import raftkv.peers.Transcript.Party;
 import raftkv.peers.Transcript.Role;
 import raftkv.proto.raft.v1.Challenge;
@@ -48,7 +49,7 @@ final class ProofTest {
   private static final Challenge OF_TWO = Transcript.newChallenge(new NodeId(2), new Random(2));
 
   private final Hosts hosts = new Hosts();
-  private final int port = TestLink.freePort();
+  private final int port = TestPorts.next();
   private final List<ManagedChannel> channels = new ArrayList<>();
   private ClusterSecret secret;
 

@@ -16,8 +16,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.net.TestPorts;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
@@ -37,13 +39,13 @@ import raftkv.raft.SnapshotMeta;
 @Timeout(60)
 class SnapshotTransferTest {
   private static final ClusterId RED = new ClusterId(1, 1);
-  private static final int PIECE = PeerSettings.Limits.DEFAULT.snapshotPieceBytes();
+  private static final int PIECE = TestLink.LIMITS.snapshotPieceBytes();
 
   /** More than a receiver requests ahead, so a sink that holds keeps the transfer in flight. */
   private static final int BEYOND_WINDOW = (2 * OutgoingSnapshot.PIECES_PER_READ + 1) * PIECE;
 
-  private final int port1 = TestLink.freePort();
-  private final int port2 = TestLink.freePort();
+  private final int port1 = TestPorts.next();
+  private final int port2 = TestPorts.next();
   private final List<TestLink> open = new ArrayList<>();
   private final Sink sink = new Sink();
   private TestLink one;
@@ -112,8 +114,8 @@ class SnapshotTransferTest {
 
   @BeforeEach
   void connect() throws Exception {
-    one = node(1, PeerSettings.Limits.DEFAULT);
-    two = node(2, PeerSettings.Limits.DEFAULT);
+    one = node(1, TestLink.LIMITS);
+    two = node(2, TestLink.LIMITS);
     assertThat(one.nextEvent()).isEqualTo("established 2");
     assertThat(two.nextEvent()).isEqualTo("established 1");
     two.onSnapshot = answer -> answer.accept(new SnapshotAnswer.Take(sink));
@@ -164,7 +166,7 @@ class SnapshotTransferTest {
   void slowReceiverStopsTheSenderAndDelaysNoMessage() throws Exception {
     one.close();
     open.remove(one);
-    one = node(1, limits(1L << 40, PeerSettings.Limits.DEFAULT.snapshotPatienceNanos()));
+    one = node(1, TestLink.limits(1L << 40, TestLink.LIMITS.snapshotPatienceNanos()));
     assertThat(one.nextEvent()).isEqualTo("established 2");
     sink.holds = true;
     Source source = new Source(48 << 20);
@@ -182,10 +184,10 @@ class SnapshotTransferTest {
 
   @Test
   void isNotSentFasterThanAllowed() throws Exception {
-    PeerSettings.Limits d = PeerSettings.Limits.DEFAULT;
+    PeerSettings.Limits d = TestLink.LIMITS;
     one.close();
     open.remove(one);
-    one = node(1, limits(1 << 20, d.snapshotPatienceNanos()));
+    one = node(1, TestLink.limits(1 << 20, d.snapshotPatienceNanos()));
     assertThat(one.nextEvent()).isEqualTo("established 2");
     long begun = System.nanoTime();
 
@@ -194,15 +196,16 @@ class SnapshotTransferTest {
     assertThat(System.nanoTime() - begun).isGreaterThan(500_000_000L);
   }
 
+  @Tag("long")
   @Test
   void isAbandonedWhenTheReceiverMakesNoProgress() throws Exception {
     one.close();
     open.remove(one);
-    one = node(1, limits(64 << 20, 200_000_000L));
+    one = node(1, TestLink.limits(64 << 20, 5_000_000_000L));
     assertThat(one.nextEvent()).isEqualTo("established 2");
     sink.holds = true;
 
-    assertThat(send(new Source(48 << 20), 7).get(20, TimeUnit.SECONDS)).isFalse();
+    assertThat(send(new Source(BEYOND_WINDOW), 7).get(20, TimeUnit.SECONDS)).isFalse();
     sink.awaitAbandoned();
   }
 
@@ -288,21 +291,6 @@ class SnapshotTransferTest {
         new TestLink(TestLink.settings(self, System.nanoTime(), peers, limits), port, RED);
     open.add(link);
     return link.start();
-  }
-
-  private static PeerSettings.Limits limits(long bytesPerSecond, long patienceNanos) {
-    PeerSettings.Limits d = PeerSettings.Limits.DEFAULT;
-    return new PeerSettings.Limits(
-        d.inboundMessageBytes(),
-        d.queuedBytes(),
-        d.connectNanos(),
-        d.redialNanos(),
-        d.slowRedialNanos(),
-        d.pingNanos(),
-        d.pingsUnanswered(),
-        d.snapshotPieceBytes(),
-        bytesPerSecond,
-        patienceNanos);
   }
 
   private CompletableFuture<Boolean> send(Source source, long term) {

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -39,6 +38,10 @@ import raftkv.server.runtime.ExecutorEventLoop;
 final class TestLink implements AutoCloseable, Transport.Receiver {
   static final long PATIENCE_SECONDS = 20;
   static final long HEAP_BYTES = 1 << 30;
+  static final PeerSettings.Limits LIMITS =
+      limits(
+          PeerSettings.Limits.DEFAULT.snapshotBytesPerSecond(),
+          PeerSettings.Limits.DEFAULT.snapshotPatienceNanos());
 
   final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   final BlockingQueue<PeerMessage> messages = new LinkedBlockingQueue<>();
@@ -83,16 +86,24 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
     }
   }
 
-  static int freePort() {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  /** The default limits, with timeouts that outlast the pauses of a busy machine. */
+  static PeerSettings.Limits limits(long snapshotBytesPerSecond, long snapshotPatienceNanos) {
+    PeerSettings.Limits usual = PeerSettings.Limits.DEFAULT;
+    return new PeerSettings.Limits(
+        usual.inboundMessageBytes(),
+        usual.queuedBytes(),
+        TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS),
+        usual.redialNanos(),
+        usual.slowRedialNanos(),
+        usual.pingNanos(),
+        1_000,
+        usual.snapshotPieceBytes(),
+        snapshotBytesPerSecond,
+        snapshotPatienceNanos);
   }
 
   static PeerSettings settings(int self, long run, Map<Integer, Integer> peerPorts) {
-    return settings(self, run, peerPorts, PeerSettings.Limits.DEFAULT);
+    return settings(self, run, peerPorts, LIMITS);
   }
 
   static PeerSettings settings(

@@ -6,14 +6,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.TestPorts;
 import raftkv.raft.ClusterId;
 
 /** Two members on loopback sockets. Node 1 always runs; tests start node 2, also several times. */
 final class TwoNodes {
   static final ClusterId RED = new ClusterId(1, 1);
 
-  final int port1 = TestLink.freePort();
-  final int port2 = TestLink.freePort();
+  final int port1 = TestPorts.next();
+  final int port2 = TestPorts.next();
   final TestLink one;
   private final List<AutoCloseable> open = new ArrayList<>();
 

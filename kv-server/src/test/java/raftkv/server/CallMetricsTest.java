@@ -8,10 +8,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -37,8 +33,7 @@ class CallMetricsTest {
       "{grpc_service=\"kv.v1.KvService\",grpc_method=\"Put\",grpc_type=\"unary\"";
   private static final String LOCK = "{grpc_service=\"v3lockpb.Lock\",grpc_method=\"Lock\"";
 
-  private final HttpClient http = HttpClient.newHttpClient();
-  private final int port = LocalCluster.freePorts(1).get(0);
+  private final MonitoringClient monitoring = new MonitoringClient();
 
   @TempDir private Path directory;
   private LocalCluster cluster;
@@ -47,14 +42,14 @@ class CallMetricsTest {
   @BeforeEach
   void start() {
     cluster = new LocalCluster(directory, 1);
-    cluster.start(1, "--http-port", "" + port);
+    cluster.start(1, "--http-port", "" + monitoring.port);
     connect();
   }
 
   private void connect() {
     String target = "localhost:" + cluster.ports.get(0);
     channel = Grpc.newChannelBuilder(target, InsecureChannelCredentials.create()).build();
-    awaitMetric("raftkv_serving 1");
+    monitoring.awaitMetric("raftkv_serving 1");
   }
 
   @AfterEach
@@ -63,17 +58,8 @@ class CallMetricsTest {
     cluster.close();
   }
 
-  private List<String> metrics() throws Exception {
-    URI address = URI.create("http://localhost:" + port + "/metrics");
-    HttpRequest request = HttpRequest.newBuilder(address).build();
-    return http.send(request, HttpResponse.BodyHandlers.ofString()).body().lines().toList();
-  }
-
-  private void awaitMetric(String line) {
-    await()
-        .pollInterval(Duration.ofMillis(20))
-        .atMost(Duration.ofSeconds(30))
-        .untilAsserted(() -> assertThat(metrics()).contains(line));
+  private List<String> metrics() {
+    return monitoring.page("/metrics").lines().toList();
   }
 
   @Test
@@ -108,21 +94,21 @@ class CallMetricsTest {
     var kv = KvServiceGrpc.newBlockingStub(CallMetrics.uncounted(channel));
     PutRequest put = PutRequest.newBuilder().setKey("a").setValue("v".repeat(2 << 10)).build();
     kv.put(put);
-    awaitMetric("grpc_server_handled_total" + PUT + ",grpc_code=\"OK\"} 1");
+    monitoring.awaitMetric("grpc_server_handled_total" + PUT + ",grpc_code=\"OK\"} 1");
 
     cluster.raise();
     String quota = "{\"limits\":{\"data_quota_bytes\":1024}}";
-    cluster.client(1).call("kv.v1.ClusterService/SetLimits", quota, 30);
-    awaitMetric("raftkv_store_full 1");
+    cluster.client(1).call("kv.v1.ClusterService/SetLimits", quota);
+    monitoring.awaitMetric("raftkv_store_full 1");
     assertThatThrownBy(() -> kv.put(put)).hasMessageContaining("RESOURCE_EXHAUSTED");
-    awaitMetric("etcd_server_proposals_failed_total 1");
+    monitoring.awaitMetric("etcd_server_proposals_failed_total 1");
   }
 
   @Test
   void redirectsKeepTheirStatusButAreNotErrors() throws Exception {
     stop();
     cluster = new LocalCluster(directory.resolve("pair"), 2);
-    cluster.start(1, "--http-port", "" + port);
+    cluster.start(1, "--http-port", "" + monitoring.port);
     cluster.start(2);
     connect();
     String transfer = "kv.v1.ClusterService/TransferLeadership";
@@ -132,7 +118,7 @@ class CallMetricsTest {
         .until(
             () -> {
               if (metrics().contains("etcd_server_is_leader 1")) {
-                cluster.client(1).call(transfer, "{\"target_id\":2}", 30);
+                cluster.client(1).call(transfer, "{\"target_id\":2}");
               }
               return metrics().containsAll(List.of("etcd_server_is_leader 0", "raftkv_serving 1"));
             });
@@ -145,7 +131,7 @@ class CallMetricsTest {
     pipeline.write(
         PipelineRequest.newBuilder().addCalls(PipelineCall.newBuilder().setPut(put)).build());
 
-    awaitMetric("grpc_server_handled_total" + PUT + ",grpc_code=\"Unavailable\"} 2");
+    monitoring.awaitMetric("grpc_server_handled_total" + PUT + ",grpc_code=\"Unavailable\"} 2");
     assertThat(metrics())
         .contains("raftkv_redirects_total 2", "etcd_server_proposals_failed_total 0");
   }
@@ -155,12 +141,13 @@ class CallMetricsTest {
     cluster.raise();
     LockGrpc.newBlockingStub(channel).lock(lock());
     Future<?> waiting = LockGrpc.newFutureStub(channel).lock(lock());
-    awaitMetric("grpc_server_started_total" + LOCK + ",grpc_type=\"unary\"} 2");
+    monitoring.awaitMetric("grpc_server_started_total" + LOCK + ",grpc_type=\"unary\"} 2");
     waiting.cancel(true);
 
-    awaitMetric(
+    monitoring.awaitMetric(
         "grpc_server_handled_total" + LOCK + ",grpc_type=\"unary\",grpc_code=\"Canceled\"} 1");
-    awaitMetric("grpc_server_handling_seconds_count" + LOCK + ",grpc_type=\"blocking\"} 2");
+    monitoring.awaitMetric(
+        "grpc_server_handling_seconds_count" + LOCK + ",grpc_type=\"blocking\"} 2");
   }
 
   private LockRequest lock() {

@@ -83,6 +83,8 @@ class ClusterWithUsersTest {
       assertThat(removal.nextError()).startsWith("UNAUTHENTICATED");
       assertThat(put.nextError()).isEqualTo(NodeWithUsers.NO_CREDENTIALS);
     }
+    // A read waits only briefly for the node to catch up.
+    NodeWithUsers.awaitServing(lagging.withToken(token));
     lagging.withToken(token).ok("KV/Range", STALE_READ);
     lagging.withToken(token).ok("KV/Put", "{'key':'<a>'}");
   }

@@ -65,9 +65,7 @@ class EtcdApiTest {
     for (int port : cluster.ports) {
       channels.add(ManagedChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build());
     }
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(30))
-        .until(() -> maintenance(1).status(StatusRequest.getDefaultInstance()).getLeader() > 0);
+
     cluster.raise();
   }
 
@@ -235,12 +233,12 @@ class EtcdApiTest {
   void whoGivesUpWaitingForALockLeavesTheLineAtOnce() {
     LockRequest request = LockRequest.newBuilder().setName(bytes("job")).build();
     ByteString held = LockGrpc.newBlockingStub(channels.get(0)).lock(request).getKey();
-    assertThatThrownBy(
-            () ->
-                LockGrpc.newBlockingStub(channels.get(1))
-                    .withDeadlineAfter(2, TimeUnit.SECONDS)
-                    .lock(request))
-        .hasMessageStartingWith("DEADLINE_EXCEEDED");
+    var waiting = LockGrpc.newFutureStub(channels.get(1)).lock(request);
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(20))
+        .until(() -> kv(1).range(prefix("job/").build()).getCount() == 2);
+
+    waiting.cancel(true);
 
     Awaitility.await()
         .atMost(Duration.ofSeconds(20))

@@ -8,12 +8,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /** How a call with an empty request begins: OK with its first message, else the code of its end. */
 final class FirstResponse extends ClientCall.Listener<byte[]> {
-  private static final long LIMIT_SECONDS = 5;
 
   private final String method;
   private final CountDownLatch known = new CountDownLatch(1);
@@ -36,12 +35,12 @@ final class FirstResponse extends ClientCall.Listener<byte[]> {
     }
   }
 
-  static FirstResponse of(Channel channel, MethodDescriptor<?, ?> method) {
+  static FirstResponse of(Channel channel, MethodDescriptor<?, ?> method, Duration timeout) {
     FirstResponse response = new FirstResponse(method.getFullMethodName());
     ClientCall<byte[], byte[]> call =
         channel.newCall(
             method.toBuilder(new Bytes(), new Bytes()).build(),
-            CallOptions.DEFAULT.withDeadlineAfter(LIMIT_SECONDS, TimeUnit.SECONDS));
+            CallOptions.DEFAULT.withDeadlineAfter(timeout));
     call.start(response, new Metadata());
     call.sendMessage(new byte[0]);
     call.halfClose();

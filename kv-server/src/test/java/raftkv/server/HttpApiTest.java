@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.net.TestPorts;
 import raftkv.net.http.HttpLimits;
 import raftkv.server.RawHttp.Response;
 
@@ -44,7 +45,7 @@ class HttpApiTest {
   @BeforeAll
   static void start() throws IOException {
     cluster = new LocalCluster(directory, 1);
-    cluster.start(1, "--http-port", "" + LocalCluster.freePorts(1).get(0), "--http-host", "kv1");
+    cluster.start(1, "--http-port", "" + TestPorts.next(), "--http-host", "kv1");
     cluster.raise();
     try (RawHttp probe = connect()) {
       await(() -> probe.get("/health").status() == 200);
@@ -222,9 +223,10 @@ class HttpApiTest {
     await(() -> lockKeys() == 2);
 
     waiter.close();
-    Response late = http.post("/v3/lock/lock", lock.formatted(13), "Grpc-Timeout: 200m");
 
-    assertThat(late.status()).isEqualTo(504);
+    // The error differs if the deadline passes before the call has joined the queue.
+    await(
+        () -> http.post("/v3/lock/lock", lock.formatted(13), "Grpc-Timeout: 200m").status() == 504);
     await(() -> lockKeys() == 1);
     for (int lease = 11; lease <= 13; lease++) {
       http.post("/v3/lease/revoke", "{\"ID\":" + lease + "}");

@@ -2,11 +2,8 @@ package raftkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +12,11 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import raftkv.net.TestPorts;
 import raftkv.node.contract.NodeFailure;
+import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.Outcome;
@@ -26,8 +27,8 @@ import raftkv.state.model.ModelLimits;
 import raftkv.state.model.RaiseLevel;
 
 /**
- * Servers in this process, with real sockets and files. Timeouts are longer than the defaults, so
- * that a busy machine does not cause elections.
+ * Servers in this process, with real sockets and files. Election timeouts outlast the pauses of a
+ * busy machine. Failover stays fast, because a broken link starts an election at once.
  */
 final class LocalCluster implements AutoCloseable {
   final BlockingQueue<NodeFailure> failures = new LinkedBlockingQueue<>();
@@ -44,26 +45,7 @@ final class LocalCluster implements AutoCloseable {
 
   LocalCluster(Path directory, int size) {
     this.directory = directory;
-    this.ports = freePorts(size);
-  }
-
-  static List<Integer> freePorts(int count) {
-    List<ServerSocket> sockets = new ArrayList<>();
-    List<Integer> ports = new ArrayList<>();
-    try {
-      for (int i = 0; i < count; i++) {
-        ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        sockets.add(socket);
-        ports.add(socket.getLocalPort());
-      }
-      for (ServerSocket socket : sockets) {
-        socket.close();
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    ports.sort(null);
-    return ports;
+    this.ports = Stream.generate(TestPorts::next).limit(size).sorted().toList();
   }
 
   /** Leaves out --peers, for clusters that grow by --join. */
@@ -72,11 +54,15 @@ final class LocalCluster implements AutoCloseable {
     return this;
   }
 
-  /** Starts all nodes. */
+  /** Starts all nodes, and waits until each of them serves. */
   LocalCluster start() {
     for (int id = 1; id <= ports.size(); id++) {
       start(id);
     }
+    Awaitility.await("all nodes serve")
+        .pollInterval(Duration.ofMillis(10))
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> running.keySet().stream().allMatch(this::isServing));
     return this;
   }
 
@@ -93,8 +79,8 @@ final class LocalCluster implements AutoCloseable {
       arguments.add(String.join(",", ports.stream().map(String::valueOf).toList()));
     }
     arguments.addAll(List.of("--data-dir", directory.resolve("node" + id).toString()));
-    arguments.addAll(List.of("--election-timeout-min-ms", "600"));
-    arguments.addAll(List.of("--election-timeout-max-ms", "1200", "--heartbeat-ms", "100"));
+    arguments.addAll(List.of("--election-timeout-min-ms", "2000"));
+    arguments.addAll(List.of("--election-timeout-max-ms", "3500", "--heartbeat-ms", "100"));
     arguments.addAll(List.of(options));
     OptionParser.Request request =
         OptionParser.parse(arguments.toArray(new String[0]), Map.of(), "test");
@@ -119,17 +105,27 @@ final class LocalCluster implements AutoCloseable {
             CommandCodec.encode(command),
             false,
             WriteRequest.Routing.ANY,
-            requests.nowNanos() + 10_000_000_000L),
+            requests.nowNanos() + RequestDeadline.MAX_NANOS),
         written::complete);
     return written.join();
+  }
+
+  private boolean isServing(int id) {
+    CompletableFuture<Boolean> serving = new CompletableFuture<>();
+    requests(id).status(status -> serving.complete(status.isServing()));
+    return serving.join();
   }
 
   Requests requests(int id) {
     return running.get(id).requests();
   }
 
-  /** Stops one node normally. */
+  /** Stops one node normally. Its next client has no old connection and no reconnect backoff. */
   void stop(int id) {
+    ReflectionClient client = clients.remove(id);
+    if (client != null) {
+      client.close();
+    }
     Server server = running.remove(id);
     if (server != null) {
       server.stop();

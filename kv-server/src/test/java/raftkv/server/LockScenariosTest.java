@@ -177,7 +177,9 @@ class LockScenariosTest {
     for (ByteString key : keys) {
       if (waiter.outcome() instanceof Turn<?> turn) {
         String shown = key.isValidUtf8() ? key.toStringUtf8() : "";
-        await().until(turn::blocker, blocker -> blocker != null && blocker.key().equals(shown));
+        await()
+            .atMost(Duration.ofSeconds(30))
+            .until(turn::blocker, blocker -> blocker != null && blocker.key().equals(shown));
       }
       client.put("barrier", "");
       assertThat(waiter.outcome()).isNotDone();

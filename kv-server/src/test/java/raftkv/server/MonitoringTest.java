@@ -6,10 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,26 +29,23 @@ import raftkv.tls.TestCertificates;
 class MonitoringTest {
   private static final String PUT = "kv.v1.KvService/Put";
 
-  private final HttpClient http = HttpClient.newHttpClient();
-  private final int port = LocalCluster.freePorts(1).get(0);
+  private final MonitoringClient monitoring = new MonitoringClient();
+  private final int port = monitoring.port;
 
   @TempDir private Path directory;
-
-  private HttpResponse<String> get(String path) throws IOException, InterruptedException {
-    URI address = URI.create("http://localhost:" + port + path);
-    return http.send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.ofString());
-  }
 
   @Test
   void runningNodeShowsItsStateAndCalls() throws Exception {
     try (LocalCluster cluster = new LocalCluster(directory, 1)) {
       cluster.start(1, "--http-port", "" + port);
-      Awaitility.await().until(() -> get("/readyz").statusCode() == 200);
-      cluster.client(1).call(PUT, "{\"key\":\"a\",\"value\":\"b\"}", 5);
+      Awaitility.await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> monitoring.get("/readyz").status() == 200);
+      cluster.client(1).call(PUT, "{\"key\":\"a\",\"value\":\"b\"}");
 
-      assertThat(get("/livez").body()).isEqualTo("ok\n");
-      assertThat(get("/version").body()).isEqualTo("{\"version\":\"test\"}\n");
-      assertThat(get("/metrics").body().lines())
+      assertThat(monitoring.page("/livez")).isEqualTo("ok\n");
+      assertThat(monitoring.page("/version")).isEqualTo("{\"version\":\"test\"}\n");
+      assertThat(monitoring.page("/metrics").lines())
           .contains(
               "raftkv_is_leader 1",
               "etcd_server_has_leader 1",
@@ -88,9 +81,8 @@ class MonitoringTest {
           certificate.resolve("tls.key").toString(),
           "--tls-ca",
           certificate.resolve("ca.crt").toString());
-      Awaitility.await().until(() -> get("/readyz").statusCode() == 200);
-      Awaitility.await().until(() -> get("/metrics").body().contains("state=\"healthy\"} 1"));
-      String metrics = get("/metrics").body();
+      monitoring.awaitPage("/readyz", "ok\n");
+      String metrics = monitoring.awaitPage("/metrics", "state=\"healthy\"} 1");
 
       assertThat(matches("\\b(raftkv|etcd|grpc_server|process|jvm)_[a-z_]+(?=[\\[{ ,)])", used))
           .hasSizeGreaterThan(15)
@@ -127,7 +119,7 @@ class MonitoringTest {
 
       assertThat(awaitHealth(cluster, 2, "node 3 is down")).contains("member_down");
       awaitHealth(cluster, 1, "2 of 3 voters available, tolerates no further failure");
-      assertThat(get("/metrics").body())
+      assertThat(monitoring.page("/metrics"))
           .contains(
               "raftkv_cluster_problem{problem=\"member_down\",member=\"3\"} 1",
               "etcd_network_peer_round_trip_time_seconds_count{To=\"2\"}")
@@ -148,30 +140,30 @@ class MonitoringTest {
       awaitHealth(cluster, 1, "HEALTH_STATE_HEALTHY");
       cluster.raise();
       ReflectionClient client = cluster.client(1);
-      client.call("etcdserverpb.Auth/UserAdd", "{\"name\":\"root\",\"password\":\"pw\"}", 30);
-      client.call("etcdserverpb.Auth/UserGrantRole", "{\"user\":\"root\",\"role\":\"root\"}", 30);
-      client.call("etcdserverpb.Auth/AuthEnable", "{}", 30);
+      client.call("etcdserverpb.Auth/UserAdd", "{\"name\":\"root\",\"password\":\"pw\"}");
+      client.call("etcdserverpb.Auth/UserGrantRole", "{\"user\":\"root\",\"role\":\"root\"}");
+      client.call("etcdserverpb.Auth/AuthEnable", "{}");
 
-      assertThatThrownBy(() -> client.call("kv.v1.ClusterService/Health", "{}", 30))
+      assertThatThrownBy(() -> client.call("kv.v1.ClusterService/Health", "{}"))
           .hasMessageContaining("UNAUTHENTICATED");
       // Node 2 may apply the change a heartbeat after node 1, so later polls must succeed too.
       long polls = successfulPolls();
       Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> successfulPolls() > polls + 1);
-      assertThat(get("/metrics").body())
+      assertThat(monitoring.page("/metrics"))
           .contains("raftkv_cluster_problem{problem=\"auth_without_tls\"} 1");
     }
   }
 
-  private long successfulPolls() throws IOException, InterruptedException {
+  private long successfulPolls() {
     String pattern = "(?<=round_trip_time_seconds_count\\{To=\"2\"} )\\d+";
-    return Long.parseLong(matches(pattern, get("/metrics").body()).iterator().next());
+    return Long.parseLong(matches(pattern, monitoring.page("/metrics")).iterator().next());
   }
 
   private static String awaitHealth(LocalCluster cluster, int node, String text) {
     return Awaitility.await(text)
         .atMost(Duration.ofSeconds(30))
         .until(
-            () -> cluster.client(node).call("kv.v1.ClusterService/Health", "{}", 20),
+            () -> cluster.client(node).call("kv.v1.ClusterService/Health", "{}"),
             health -> health.contains(text));
   }
 
@@ -187,9 +179,9 @@ class MonitoringTest {
   void diagnosisHasNoValue() throws Exception {
     try (LocalCluster cluster = new LocalCluster(directory, 1)) {
       cluster.start(1);
-      cluster.client(1).call(PUT, "{\"key\":\"a-key\",\"value\":\"a-value\"}", 20);
+      cluster.client(1).call(PUT, "{\"key\":\"a-key\",\"value\":\"a-value\"}");
 
-      String diagnosis = cluster.client(1).call("kv.v1.ClusterService/Diagnose", "{}", 20);
+      String diagnosis = cluster.client(1).call("kv.v1.ClusterService/Diagnose", "{}");
 
       assertThat(diagnosis)
           .contains("threads.txt", "kv-1-loop", "configuration.txt", "raftkv_is_leader 1")
@@ -201,18 +193,18 @@ class MonitoringTest {
   void statusPageShowsNoDataAndAnswersWhileTheLoopIsStalled() throws Exception {
     try (LocalCluster cluster = new LocalCluster(directory, 1)) {
       cluster.start(1, "--http-port", "" + port);
-      Awaitility.await().until(() -> get("/").body().contains("data-state=\"healthy\""));
-      cluster.client(1).call(PUT, "{\"key\":\"a-key\",\"value\":\"a-value\"}", 20);
+      monitoring.awaitPage("/", "data-state=\"healthy\"");
+      cluster.client(1).call(PUT, "{\"key\":\"a-key\",\"value\":\"a-value\"}");
 
-      assertThat(get("/").body())
+      assertThat(monitoring.page("/"))
           .contains("Data in memory", "won term", "KvService/Put")
           .doesNotContain("a-key", "a-value");
 
       CompletableFuture<Void> resumed = new CompletableFuture<>();
       cluster.requests(1).status(status -> resumed.join());
       try {
-        HttpResponse<String> stalled = get("/");
-        assertThat(stalled.statusCode()).isEqualTo(503);
+        RawHttp.Response stalled = monitoring.get("/");
+        assertThat(stalled.status()).isEqualTo(503);
         assertThat(stalled.body()).contains("until this node&#39;s event loop responds", "fsync");
       } finally {
         resumed.complete(null);

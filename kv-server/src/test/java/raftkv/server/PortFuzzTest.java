@@ -102,10 +102,11 @@ class PortFuzzTest {
     return new String(fuzzer.mutate(text.getBytes(ISO_8859_1)), ISO_8859_1);
   }
 
-  /** The deadline ends a watch stream that has nothing to send. */
+  /** The short deadline ends an idle watch. A write that it cut short would get status 500. */
   private int statusOf(Request request) throws IOException {
     try (RawHttp client = new RawHttp(port)) {
-      client.send(request.methodAndPath, request.body, "Grpc-Timeout: 50m", request.header);
+      String timeout = request.methodAndPath.contains("watch") ? "50m" : "30S";
+      client.send(request.methodAndPath, request.body, "Grpc-Timeout: " + timeout, request.header);
       int status = client.head().status();
       assertThat(logged.lines).isEmpty();
       return status;

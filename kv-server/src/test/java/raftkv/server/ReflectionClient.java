@@ -25,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -33,6 +34,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ReflectionClient implements AutoCloseable {
   private final ManagedChannel channel;
+  private final Map<String, Descriptors.FileDescriptor> schemas = new ConcurrentHashMap<>();
 
   ReflectionClient(int port) {
     channel = ManagedChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
@@ -52,11 +54,18 @@ final class ReflectionClient implements AutoCloseable {
    * Calls {@code package.Service/Method} with a message in JSON; returns all answers in one line.
    */
   String call(String method, String json) throws Exception {
-    return call(method, json, 20);
+    return call(method, json, CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS));
   }
 
-  /** Makes such a call with a deadline. */
-  String call(String method, String json, int seconds) throws Exception {
+  /**
+   * Makes a call that is expected to time out on the server. A client deadline would race that
+   * reply, which the server sends only 50 ms earlier.
+   */
+  String callWithoutDeadline(String method, String json) throws Exception {
+    return call(method, json, CallOptions.DEFAULT);
+  }
+
+  private String call(String method, String json, CallOptions options) throws Exception {
     int slash = method.indexOf('/');
     String service = method.substring(0, slash);
     Descriptors.FileDescriptor file = file(service);
@@ -78,7 +87,7 @@ final class ReflectionClient implements AutoCloseable {
                     ProtoUtils.marshaller(
                         DynamicMessage.getDefaultInstance(described.getOutputType())))
                 .build(),
-            CallOptions.DEFAULT.withDeadlineAfter(seconds, TimeUnit.SECONDS),
+            options,
             request.build());
     List<String> answers = new ArrayList<>();
     while (responses.hasNext()) {
@@ -112,6 +121,15 @@ final class ReflectionClient implements AutoCloseable {
   }
 
   private Descriptors.FileDescriptor file(String symbol) throws Exception {
+    Descriptors.FileDescriptor file = schemas.get(symbol);
+    if (file == null) {
+      file = fetchFile(symbol);
+      schemas.put(symbol, file);
+    }
+    return file;
+  }
+
+  private Descriptors.FileDescriptor fetchFile(String symbol) throws Exception {
     Map<String, FileDescriptorProto> files = new LinkedHashMap<>();
     String first = "";
     for (ByteString bytes :

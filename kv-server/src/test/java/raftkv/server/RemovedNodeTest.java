@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.MemberCalls;
 import raftkv.proto.etcd.ClusterGrpc;
@@ -82,7 +83,8 @@ class RemovedNodeTest {
   void start() {
     cluster = new LocalCluster(directory, 3).start();
     cluster.raise();
-    client = KvClient.connect(cluster.ports.stream().map(String::valueOf).toArray(String[]::new));
+    List<String> endpoints = cluster.ports.stream().map(port -> "localhost:" + port).toList();
+    client = KvClient.connect(ClientConfig.of(endpoints).withTimeout(Duration.ofSeconds(60)));
     third =
         ManagedChannelBuilder.forAddress("127.0.0.1", cluster.ports.get(2)).usePlaintext().build();
   }
@@ -105,7 +107,7 @@ class RemovedNodeTest {
     ownStreams.forEach(each -> assertThat(each.error.join()).hasMessageStartingWith(NOT_READY));
     etcdStreams.forEach(each -> assertThat(each.error.join()).hasMessage(STOPPED));
     assertThatNewCallsAreRefused();
-    assertThat(client.cluster().status(2, Duration.ofSeconds(10)).join().getMemberRole())
+    assertThat(client.cluster().status(2, Duration.ofSeconds(30)).join().getMemberRole())
         .isEqualTo(MemberRole.MEMBER_ROLE_REMOVED);
     assertThat(members.list().join().getMembersList()).map(Member::getNodeId).containsExactly(1, 2);
     assertThat(members.list().join().getHeader().getConfigurationIndex()).isEqualTo(index);
@@ -168,7 +170,9 @@ class RemovedNodeTest {
     LockGrpc.newBlockingStub(third).lock(lock.setLease(HOLDER).build());
     Stream<LockResponse> waiter = new Stream<>();
     LockGrpc.newStub(third).lock(lock.setLease(WAITER).build(), waiter);
-    await().until(() -> client.leases().info(WAITER).join().keyCount() == 1);
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> client.leases().info(WAITER).join().keyCount() == 1);
     return waiter;
   }
 

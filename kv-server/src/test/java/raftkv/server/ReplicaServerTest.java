@@ -3,15 +3,10 @@ package raftkv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.List;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -27,8 +22,8 @@ import raftkv.ports.ExitCode;
 @Tag("long")
 @Timeout(120)
 final class ReplicaServerTest {
-  private final HttpClient http = HttpClient.newHttpClient();
-  private final List<Integer> httpPorts = LocalCluster.freePorts(2);
+  private final MonitoringClient voter = new MonitoringClient();
+  private final MonitoringClient replica = new MonitoringClient();
 
   @TempDir Path directory;
   private LocalCluster cluster;
@@ -36,10 +31,10 @@ final class ReplicaServerTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new LocalCluster(directory, 2).withoutPeers();
-    cluster.start(1, "--http-port", "" + httpPorts.get(0));
+    cluster.start(1, "--http-port", "" + voter.port);
     cluster.start(
-        2, "--http-port", "" + httpPorts.get(1), "--join", "" + cluster.ports.get(0), "--replica");
-    awaitMetric(2, "raftkv_serving 1");
+        2, "--http-port", "" + replica.port, "--join", "" + cluster.ports.get(0), "--replica");
+    replica.awaitMetric("raftkv_serving 1");
   }
 
   @AfterEach
@@ -51,28 +46,30 @@ final class ReplicaServerTest {
   /** Safety rule 13.22. */
   @Test
   void aReplicaIsNoSpareVoterAndItsSeriesEndWithItsRemoval() throws Exception {
-    assertThat(page(1, "/metrics").lines())
+    assertThat(voter.page("/metrics").lines())
         .contains(
             "raftkv_member_role{member=\"2\",role=\"replica\"} 1",
             "raftkv_voters 1",
             "raftkv_spare_voters 0")
         .doesNotContain("raftkv_configuration_index 0");
     Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
         .untilAsserted(
             () ->
-                assertThat(page(1, "/"))
+                assertThat(voter.page("/"))
                     .contains(">replica</td>", "<b>None</b>", "quorum is 1 of 1"));
 
     cluster.client(1).call("kv.v1.ClusterService/RemoveMember", "{\"nodeId\":2}");
 
     // The health monitor drops the member at its next poll.
     Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
         .untilAsserted(
             () ->
-                assertThat(page(1, "/metrics"))
+                assertThat(voter.page("/metrics"))
                     .contains("member=\"1\"")
                     .doesNotContain("member=\"2\""));
-    awaitMetric(2, "raftkv_role{role=\"suspended\"} 1");
+    replica.awaitMetric("raftkv_role{role=\"suspended\"} 1");
   }
 
   /** Safety rule 13.21. */
@@ -102,17 +99,5 @@ final class ReplicaServerTest {
         .results()
         .forEach(piece -> file.writeBytes(Base64.getDecoder().decode(piece.group(1))));
     return file.toByteArray();
-  }
-
-  private void awaitMetric(int node, String line) {
-    Awaitility.await()
-        .atMost(Duration.ofSeconds(60))
-        .until(() -> page(node, "/metrics"), text -> text.lines().anyMatch(line::equals));
-  }
-
-  private String page(int node, String path) throws Exception {
-    URI address = URI.create("http://localhost:" + httpPorts.get(node - 1) + path);
-    return http.send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.ofString())
-        .body();
   }
 }

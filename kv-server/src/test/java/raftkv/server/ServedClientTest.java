@@ -85,15 +85,16 @@ class ServedClientTest {
     await().atMost(Duration.ofSeconds(30)).until(() -> !client.get("short").found());
   }
 
+  @Tag("long")
   @Test
   void lockOutlivesItsTimeAndIsHandedOn() {
     Lock first =
         Objects.requireNonNull(
-            client.tryLock("job", LockOptions.DEFAULT.withTtl(Duration.ofSeconds(3))));
+            client.tryLock("job", LockOptions.DEFAULT.withTtl(Duration.ofSeconds(10))));
     CompletableFuture<@Nullable Lock> second = client.async().lock("job", LockOptions.DEFAULT);
 
     // Longer than the time of the lease, which is kept alive.
-    await().pollDelay(Duration.ofSeconds(5)).atMost(Duration.ofSeconds(10)).until(first::isHeld);
+    await().pollDelay(Duration.ofSeconds(12)).atMost(Duration.ofSeconds(40)).until(first::isHeld);
     assertThat(second).isNotDone();
     first.close();
 

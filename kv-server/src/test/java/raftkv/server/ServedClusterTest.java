@@ -34,9 +34,8 @@ class ServedClusterTest {
   private static LocalCluster cluster;
 
   @BeforeAll
-  static void start() throws Exception {
+  static void start() {
     cluster = new LocalCluster(directory, 3).start();
-    eventually(() -> leader() > 0);
   }
 
   @AfterAll
@@ -273,9 +272,11 @@ class ServedClusterTest {
     }
   }
 
-  private static int leader() throws Exception {
-    Struct status = call(1, CLUSTER + "Status", "{}");
-    return text(status, "condition").isEmpty() ? number(status, "leaderId") : 0;
+  private static int leader() {
+    return Awaitility.await()
+        .pollDelay(Duration.ZERO)
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> number(call(1, CLUSTER + "Status", "{}"), "leaderId"), id -> id > 0);
   }
 
   private static String assertError(

@@ -76,7 +76,10 @@ class ServerLifeTest {
       StatusRuntimeException refused =
           catchThrowableOfType(
               StatusRuntimeException.class,
-              () -> cluster.client(1).call(PUT, "{\"key\":\"too\",\"value\":\"early\"}", 2));
+              () ->
+                  cluster
+                      .client(1)
+                      .callWithoutDeadline(PUT, "{\"key\":\"too\",\"value\":\"early\"}"));
       assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
       assertThat(cluster.client(1).details(refused, "kv.v1.KvService"))
           .contains("NOT_READY", "NOT_APPLIED", "waiting for members 3");
@@ -195,9 +198,11 @@ class ServerLifeTest {
         null);
   }
 
+  /** The write has an identity, so that a node may forward it again after a leader change. */
   private static void put(LocalCluster cluster, int node, String key, String value)
       throws Exception {
-    cluster.client(node).call(PUT, "{\"key\":\"" + key + "\",\"value\":\"" + value + "\"}");
+    String request = "{\"key\":\"%s\",\"value\":\"%s\",\"clientId\":\"%s\",\"seqNum\":1}";
+    cluster.client(node).call(PUT, request.formatted(key, value, key));
   }
 
   private static String value(LocalCluster cluster, int node, String key) throws Exception {

@@ -65,7 +65,7 @@ class TlsClusterTest {
     for (int id = 1; id <= 3; id++) {
       cluster.start(id, options(id));
     }
-    Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> leader() > 0);
+    awaitLeader();
   }
 
   @AfterAll
@@ -96,7 +96,7 @@ class TlsClusterTest {
                     own.resolve("ca.crt"), own.resolve("tls.crt"), own.resolve("tls.key")));
     try (KvClient client = KvClient.connect(config)) {
       client.put("before", "1");
-      int first = leader();
+      int first = awaitLeader();
       cluster.stop(first);
 
       client.put("after", "2");
@@ -196,8 +196,12 @@ class TlsClusterTest {
       CallerIdentity caller = new CallerIdentity(true, holder.getValue());
       ManagedChannel channel = channel(1, holder.getKey());
       for (MethodDescriptor<?, ?> method : AccessTable.methods()) {
-        FirstResponse response = FirstResponse.of(channel, method);
-        (AccessTable.refuses(method, caller) ? refused : allowed).add(response);
+        if (AccessTable.refuses(method, caller)) {
+          refused.add(FirstResponse.of(channel, method, Duration.ofSeconds(60)));
+        } else {
+          // Some streams stay silent until their deadline.
+          allowed.add(FirstResponse.of(channel, method, Duration.ofSeconds(5)));
+        }
       }
     }
 
@@ -251,7 +255,10 @@ class TlsClusterTest {
     return cluster(channel).status(StatusRequest.getDefaultInstance()).getHeader().getLeaderId();
   }
 
-  private static int leader() {
-    return status(channel(1, "client-web"));
+  private static int awaitLeader() {
+    ManagedChannel channel = channel(1, "client-web");
+    return Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> status(channel), id -> id > 0);
   }
 }

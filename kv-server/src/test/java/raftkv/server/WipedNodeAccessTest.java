@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.net.TestPorts;
 
 /** What a node answers before it has rebuilt its users and permissions (safety rule 14.10). */
 @Timeout(120)
@@ -25,8 +25,9 @@ class WipedNodeAccessTest {
       node.enable();
       node.cluster.stop(1);
       Files.move(node.dataDirectory, directory.resolve("lost"));
-      List<Integer> down = LocalCluster.freePorts(2);
-      node.start("--peers", "2=localhost:%d,3=localhost:%d".formatted(down.get(0), down.get(1)));
+
+      node.start(
+          "--peers", "2=localhost:%d,3=localhost:%d".formatted(TestPorts.next(), TestPorts.next()));
       ApiClient anonymous = node.withoutCertificate();
       ApiClient web = node.withCertificate("client-web");
       ApiClient operator = node.withCertificate("operator-alice");

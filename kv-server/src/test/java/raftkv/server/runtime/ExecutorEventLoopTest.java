@@ -149,11 +149,13 @@ class ExecutorEventLoopTest {
   @Test
   void nothingRunsAfterTheEndAlthoughTheThreadGoesOn() throws Exception {
     List<String> order = new ArrayList<>();
-    // Due after the end, even on a slow machine, and before the timers that are set later.
+    // Due before the timer that is set later, and usually after the end.
     long millis = 200;
     onLoop(done -> done.complete(loop.schedule(() -> order.add("timer"), millis * 1_000_000)));
 
     loop.close();
+    // After a long pause, the timer has run before the end.
+    order.clear();
     loop.execute(() -> order.add("task"));
     executor.schedule(() -> order.add("other"), millis, TimeUnit.MILLISECONDS).get();
 

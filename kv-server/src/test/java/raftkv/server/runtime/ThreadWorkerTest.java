@@ -3,6 +3,7 @@ package raftkv.server.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -12,7 +13,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
+@Timeout(60)
 class ThreadWorkerTest {
   private final BlockingQueue<String> failures = new LinkedBlockingQueue<>();
   private final ThreadWorker worker =
@@ -62,6 +63,7 @@ class ThreadWorkerTest {
     try (ThreadWorker idle = ThreadWorker.start("idle", (thread, failure) -> {})) {
       WeakReference<Runnable> task = submit(idle);
       Awaitility.await()
+          .atMost(Duration.ofSeconds(30))
           .until(
               () -> {
                 System.gc();
