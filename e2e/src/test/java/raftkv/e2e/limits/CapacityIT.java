@@ -75,10 +75,10 @@ class CapacityIT {
   }
 
   private static NodeProcess start(Cluster cluster, String heap) {
-    cluster.nodes().stream()
-        .filter(node -> !node.isRunning())
-        .forEach(node -> node.startWithHeap(heap));
-    return cluster.awaitHealthy();
+    cluster.nodes().forEach(node -> node.limitHeap(heap));
+    cluster.startAll();
+    cluster.awaitNewestLevel();
+    return cluster.awaitLeader();
   }
 
   private static void write(NodeProcess node, int keys, ByteString value) {

@@ -32,8 +32,10 @@ class FullIndexIT {
   @Test
   void checkpointsRestartAndCatchUpNeedNoMoreHeap() {
     try (Cluster cluster = Cluster.of(3, directory, Cluster.PATIENT_ELECTIONS)) {
-      cluster.nodes().forEach(node -> node.startWithHeap(HEAP));
-      NodeProcess leader = cluster.awaitHealthy();
+      cluster.nodes().forEach(node -> node.limitHeap(HEAP));
+      cluster.startAll();
+      cluster.awaitNewestLevel();
+      NodeProcess leader = cluster.awaitLeader();
       NodeProcess lagging = cluster.without(leader).get(0);
       try (Connection node = Api.ETCD.connect(leader.endpoint())) {
         Bulk.fill(node, DATA, KEYS, VALUE_BYTES);
@@ -47,8 +49,7 @@ class FullIndexIT {
       long index = cluster.awaitValue("a status", () -> cluster.status(leader)).getAppliedIndex();
 
       leader.kill();
-      leader.startWithHeap(HEAP);
-      lagging.startWithHeap(HEAP);
+      cluster.startAll();
 
       for (NodeProcess node : cluster.nodes()) {
         cluster.awaitValue(

@@ -1,8 +1,8 @@
 package raftkv.e2e.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static raftkv.e2e.cluster.HttpSocket.request;
+import static raftkv.e2e.cluster.Waiting.eventually;
 import static raftkv.e2e.limits.MonitoredCluster.DATA;
 
 import com.google.gson.JsonObject;
@@ -76,18 +76,19 @@ class HttpLimitsIT {
       String body = padded(lock(lease), MAX_BUFFERED_BYTES / waiters);
       waiting.add(http().send(request("/v3/lock/lock", body)));
     }
-    await().until(() -> node.list(DATA).join() == waiters + 1);
+    eventually("all waiters are queued").until(() -> node.list(DATA).join() == waiters + 1);
 
     assertThat(statusOf(request(RANGE, padded(ONE_KEY, SMALL_BODY_BYTES)))).isEqualTo(200);
     assertThat(statusOf(request(RANGE, padded(ONE_KEY, SMALL_BODY_BYTES + 1)))).isEqualTo(429);
 
     waiting.forEach(HttpSocket::close);
-    await().until(() -> statusOf(request(RANGE, padded(ONE_KEY, MAX_BODY_BYTES))) == 200);
+    eventually("the buffers are released")
+        .until(() -> statusOf(request(RANGE, padded(ONE_KEY, MAX_BODY_BYTES))) == 200);
   }
 
   @Test
   void nestingAndRequestsAtAndBeyondTheLimit() throws IOException {
-    String renewal = "{\"ID\":" + CLUSTER.connect(Api.ETCD).grant(RECEIVE).join() + "}";
+    String renewal = "{\"ID\":" + CLUSTER.connect(Api.ETCD).grant(Duration.ofHours(1)).join() + "}";
 
     assertThat(statusOf(request(RANGE, nested(MAX_NESTING)))).isEqualTo(200);
     assertThat(statusOf(request(RANGE, nested(MAX_NESTING + 1)))).isEqualTo(400);

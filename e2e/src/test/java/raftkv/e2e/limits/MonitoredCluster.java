@@ -2,7 +2,6 @@ package raftkv.e2e.limits;
 
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import java.io.IOException;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.function.Executable;
 import raftkv.bench.pressure.Api;
-import raftkv.bench.pressure.Bulk;
 import raftkv.bench.pressure.Connection;
 import raftkv.bench.pressure.KeyRange;
 import raftkv.client.KvClient;
@@ -37,14 +35,15 @@ import raftkv.proto.kv.v1.AdjustableLimits;
  * nodes, and the logs of the old ones stay in {@code target}.
  *
  * <p>The election timeout is one second, as in etcd, because four new JVMs on two cores delay each
- * other by more than the default 150 ms. {@code -Dlimits.strict=true} uses the default.
+ * other by more than the default 150 ms. {@code -Dlimits.strict=true} uses the default, and the
+ * compilers of production.
  */
 final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, AfterAllCallback {
   /** The keys that are deleted after each test. One delete accepts up to 131,072. */
   static final KeyRange DATA = KeyRange.prefix("data/");
 
-  private static final List<String> OPTIONS =
-      Boolean.getBoolean("limits.strict") ? List.of() : Cluster.PATIENT_ELECTIONS;
+  private static final boolean STRICT = Boolean.getBoolean("limits.strict");
+  private static final List<String> OPTIONS = STRICT ? List.of() : Cluster.PATIENT_ELECTIONS;
 
   private static final String ROOT_PASSWORD = "secret";
 
@@ -64,7 +63,10 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   private MonitoredCluster(String heap, String direct, long historyBytes, boolean hasUsers) {
     this.hasUsers = hasUsers;
     limits = AdjustableLimits.newBuilder().setMaxHistoryBytes(historyBytes).build();
-    environment = Map.of("KV_HEAP", heap, "KV_DIRECT", direct);
+    // Within the life of these nodes, the optimizing compiler pays off only for password hashes.
+    String compiler = STRICT || hasUsers ? "" : "-XX:TieredStopAtLevel=1";
+    String options = System.getenv().getOrDefault("KV_JAVA_OPTS", compiler);
+    environment = Map.of("KV_HEAP", heap, "KV_DIRECT", direct, "KV_JAVA_OPTS", options);
   }
 
   /**
@@ -148,10 +150,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
     token = "";
     cluster = Cluster.of(3, directory, options);
     nodes().forEach(node -> node.startWith(environment));
-    Connection first = connect(Api.ETCD, cluster.awaitHealthy());
-    await("a state level that supports transactions")
-        .ignoreExceptions()
-        .until(() -> Bulk.fill(first, KeyRange.prefix("first/"), 1, 1) > 0);
+    cluster.awaitNewestLevel();
     try (KvClient operator = cluster.connect()) {
       operator.cluster().setLimits(limits).join();
     }
@@ -161,7 +160,6 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   }
 
   private void enableAuthentication(Cluster running) throws IOException {
-    running.awaitNewestLevel();
     String root = "{\"name\":\"root\",\"password\":\"" + ROOT_PASSWORD + "\"}";
     HttpSocket http = connectHttp(running.awaitLeader());
     succeed(http.post("/v3/auth/user/add", root));
