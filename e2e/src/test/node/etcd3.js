@@ -39,7 +39,7 @@ async function transactions() {
 }
 
 async function leases() {
-  const lease = client.lease(2);
+  const lease = client.lease(6);
   await lease.put('leased').value('1');
   for (let i = 0; i < 4; i++) {
     await once(lease, 'keepaliveSucceeded');
@@ -80,7 +80,7 @@ async function locks() {
 }
 
 async function elections() {
-  const election = client.election('chief', 5);
+  const election = client.election('chief', 30);
   const first = election.campaign('first');
   await first.wait();
   const observer = await election.observe();
@@ -102,6 +102,8 @@ async function main() {
     await part();
   }
   client.close();
+  // A timer of each revoked lease would keep the process alive for the lease's TTL.
+  process.exit(0);
 }
 
 main().catch((error) => {

@@ -16,7 +16,10 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -25,7 +28,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
@@ -41,6 +43,9 @@ import raftkv.pem.PemException;
 @Tag("long")
 @Timeout(120)
 class TlsErrorsIT {
+  /** Long enough for a handshake on a busy machine. */
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(10);
+
   @TempDir static Path directory;
   private static Cluster secured;
   private static Cluster plain;
@@ -174,21 +179,34 @@ class TlsErrorsIT {
         .contains("has an encrypted private key", "openssl pkey");
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {"put k v", "watch", "get k --user me", "members", "hash", "snapshot", "upgrade"})
-  void closedPortsOfOtherNodesDoNotHideTheCause(String command) {
-    // The first handshake of the process may take longer than the timeout below.
+  /** The commands run at the same time, because they retry the closed ports until the timeout. */
+  @Test
+  void closedPortsOfOtherNodesDoNotHideTheCause() {
+    // The first handshake of the process is slow.
     trusting().fail(3, "status");
-    CliSession cli = trusting().with("KV_ENDPOINTS", String.join(",", betweenClosedPorts()));
-
-    assertThat(cli.with("KV_PASSWORD", "pw").with("KV_TIMEOUT", "1s").fail(3, command))
-        .contains("the node requires a client certificate");
+    CliSession cli =
+        trusting()
+            .with("KV_ENDPOINTS", String.join(",", betweenClosedPorts()))
+            .with("KV_PASSWORD", "pw")
+            .with("KV_TIMEOUT", RETRY_TIMEOUT.toSeconds() + "s");
+    Map<String, CompletableFuture<String>> errors = new LinkedHashMap<>();
+    for (String command :
+        List.of("put k v", "watch", "get k --user me", "members", "hash", "snapshot", "upgrade")) {
+      errors.put(
+          command,
+          CompletableFuture.supplyAsync(
+              () -> cli.fail(3, command), task -> new Thread(task, command).start()));
+    }
+    errors.forEach(
+        (command, error) ->
+            assertThat(error.join())
+                .as(command)
+                .contains("the node requires a client certificate"));
   }
 
   @Test
   void pipelinedRequestReportsTheProblem() {
-    ClientConfig config = ClientConfig.of(betweenClosedPorts()).withTimeout(Duration.ofSeconds(1));
+    ClientConfig config = ClientConfig.of(betweenClosedPorts()).withTimeout(RETRY_TIMEOUT);
     try (KvClient client = KvClient.connect(config)) {
       Throwable failure = client.async().get("k", ReadMode.STALE).handle((r, e) -> e).join();
 

@@ -33,12 +33,13 @@ import raftkv.e2e.kill.Gaps;
  * Goal: clients of etcd lose nothing while leaders die. Method: jetcd and etcdctl write, count,
  * lock and watch while leaders are killed; then all they were told is compared with the history.
  * The system properties {@code run.seconds} and {@code kill.seconds} set the length and how often a
- * leader is killed.
+ * leader is killed, and {@code lock.seconds} the TTL of the locks, which must outlast any stall.
  */
 @Tag("long")
 class ClientsRunIT {
   private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("run.seconds", 30));
   private static final Duration KILL_EVERY = Duration.ofSeconds(Long.getLong("kill.seconds", 5));
+  private static final long LOCK_TTL_SECONDS = Long.getLong("lock.seconds", 12);
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String END = "end";
 
@@ -53,8 +54,8 @@ class ClientsRunIT {
 
   @Test
   void clientsLoseNothingWhileLeadersDie() throws Exception {
-    try (Cluster cluster = ClusterPair.startOurs(directory);
-        KvClient own = cluster.connect()) {
+    try (Cluster cluster = ClusterPair.startOurs(directory, List.of());
+        KvClient own = cluster.connect(PATIENCE)) {
       long from = own.put("begin", "").modIndex() + 1;
       try {
         startAll(cluster, from);
@@ -78,9 +79,9 @@ class ClientsRunIT {
     for (NodeProcess node : cluster.nodes()) {
       List<String> one = List.of(node.endpoint());
       watches.put("a watch at " + node, new SeenChanges.ByJetcd(one, from));
-      start("jetcd" + node.id(), () -> new JetcdClient(node));
+      start("jetcd" + node.id(), () -> new JetcdClient(node, LOCK_TTL_SECONDS));
     }
-    start("etcdctl", () -> new EtcdctlClient(cluster, directory));
+    start("etcdctl", () -> new EtcdctlClient(cluster, directory, LOCK_TTL_SECONDS));
   }
 
   private void start(String name, Supplier<EtcdClient> connect) {

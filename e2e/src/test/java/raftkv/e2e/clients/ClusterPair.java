@@ -25,9 +25,10 @@ record ClusterPair(Cluster ours, RealEtcd etcd) implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   /** Starts three nodes of ours and waits until they serve etcd's API. */
-  static Cluster startOurs(Path directory) {
-    Cluster cluster = Cluster.started(directory);
+  static Cluster startOurs(Path directory, List<String> options) {
+    Cluster cluster = Cluster.started(directory, options);
     try {
+      cluster.awaitNewestLevel();
       awaitService(cluster.endpoints());
       return cluster;
     } catch (RuntimeException | Error failed) {
@@ -40,7 +41,7 @@ record ClusterPair(Cluster ours, RealEtcd etcd) implements AutoCloseable {
     RealEtcd etcd = RealEtcd.start(directory);
     try {
       awaitService(etcd.endpoints());
-      return new ClusterPair(startOurs(directory), etcd);
+      return new ClusterPair(startOurs(directory, Cluster.STABLE_LEADER), etcd);
     } catch (RuntimeException | Error failed) {
       etcd.close();
       throw failed;

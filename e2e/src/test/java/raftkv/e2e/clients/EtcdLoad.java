@@ -28,9 +28,9 @@ import raftkv.e2e.cluster.Cluster;
  */
 public final class EtcdLoad implements AutoCloseable {
   private static final int WRITERS = 2;
+  private static final long WRITER_TTL_SECONDS = 4;
   private static final int CHANGES_OF_PROGRESS = 10;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final long LOCK_TTL_SECONDS = 10;
   private static final String END = "end";
 
   private final Cluster cluster;
@@ -48,12 +48,13 @@ public final class EtcdLoad implements AutoCloseable {
    * Starts the clients.
    *
    * @param endpoints of all present and future members, because jetcd does not discover them
+   * @param lockTtl of the lock that is held from start to end
    */
-  public EtcdLoad(Cluster cluster, List<String> endpoints) {
+  public EtcdLoad(Cluster cluster, List<String> endpoints, Duration lockTtl) {
     this.cluster = cluster;
     Supplier<Client> connect = () -> JetcdClient.connect(endpoints, cluster.tls());
     holder = connect.get();
-    long lease = holder.getLeaseClient().grant(LOCK_TTL_SECONDS).join().getID();
+    long lease = holder.getLeaseClient().grant(lockTtl.toSeconds()).join().getID();
     keepAlive =
         holder
             .getLeaseClient()
@@ -65,7 +66,11 @@ public final class EtcdLoad implements AutoCloseable {
     for (int number = 1; number <= WRITERS; number++) {
       String name = "jetcd" + number;
       var client =
-          new RunClient(name, () -> new JetcdClient(connect.get()), record, () -> stopping);
+          new RunClient(
+              name,
+              () -> new JetcdClient(connect.get(), WRITER_TTL_SECONDS),
+              record,
+              () -> stopping);
       FutureTask<?> writer = new FutureTask<>(client, null);
       writers.add(writer);
       new Thread(writer, name).start();
@@ -89,7 +94,7 @@ public final class EtcdLoad implements AutoCloseable {
       writer.get();
     }
     await("a renewal of jetcd's lock").atMost(PATIENCE).until(() -> renewals.get() > renewed);
-    try (KvClient own = cluster.connect()) {
+    try (KvClient own = cluster.connect(PATIENCE)) {
       KvEntry lock = own.get(lockKey).entry();
       assertThat(lock).as("the key of jetcd's lock").isNotNull();
       assertThat(lock.modIndex()).isLessThan(from);

@@ -22,6 +22,10 @@ import java.util.stream.Collectors;
 final class Etcdctl {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
+  /** The defaults, 2 to 6 s, are too short for a busy machine. */
+  private static final List<String> TIMEOUTS =
+      List.of("--dial-timeout=30s", "--command-timeout=30s", "--keepalive-timeout=30s");
+
   private final Path program = EtcdPrograms.etcdctl();
   private final List<String> endpoints;
   private final Path directory;
@@ -90,6 +94,7 @@ final class Etcdctl {
     List<String> command = new ArrayList<>();
     command.add(program.toString());
     command.add("--endpoints=" + String.join(",", endpoints));
+    command.addAll(TIMEOUTS);
     command.addAll(List.of(words));
     try {
       Path out = Files.createTempFile(directory, "etcdctl", ".out");

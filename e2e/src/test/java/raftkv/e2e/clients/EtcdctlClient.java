@@ -22,8 +22,10 @@ final class EtcdctlClient implements EtcdClient {
 
   private final Cluster cluster;
   private final Etcdctl etcdctl;
+  private final long lockTtlSeconds;
 
-  EtcdctlClient(Cluster cluster, Path directory) {
+  EtcdctlClient(Cluster cluster, Path directory, long lockTtlSeconds) {
+    this.lockTtlSeconds = lockTtlSeconds;
     this.cluster = cluster;
     this.etcdctl = new Etcdctl(cluster.endpoints(), directory);
   }
@@ -91,7 +93,7 @@ final class EtcdctlClient implements EtcdClient {
 
   @Override
   public Held lock(String name) throws CallFailed {
-    Etcdctl.Running command = etcdctl.start("lock", name, "--ttl", "4");
+    Etcdctl.Running command = etcdctl.start("lock", name, "--ttl=" + lockTtlSeconds);
     await("a lock").atMost(Duration.ofSeconds(60)).until(() -> command.hasSaidOrEnded(name + "/"));
     String key = command.said().strip();
     if (key.isEmpty()) {

@@ -29,7 +29,7 @@ class EtcdctlMembersIT {
 
   @BeforeEach
   void createFirstNode() {
-    cluster = Cluster.of(1, directory, Cluster.PATIENT_ELECTIONS);
+    cluster = Cluster.of(1, directory, Cluster.STABLE_LEADER);
   }
 
   @AfterEach
@@ -111,9 +111,7 @@ class EtcdctlMembersIT {
   }
 
   private String run(String... words) {
-    Stream<String> all = Stream.concat(Stream.of("--command-timeout=30s"), Stream.of(words));
-    Etcdctl.Result result =
-        new Etcdctl(cluster.endpoints(), directory).call("", all.toArray(String[]::new));
+    Etcdctl.Result result = new Etcdctl(cluster.endpoints(), directory).call("", words);
     assertThat(result.exitCode()).as("%s: %s", List.of(words), result.err()).isZero();
     return result.out();
   }

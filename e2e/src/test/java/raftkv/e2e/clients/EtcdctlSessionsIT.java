@@ -64,9 +64,9 @@ class EtcdctlSessionsIT extends ClustersFixture {
   void aKeyEndsWithItsLease() {
     saysTheSame(
         etcdctl -> {
-          String lease = etcdctl.lease("2");
-          etcdctl.run("put", "short", "1", "--lease", lease);
+          etcdctl.run("put", "short", "0");
           String from = "--rev=" + etcdctl.revisionOf("short");
+          etcdctl.run("put", "short", "1", "--lease", etcdctl.lease("6"));
           etcdctl.start("watch", "short", from).awaitOutput("DELETE").interrupt();
         });
   }

@@ -27,18 +27,20 @@ import raftkv.e2e.cluster.NodeProcess;
 /** A client with jetcd. If it talks to one node, its errors name that node. */
 final class JetcdClient implements EtcdClient {
   private static final long PATIENCE_SECONDS = 60;
-  private static final long LEASE_SECONDS = 4;
 
   private final int node;
   private final Client client;
+  private final long lockTtlSeconds;
 
-  JetcdClient(NodeProcess node) {
+  JetcdClient(NodeProcess node, long lockTtlSeconds) {
+    this.lockTtlSeconds = lockTtlSeconds;
     this.node = node.id();
     this.client = connect(List.of(node.endpoint()));
   }
 
   /** Takes over a client that knows several nodes. */
-  JetcdClient(Client client) {
+  JetcdClient(Client client, long lockTtlSeconds) {
+    this.lockTtlSeconds = lockTtlSeconds;
     this.node = 0;
     this.client = client;
   }
@@ -119,7 +121,7 @@ final class JetcdClient implements EtcdClient {
 
   @Override
   public Held lock(String name) throws CallFailed {
-    long lease = get(client.getLeaseClient().grant(LEASE_SECONDS)).getID();
+    long lease = get(client.getLeaseClient().grant(lockTtlSeconds)).getID();
     CloseableClient renewal = client.getLeaseClient().keepAlive(lease, new Ignored());
     try {
       ByteSequence key = get(client.getLockClient().lock(bytes(name), lease)).getKey();

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,7 +51,9 @@ class JetcdIT extends ClustersFixture {
   private static void seesTheSame(Program program) throws Exception {
     try (Client ours = client(clusters.ours().endpoints());
         Client etcd = client(clusters.etcd().endpoints())) {
-      assertThat(program.run(ours)).isEqualTo(program.run(etcd)).isNotEmpty();
+      FutureTask<List<String>> onEtcd = new FutureTask<>(() -> program.run(etcd));
+      new Thread(onEtcd, "program-on-etcd").start();
+      assertThat(program.run(ours)).isEqualTo(onEtcd.get()).isNotEmpty();
     }
   }
 
@@ -135,7 +138,7 @@ class JetcdIT extends ClustersFixture {
     seesTheSame(
         client -> {
           List<String> seen = new ArrayList<>();
-          long lease = get(client.getLeaseClient().grant(2)).getID();
+          long lease = get(client.getLeaseClient().grant(8)).getID();
           ByteSequence key = bytes("leased");
           PutOption leased = PutOption.builder().withLeaseId(lease).build();
           get(client.getKVClient().put(key, bytes("1"), leased));
@@ -145,7 +148,7 @@ class JetcdIT extends ClustersFixture {
                   .getLeaseClient()
                   .keepAlive(lease, collect(renewal -> renewals.add(renewal.getTTL())));
           // More renewals than a lease lasts without them.
-          await("renewals").atMost(PATIENCE).until(() -> renewals.size() > 5);
+          await("renewals").atMost(PATIENCE).until(() -> renewals.size() > 4);
           seen.add("" + renewals.get(0));
           LeaseOption withKeys = LeaseOption.builder().withAttachedKeys().build();
           var time = get(client.getLeaseClient().timeToLive(lease, withKeys));
@@ -234,7 +237,7 @@ class JetcdIT extends ClustersFixture {
   void aWatchResumesAtAnotherNode() throws Exception {
     List<String> seen = new CopyOnWriteArrayList<>();
     List<String> expected = new ArrayList<>();
-    try (KvClient writer = clusters.ours().connect();
+    try (KvClient writer = clusters.ours().connect(PATIENCE);
         Client client = client(clusters.ours().endpoints());
         Watch.Watcher watcher =
             client

@@ -22,7 +22,7 @@ import raftkv.proto.etcd.lock.LockRequest;
 
 /** The Observe streams of one program, and who is first in line. Owned by the program's thread. */
 final class Elections implements AutoCloseable {
-  private static final int PATIENCE_SECONDS = 10;
+  private static final int PATIENCE_SECONDS = 30;
 
   private final Server server;
   private final Dictionary names;

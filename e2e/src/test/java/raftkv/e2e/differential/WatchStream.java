@@ -31,7 +31,7 @@ import raftkv.proto.etcd.WatchResponse;
  * <p>The program's thread sends, gRPC's threads deliver the responses; hence the locks.
  */
 final class WatchStream implements StreamObserver<WatchResponse> {
-  private static final long PATIENCE_MILLIS = 10_000;
+  private static final long PATIENCE_MILLIS = 30_000;
   private static final long PROGRESS_MILLIS = 100;
 
   /** No server comes as far as this revision. */

@@ -51,11 +51,9 @@ final class Faults {
   }
 
   private void killLeader(Restart restart) {
-    NodeProcess victim = cluster.awaitHealthy();
+    cluster.awaitHealthy();
     load.awaitProgress(WRITES_BETWEEN);
-    if (cluster.leader() != victim) {
-      return;
-    }
+    NodeProcess victim = cluster.awaitLeader();
     long now = System.nanoTime();
     victim.kill();
     // The node may have lost the lead just before the kill, so its own log decides.

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import raftkv.client.Compare;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
@@ -35,6 +36,9 @@ final class FeatureLoad implements AutoCloseable {
   /** Shorter than a run, so that the lease depends on its keep-alives. */
   private static final Duration RENEWED_TTL = Duration.ofSeconds(20);
 
+  /** Leaves CPU time for the nodes that are starting. */
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
   private final KvClient client;
   private final Lease renewed;
   private final Watch watch;
@@ -59,6 +63,7 @@ final class FeatureLoad implements AutoCloseable {
     while (!stopping) {
       runRound(completed.get() + 1);
       completed.incrementAndGet();
+      LockSupport.parkNanos(PAUSE.toNanos());
     }
     return completed.get();
   }
@@ -68,7 +73,7 @@ final class FeatureLoad implements AutoCloseable {
     int goal = completed.get() + 2;
     await("another watched transaction")
         .atMost(TIMEOUT)
-        .pollInterval(Duration.ofMillis(5))
+        .pollInterval(Duration.ofMillis(20))
         .until(() -> completed.get() >= goal || rounds.isDone());
     if (rounds.isDone()) {
       rounds.get();

@@ -1,5 +1,6 @@
 package raftkv.e2e.kill;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -9,9 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import raftkv.client.KvClient;
 import raftkv.client.Lock;
+import raftkv.client.LockOptions;
 import raftkv.e2e.cluster.Cluster;
 
-/** One client holds a lock with the default TTL for a whole run, and another one waits for it. */
+/** One client holds a lock for a whole run, and another one waits for it. */
 final class HeldLock implements AutoCloseable {
   private static final String NAME = "held-by-kv-client";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -21,11 +23,12 @@ final class HeldLock implements AutoCloseable {
   private final Lock lock;
   private final FutureTask<Lock> next;
 
-  HeldLock(Cluster cluster) {
+  HeldLock(Cluster cluster, Duration ttl) {
+    LockOptions options = LockOptions.DEFAULT.withTtl(ttl);
     holder = cluster.connect(TIMEOUT);
     waiter = cluster.connect(TIMEOUT);
-    lock = holder.lock(NAME);
-    next = new FutureTask<>(() -> waiter.lock(NAME));
+    lock = requireNonNull(holder.tryLock(NAME, options));
+    next = new FutureTask<>(() -> requireNonNull(waiter.tryLock(NAME, options)));
     new Thread(next, "lock-waiter").start();
   }
 

@@ -16,7 +16,6 @@ import raftkv.client.KvClient;
 import raftkv.client.MemberCalls;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
-import raftkv.e2e.cluster.Operator;
 
 /**
  * Goal: a membership change survives the death of the leader or of the node that it concerns. The
@@ -140,7 +139,7 @@ class InterruptedChangesIT {
 
   private NodeProcess makeLeader(NodeProcess node) {
     if (cluster.awaitLeader() != node) {
-      new Operator(cluster).run("transfer", Integer.toString(node.id()));
+      cluster.makeLeader(node);
     }
     return node;
   }

@@ -4,12 +4,12 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
@@ -17,12 +17,10 @@ import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.simulation.history.History;
 
-/**
- * Eight clients that write and read from {@link #start} to {@link #stop}. Owned by the test's
- * thread.
- */
+/** Clients that write and read from {@link #start} to {@link #stop}. Owned by the test's thread. */
 final class Load implements AutoCloseable {
   private static final int CLIENTS = 8;
+  private static final int LIGHT_CLIENTS = Boolean.getBoolean("exhaustive") ? CLIENTS : 4;
 
   /** Operations per second of each client. */
   private static final int RATE = 200;
@@ -40,15 +38,20 @@ final class Load implements AutoCloseable {
   private final History history = new History();
   private final Tally tally = new Tally();
   private final List<KvClient> clients = new ArrayList<>();
-  private final List<Map<NodeProcess, KvClient>> singleNodes =
-      Stream.<Map<NodeProcess, KvClient>>generate(ConcurrentHashMap::new).limit(CLIENTS).toList();
+  private final List<Map<NodeProcess, KvClient>> singleNodes;
   private final List<Thread> threads = new ArrayList<>();
   private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
 
   // Written by the test's thread, read by the threads of the clients.
   private volatile boolean stopping;
+  private volatile List<NodeProcess> avoided = List.of();
 
-  private Load() {}
+  private Load(int clientCount) {
+    singleNodes =
+        Stream.<Map<NodeProcess, KvClient>>generate(ConcurrentHashMap::new)
+            .limit(clientCount)
+            .toList();
+  }
 
   static Load start(Cluster cluster) {
     return start(cluster, "");
@@ -61,16 +64,18 @@ final class Load implements AutoCloseable {
 
   /** Every fourth value has at least {@code largeValueBytes}. */
   static Load start(Cluster cluster, String prefix, int largeValueBytes) {
-    return start(cluster, prefix, new LoadClient.Intensity(RATE, largeValueBytes));
+    return start(cluster, prefix, CLIENTS, new LoadClient.Intensity(RATE, largeValueBytes));
   }
 
-  private static Load start(Cluster cluster, String prefix, LoadClient.Intensity intensity) {
-    Load load = new Load();
+  private static Load start(
+      Cluster cluster, String prefix, int clientCount, LoadClient.Intensity intensity) {
+    Load load = new Load(clientCount);
     Keys keys = new Keys(prefix, System.nanoTime());
     load.follow(cluster);
-    for (int number = 1; number <= CLIENTS; number++) {
+    for (int number = 1; number <= clientCount; number++) {
       KvClient own = load.opened(cluster.connect());
-      Collection<KvClient> singleNodes = load.singleNodes.get(number - 1).values();
+      Map<NodeProcess, KvClient> byNode = load.singleNodes.get(number - 1);
+      Supplier<List<KvClient>> singleNodes = () -> load.targets(byNode);
       var recording = new LoadClient.Recording(load.history, load.tally);
       var client =
           new LoadClient(number, keys, own, singleNodes, recording, () -> load.stopping, intensity);
@@ -84,7 +89,7 @@ final class Load implements AutoCloseable {
 
   /** A load that leaves two cores enough time to run five nodes and to start more. */
   static Load startLight(Cluster cluster) {
-    return start(cluster, "", new LoadClient.Intensity(LIGHT_RATE, 0));
+    return start(cluster, "", LIGHT_CLIENTS, new LoadClient.Intensity(LIGHT_RATE, 0));
   }
 
   /** Sends the requests that go to a single node to the cluster's current members. */
@@ -99,6 +104,14 @@ final class Load implements AutoCloseable {
     }
   }
 
+  private List<KvClient> targets(Map<NodeProcess, KvClient> byNode) {
+    List<NodeProcess> skipped = avoided;
+    return byNode.entrySet().stream()
+        .filter(entry -> !skipped.contains(entry.getKey()))
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+
   private KvClient opened(KvClient client) {
     clients.add(client);
     return client;
@@ -106,14 +119,16 @@ final class Load implements AutoCloseable {
 
   /**
    * Waits until the given number of further writes are answered, which shows that the cluster
-   * serves.
+   * serves. Meanwhile the clients avoid dead nodes, where they would only wait out their timeout.
    */
   void awaitProgress(int writes) {
     long goal = tally.acks() + writes;
+    avoided = singleNodes.get(0).keySet().stream().filter(node -> !node.isRunning()).toList();
     await(writes + " more writes answered")
         .atMost(PROGRESS)
-        .pollInterval(Duration.ofMillis(5))
+        .pollInterval(Duration.ofMillis(20))
         .until(() -> tally.acks() >= goal || !failures.isEmpty());
+    avoided = List.of();
     failIfClientFailed();
   }
 

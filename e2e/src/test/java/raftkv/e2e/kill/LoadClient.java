@@ -1,6 +1,5 @@
 package raftkv.e2e.kill;
 
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.CompareAndSetResult;
 import raftkv.client.Condition;
@@ -35,7 +35,7 @@ final class LoadClient implements Runnable {
   private final int number;
   private final Keys keys;
   private final KvClient anyNode;
-  private final Collection<KvClient> singleNodes;
+  private final Supplier<List<KvClient>> singleNodes;
   private final History history;
   private final Tally tally;
   private final BooleanSupplier stopping;
@@ -48,14 +48,14 @@ final class LoadClient implements Runnable {
    * Creates a client of the load.
    *
    * @param anyNode knows all nodes, and is used by this client only
-   * @param singleNodes each talks to one node, leader or not; used by this client only, and changed
-   *     by another thread when the members change
+   * @param singleNodes supplies clients that each talk to one node, leader or not; used by this
+   *     client only
    */
   LoadClient(
       int number,
       Keys keys,
       KvClient anyNode,
-      Collection<KvClient> singleNodes,
+      Supplier<List<KvClient>> singleNodes,
       Recording recording,
       BooleanSupplier stopping,
       Intensity intensity) {
@@ -206,7 +206,7 @@ final class LoadClient implements Runnable {
   }
 
   private KvClient anySingleNode() {
-    List<KvClient> current = List.copyOf(singleNodes);
+    List<KvClient> current = singleNodes.get();
     return current.get(random.nextInt(current.size()));
   }
 

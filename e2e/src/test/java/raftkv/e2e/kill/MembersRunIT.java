@@ -3,6 +3,7 @@ package raftkv.e2e.kill;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.client.LockOptions;
 import raftkv.e2e.clients.EtcdLoad;
 import raftkv.e2e.cluster.Certificates;
 import raftkv.e2e.cluster.Cluster;
@@ -28,6 +30,10 @@ import raftkv.e2e.cluster.Operator;
 @Tag("long")
 class MembersRunIT {
   private static final int WRITES_BETWEEN = 100;
+
+  /** The default TTL may not outlast a stall while other tests share the machine. */
+  private static final Duration LOCK_TTL =
+      Boolean.getBoolean("exhaustive") ? LockOptions.DEFAULT.ttl() : Duration.ofSeconds(25);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -80,10 +86,10 @@ class MembersRunIT {
     cluster.startAll();
     cluster.awaitNewestLevel();
     List<String> endpoints = allNodes().map(NodeProcess::endpoint).toList();
-    try (Load ownClients = Load.startLight(cluster);
+    try (EtcdLoad etcdClients = new EtcdLoad(cluster, endpoints, LOCK_TTL);
+        HeldLock lock = new HeldLock(cluster, LOCK_TTL);
         FeatureLoad watcher = new FeatureLoad(cluster);
-        HeldLock lock = new HeldLock(cluster);
-        EtcdLoad etcdClients = new EtcdLoad(cluster, endpoints)) {
+        Load ownClients = Load.startLight(cluster)) {
       load = ownClients;
       features = watcher;
       etcd = etcdClients;

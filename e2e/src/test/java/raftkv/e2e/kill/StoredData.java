@@ -1,7 +1,9 @@
 package raftkv.e2e.kill;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
 
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletionException;
 import raftkv.bench.pressure.Bulk;
@@ -24,7 +26,7 @@ record StoredData(int keys) {
   /** Writes at least that many keys, unless the store is full first. */
   static StoredData write(Cluster cluster, int limit) {
     int keys = 0;
-    try (KvClient client = cluster.connect()) {
+    try (KvClient client = cluster.connect(PATIENCE)) {
       for (; keys < limit; keys += IN_FLIGHT) {
         int first = keys;
         Bulk.send(
@@ -42,7 +44,7 @@ record StoredData(int keys) {
   /** Deletes the last 5% of the keys, so that a full store accepts the writes of a load. */
   StoredData shrink(Cluster cluster) {
     int kept = keys - keys / 20;
-    try (KvClient client = cluster.connect()) {
+    try (KvClient client = cluster.connect(PATIENCE)) {
       Bulk.send(
           keys - kept, IN_FLIGHT, i -> client.async().delete(key(kept + i), WriteOptions.DEFAULT));
     }
@@ -53,7 +55,8 @@ record StoredData(int keys) {
   void assertIntactIn(Cluster cluster) {
     cluster.awaitHealthy();
     for (NodeProcess node : cluster.nodes()) {
-      try (KvClient client = Cluster.connectTo(node)) {
+      try (KvClient client =
+          KvClient.connect(cluster.config(List.of(node.endpoint())).withTimeout(PATIENCE))) {
         Bulk.send(
             keys,
             IN_FLIGHT,

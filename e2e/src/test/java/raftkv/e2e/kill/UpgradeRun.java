@@ -52,8 +52,8 @@ class UpgradeRun {
   private static final int CANNOT_READ = 13;
   private static final String REFUSAL = "install a newer version there";
 
-  /** Longer than it takes to replace a node. */
-  private static final String DELAY = "--upgrade-delay-seconds=20";
+  /** The level cannot rise while a node runs the earlier release, however short this delay is. */
+  private static final String DELAY = "--upgrade-delay-seconds=5";
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;

@@ -1,6 +1,7 @@
 package raftkv.e2e.kill;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,7 +11,6 @@ import java.util.Locale;
 import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
-import raftkv.proto.kv.v1.StatusResponse;
 
 /**
  * The result of a run.
@@ -28,14 +28,14 @@ record Verdict(Audit.Findings findings, Tally tally, List<String> hashes) {
     cluster.nodes().forEach(NodeProcess::kill);
     cluster.startAll();
     cluster.awaitHealthy();
-    try (KvClient auditor = cluster.connect()) {
+    try (KvClient auditor = cluster.connect(PATIENCE)) {
       return new Verdict(Audit.of(auditor, load), load.tally(), hashes(cluster));
     }
   }
 
   private static List<String> hashes(Cluster cluster) {
-    StatusResponse status = cluster.status(cluster.awaitLeader());
-    long index = status == null ? 0 : status.getAppliedIndex();
+    NodeProcess leader = cluster.awaitLeader();
+    long index = cluster.awaitValue("a status", () -> cluster.status(leader)).getAppliedIndex();
     return cluster.nodes().stream().map(node -> cluster.hashAt(node, index)).distinct().toList();
   }
 

@@ -97,7 +97,7 @@ class WipeRunIT {
   @Test
   void noNodeServesWhileTwoOfThreeDisksAreLost() throws IOException {
     try (Cluster cluster = Cluster.started(directory);
-        KvClient client = cluster.connect()) {
+        KvClient client = cluster.connect(PATIENCE)) {
       client.put("key", "value");
       cluster.nodes().forEach(NodeProcess::kill);
       NodeProcess found = cluster.node(1);
