@@ -122,7 +122,7 @@ etcd3:
 restapi: {listen: "127.0.0.1:${rest_ports[server]}", connect_address: "127.0.0.1:${rest_ports[server]}"}
 watchdog: {mode: "off"}
 bootstrap:
-  dcs: {ttl: 20, loop_wait: 1, retry_timeout: 9, postgresql: {use_pg_rewind: true}}
+  dcs: {ttl: 20, loop_wait: 1, retry_timeout: 3, postgresql: {use_pg_rewind: true}}
   initdb: [data-checksums, no-sync, {locale: C}]
 postgresql:
   listen: 127.0.0.1:${sql_ports[server]}
