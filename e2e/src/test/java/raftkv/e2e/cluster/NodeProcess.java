@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -126,16 +125,8 @@ public final class NodeProcess {
    * most of the CPU time of its short life.
    */
   public void start() {
-    start(Map.of());
-  }
-
-  /** Like {@link #start()}, with environment variables that add to or replace its defaults. */
-  public void start(Map<String, String> overrides) {
-    Map<String, String> environment = new HashMap<>();
-    environment.put("KV_HEAP", heap);
-    environment.put("KV_JAVA_OPTS", System.getenv().getOrDefault("KV_JAVA_OPTS", QUICK_COMPILER));
-    environment.putAll(overrides);
-    startWith(environment);
+    String options = System.getenv().getOrDefault("KV_JAVA_OPTS", QUICK_COMPILER);
+    startWith(Map.of("KV_HEAP", heap, "KV_JAVA_OPTS", options));
   }
 
   /** Starts the node with the compilers of production and a heap such as {@code 64m}. */
