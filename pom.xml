@@ -500,7 +500,8 @@
       <id>long</id>
       <properties>
         <test.groups>long</test.groups>
-        <test.jvm.compiler/>
+        <!-- Each fork compiles the same code again. With less inlining, that takes far less CPU time. -->
+        <test.jvm.compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.jvm.compiler>
         <test.excluded.groups/>
       </properties>
     </profile>
