@@ -134,10 +134,24 @@ final class LoadRun {
 
   /**
    * Returns the status of the leader, or of the most recent node if no leader answers. It contains
-   * the limits and an index for the session's start.
+   * the limits and an index for the session's start. If no node answers in time, all are asked
+   * again until {@code --timeout} expires.
    */
   private StatusResponse anyStatus(ClusterCalls cluster) {
-    Duration timeout = new RemainingTime(root.timeoutOr(STATUS_TIMEOUT)).atMost(STATUS_TIMEOUT);
+    RemainingTime time = new RemainingTime(root.timeoutOr(STATUS_TIMEOUT));
+    while (true) {
+      RemainingTime round = new RemainingTime(time.atMost(STATUS_TIMEOUT));
+      try {
+        return askAll(cluster, round.rest());
+      } catch (KvException failure) {
+        if (!round.isOver() || time.isOver()) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  private static StatusResponse askAll(ClusterCalls cluster, Duration timeout) {
     CompletableFuture<@Nullable StatusResponse> leader = new CompletableFuture<>();
     List<CompletableFuture<StatusResponse>> questions = new ArrayList<>();
     for (int endpoint = 0; endpoint < cluster.endpoints().size(); endpoint++) {

@@ -54,6 +54,19 @@ class TimeoutTest {
   }
 
   @Test
+  void loadWaitsForSilentNodesAsLongAsTheTimeoutSays() {
+    for (int id = 1; id <= 3; id++) {
+      fixture.cluster().node(id).hang();
+    }
+    long begin = System.nanoTime();
+
+    Call call = fixture.call("load", "-", "--timeout", "3s");
+
+    assertThat(call.code()).isEqualTo(ExitCode.UNAVAILABLE);
+    assertThat((System.nanoTime() - begin) / 1_000_000).isGreaterThanOrEqualTo(3_000);
+  }
+
+  @Test
   void timeoutOfAListIsForAllItsPages() {
     for (int i = 0; i < 4; i++) {
       fixture.call("put", "k" + i, "v");
