@@ -10,7 +10,7 @@
   <description>Tests only, last: layers over all modules, real processes, the commands of the README</description>
 
   <properties>
-    <!-- Each test has a cluster of its own. -->
+    <!-- Each fork runs a cluster of processes. -->
     <test.forks>2</test.forks>
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
   </properties>

@@ -3,6 +3,7 @@ package raftkv.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static raftkv.e2e.cluster.Waiting.PATIENCE;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,6 +102,9 @@ class ReplicationIT {
     putKeys(1, 50);
     follower.pause();
     long index = putKeys(51, 150);
+    eventually("the leader stays until the follower's election timeout has expired")
+        .during(Duration.ofMillis(statusOf(leader).getElectionTimeoutMaxMs()))
+        .until(() -> statusOf(leader).getRole() == Role.ROLE_LEADER);
     follower.resume();
     cluster.awaitHealthy();
 
@@ -152,9 +156,10 @@ class ReplicationIT {
     putKeys(1, 10);
     NodeProcess leader = cluster.awaitLeader();
     cluster.without(leader).forEach(NodeProcess::kill);
-    try (KvClient patient = connectTo(leader, PATIENCE);
-        KvClient pinned = connectTo(leader, Duration.ofSeconds(1))) {
-      assertThat(patient.get("key1", ReadMode.STALE).found()).isTrue();
+    try (KvClient pinned = connectTo(leader, Duration.ofSeconds(1))) {
+      eventually("the node serves stale reads")
+          .ignoreExceptionsInstanceOf(KvException.class)
+          .until(() -> pinned.get("key1", ReadMode.STALE).found());
       assertRefused(() -> pinned.get("key1"));
       assertRefused(() -> pinned.put("key1", "minority"));
     }
