@@ -64,7 +64,7 @@ public final class EtcdSnapshot {
     for (String bucket : List.of(KeyRecord.BUCKET, "lease", "meta", "auth")) {
       Damage.unless(database.hasBucket(bucket), 0, "bucket '" + bucket + "' is missing");
     }
-    AuthState auth = options.withoutUsers ? AuthState.NONE : ImportedUsers.read(database);
+    AuthState auth = options.withoutUsers ? AuthState.NONE : ImportedUsers.read(database, notes);
     LiveRecords live =
         LiveRecords.find(
             database, options.heapBytes / 2, () -> phases.accept("scanning the history", size));

@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
@@ -30,13 +32,13 @@ import raftkv.state.model.Rejection;
  * </pre>
  */
 final class ImportedUsers {
-  private static final Bytes FIRST_KEY = Bytes.wrap(new byte[1]);
-
   private final List<User> users = new ArrayList<>();
   private final List<Role> roles = new ArrayList<>();
 
   /** The users and roles beyond a limit, by the sentence that names it. */
   private final Map<String, NameList> excess = new TreeMap<>();
+
+  private final NameList rolesWithDroppedPermissions = new NameList();
 
   private long heapBytes;
   private boolean enabled;
@@ -44,11 +46,17 @@ final class ImportedUsers {
   private ImportedUsers() {}
 
   /** Reads the three buckets. The result has no token key: the first leader sets one. */
-  static AuthState read(BoltFile database) {
+  static AuthState read(BoltFile database, Consumer<String> notes) {
     ImportedUsers found = new ImportedUsers();
     database.scan("auth", found::readSwitch);
     database.scan("authUsers", found::addUser);
     database.scan("authRoles", found::addRole);
+    if (!found.rolesWithDroppedPermissions.isEmpty()) {
+      notes.accept(
+          "warning: dropped permissions that grant nothing in etcd (an empty key, an empty or"
+              + " inverted range, or an unknown type) from "
+              + found.rolesWithDroppedPermissions.describe("roles"));
+    }
     return found.finish();
   }
 
@@ -89,14 +97,21 @@ final class ImportedUsers {
 
   private void addRole(byte[] name, Extent record) {
     TreeSet<Permission> permissions = new TreeSet<>(Permission.BY_RANGE);
+    boolean[] dropped = {false};
     ProtoFields.forEach(
         record,
         2,
         value -> {
-          if (permissions.size() <= AuthLimits.MAX_PERMISSIONS_PER_ROLE) {
-            addPermission(value, permissions);
+          Permission permission = effectivePermission(value);
+          if (permission == null) {
+            dropped[0] = true;
+          } else if (permissions.size() <= AuthLimits.MAX_PERMISSIONS_PER_ROLE) {
+            merge(permission, permissions);
           }
         });
+    if (dropped[0]) {
+      rolesWithDroppedPermissions.add(name);
+    }
     Role role = new Role(text(name, record), List.copyOf(permissions));
     try {
       AuthLimits.check(role);
@@ -108,22 +123,30 @@ final class ImportedUsers {
     count(role.heapBytes());
   }
 
-  /** etcd may have stored empty keys, ranges that grant nothing, and one range twice. */
-  private static void addPermission(Extent record, TreeSet<Permission> permissions) {
+  /**
+   * Returns null for a permission that grants nothing in etcd, which older versions stored without
+   * checking. etcd's permission check sorts the empty key after all others, so a range that starts
+   * there is empty.
+   */
+  private static @Nullable Permission effectivePermission(Extent record) {
     ProtoFields fields = new ProtoFields(record);
     long access = fields.number(1);
-    Damage.unless(
-        access >= 0 && access < Access.values().length, record.offset(), "unknown access");
+    if (access < 0 || access >= Access.values().length) {
+      return null;
+    }
     Bytes key = Bytes.wrap(fields.bytes(2).toArray());
     Bytes rangeEnd = Bytes.wrap(fields.bytes(3).toArray());
-    boolean fromStart = key.length() == 0 && rangeEnd.length() > 0;
-    Permission permission =
-        new Permission(fromStart ? FIRST_KEY : key, rangeEnd, Access.values()[(int) access]);
-    if (permission.isValid() && !permissions.add(permission)) {
+    Permission permission = new Permission(key, rangeEnd, Access.values()[(int) access]);
+    return permission.isValid() ? permission : null;
+  }
+
+  /** etcd may store one range twice, and then grants the access of both. */
+  private static void merge(Permission permission, TreeSet<Permission> permissions) {
+    if (!permissions.add(permission)) {
       Permission twin = permissions.tailSet(permission).first();
       if (twin.access() != permission.access()) {
         permissions.remove(twin);
-        permissions.add(new Permission(twin.key(), rangeEnd, Access.READ_WRITE));
+        permissions.add(new Permission(twin.key(), twin.rangeEnd(), Access.READ_WRITE));
       }
     }
   }

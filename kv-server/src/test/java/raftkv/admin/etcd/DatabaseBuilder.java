@@ -100,13 +100,28 @@ final class DatabaseBuilder {
     Field.Builder all = Field.newBuilder();
     for (Permission each : permissions) {
       all.addLengthDelimited(
-          UnknownFieldSet.newBuilder()
-              .addField(1, number(each.access().ordinal()))
-              .addField(2, bytes(each.key().toByteArray()))
-              .addField(3, bytes(each.rangeEnd().toByteArray()))
-              .build()
-              .toByteString());
+          permission(
+              each.access().ordinal(), each.key().toByteArray(), each.rangeEnd().toByteArray()));
     }
+    return role(name, all);
+  }
+
+  /** Adds a role with one permission on all keys. etcd stores any number as its access. */
+  DatabaseBuilder roleWithAccessNumber(String name, int access) {
+    return role(
+        name, Field.newBuilder().addLengthDelimited(permission(access, new byte[1], new byte[1])));
+  }
+
+  private static ByteString permission(int access, byte[] key, byte[] rangeEnd) {
+    return UnknownFieldSet.newBuilder()
+        .addField(1, number(access))
+        .addField(2, bytes(key))
+        .addField(3, bytes(rangeEnd))
+        .build()
+        .toByteString();
+  }
+
+  private DatabaseBuilder role(String name, Field.Builder all) {
     UnknownFieldSet role = UnknownFieldSet.newBuilder().addField(2, all.build()).build();
     roles.add(new Element(ByteString.copyFromUtf8(name), role.toByteString()));
     return this;

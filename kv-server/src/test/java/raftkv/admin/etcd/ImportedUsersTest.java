@@ -7,6 +7,8 @@ import static raftkv.admin.etcd.SnapshotFiles.saved;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
@@ -44,7 +46,7 @@ class ImportedUsersTest {
             .user("app", "", "one", "two")
             .role(
                 "one",
-                permission("", "b", Access.READ),
+                permission("\0", "b", Access.READ),
                 permission("k", "", Access.READ),
                 permission("k", "", Access.WRITE),
                 permission("p", "\0", Access.WRITE),
@@ -57,6 +59,31 @@ class ImportedUsersTest {
             permission("\0", "b", Access.READ),
             permission("k", "", Access.READ_WRITE),
             permission("p", "\0", Access.WRITE));
+  }
+
+  @Test
+  void permissionsThatGrantNothingInEtcdAreDroppedWithAWarning() throws IOException {
+    Permission readAll = permission("\0", "\0", Access.READ);
+    DatabaseBuilder database =
+        new DatabaseBuilder()
+            .role("a", permission("", "\0", Access.WRITE), readAll)
+            .role("b", permission("", "m", Access.READ), permission("", "", Access.READ))
+            .role("c", permission("k", "k", Access.READ), permission("z", "y", Access.READ))
+            .roleWithAccessNumber("d", 3)
+            .roleWithAccessNumber("e", -1)
+            .role("fine", readAll);
+    List<String> notes = new ArrayList<>();
+    AuthState auth = read(database.build(), SnapshotFiles.HEAP, notes::add).auth();
+
+    assertThat(auth.roles())
+        .extracting(Role::permissions)
+        .containsExactly(
+            List.of(readAll), List.of(), List.of(), List.of(), List.of(), List.of(readAll));
+    assertThat(notes)
+        .singleElement()
+        .asString()
+        .startsWith("warning: dropped permissions that grant nothing in etcd")
+        .endsWith("roles (5): a, b, c, d, e");
   }
 
   @Test
