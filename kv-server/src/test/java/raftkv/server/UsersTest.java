@@ -9,9 +9,11 @@ import static raftkv.server.NodeWithUsers.login;
 
 import io.grpc.Status;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -21,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.security.crypto.bcrypt.BCrypt;
 import raftkv.proto.etcd.RangeResponse;
 import raftkv.proto.etcd.WatchResponse;
 import raftkv.proto.kv.v1.PipelineResponse;
@@ -223,10 +226,31 @@ class UsersTest {
         .contains("the limit is 72 bytes");
     assertThat(node.operator.error("Auth/UserAdd", "{'name':'bob','hashedPassword':'<plain>'}"))
         .contains("must be a bcrypt hash");
-    for (String attempt : List.of(login("ann", longest + "x"), login("cert", ""), login("x", ""))) {
+    String lastByteDiffers = "\u00e4".repeat(35) + "\u00e5";
+    for (String attempt :
+        List.of(login("ann", lastByteDiffers), login("cert", ""), login("x", ""))) {
       assertThat(node.anonymous.error("Auth/Authenticate", attempt)).isEqualTo(LOGIN_FAILED);
     }
     NodeWithUsers.logIn(node.anonymous, "ann", longest).ok("Auth/AuthStatus", "{}");
+  }
+
+  /** Older versions of etcd accepted longer passwords, and hashed their first 72 bytes. */
+  @Test
+  void aLoginComparesTheFirst72Bytes() {
+    String start = "p".repeat(71);
+    // The limit falls inside a character, which Java stores as a surrogate pair.
+    String password = start + "\ud83d\ude00 and more";
+    byte[] hashed = Arrays.copyOf(password.getBytes(StandardCharsets.UTF_8), 72);
+    String hash = BCrypt.hashpw(hashed, BCrypt.gensalt(4));
+    node.operator.ok("Auth/UserAdd", "{'name':'old','hashedPassword':'<%s>'}".formatted(hash));
+    node.enable();
+
+    NodeWithUsers.logIn(node.anonymous, "old", password).ok("Auth/AuthStatus", "{}");
+    NodeWithUsers.logIn(node.anonymous, "old", password + "x".repeat(100_000));
+    for (String wrong : List.of(start, start + "x and more")) {
+      assertThat(node.anonymous.error("Auth/Authenticate", login("old", wrong)))
+          .isEqualTo(LOGIN_FAILED);
+    }
   }
 
   /** Safety rule 14.4. */

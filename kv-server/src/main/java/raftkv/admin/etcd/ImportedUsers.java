@@ -73,15 +73,13 @@ final class ImportedUsers {
         3,
         value -> {
           if (granted.size() <= AuthLimits.MAX_ROLES_PER_USER) {
-            granted.add(text(value.toArray(), value));
+            granted.add(text(value.toArray()));
           }
         });
-    ProtoFields fields = new ProtoFields(record);
-    boolean noPassword = new ProtoFields(fields.bytes(4)).number(1) != 0;
-    byte[] hash = noPassword ? new byte[0] : fields.bytes(2).toArray();
+    byte[] hash = passwordHash(new ProtoFields(record));
     // etcd does not record when a user was created; any distinct indexes of the past will do.
     long id = users.size() + 1L;
-    User user = new User(text(name, record), id, id, Bytes.wrap(hash), List.copyOf(granted));
+    User user = new User(text(name), id, id, Bytes.wrap(hash), List.copyOf(granted));
     try {
       AuthLimits.check(user);
     } catch (Rejection beyond) {
@@ -93,6 +91,19 @@ final class ImportedUsers {
     }
     users.add(user);
     count(user.heapBytes());
+  }
+
+  /**
+   * etcd stores an empty hash when a password is changed to empty, and accepts a new one later.
+   * Here, an empty hash means that the user can never have a password.
+   */
+  private static byte[] passwordHash(ProtoFields user) {
+    boolean noPassword = new ProtoFields(user.bytes(4)).number(1) != 0;
+    if (noPassword) {
+      return new byte[0];
+    }
+    byte[] hash = user.bytes(2).toArray();
+    return hash.length > 0 ? hash : User.UNMATCHABLE_HASH.getBytes(StandardCharsets.US_ASCII);
   }
 
   private void addRole(byte[] name, Extent record) {
@@ -112,7 +123,7 @@ final class ImportedUsers {
     if (dropped[0]) {
       rolesWithDroppedPermissions.add(name);
     }
-    Role role = new Role(text(name, record), List.copyOf(permissions));
+    Role role = new Role(text(name), List.copyOf(permissions));
     try {
       AuthLimits.check(role);
     } catch (Rejection beyond) {
@@ -151,10 +162,13 @@ final class ImportedUsers {
     }
   }
 
-  private static String text(byte[] name, Extent record) {
+  private String text(byte[] name) {
     String text = new String(name, StandardCharsets.UTF_8);
-    boolean exact = Arrays.equals(text.getBytes(StandardCharsets.UTF_8), name);
-    Damage.unless(exact, record.offset(), "the name of a user or role is not UTF-8");
+    if (!Arrays.equals(text.getBytes(StandardCharsets.UTF_8), name)) {
+      excess
+          .computeIfAbsent("the name of a user or role is not UTF-8", first -> new NameList())
+          .add(name);
+    }
     return text;
   }
 

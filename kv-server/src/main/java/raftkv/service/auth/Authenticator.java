@@ -124,12 +124,12 @@ public final class Authenticator {
     AuditLog.Subject call = caller.subject();
     AuditLog.Subject login = new AuditLog.Subject(call.method(), name, call.address());
     User user = machine.auth().user(name);
-    if (!Bcrypt.fits(password) || name.length() > AuthLimits.MAX_NAME_BYTES) {
+    if (name.length() > AuthLimits.MAX_NAME_BYTES) {
       done.accept(failed(login));
       return;
     }
     passwords.check(
-        new Passwords.Attempt(name, password, hashOf(user), login.address()),
+        new Passwords.Attempt(name, Bcrypt.shorten(password), hashOf(user), login.address()),
         deadlineNanos,
         matches -> {
           Refusal overloaded = matches.refusal();

@@ -22,6 +22,9 @@ public record User(
   /** The user that must exist while authentication is on. */
   public static final String ROOT = "root";
 
+  /** A well-formed bcrypt hash of the usual cost. Its digest is zero, which no password gives. */
+  public static final String UNMATCHABLE_HASH = "$2a$10$" + ".".repeat(53);
+
   private static final int HEAP_BYTES = 256;
   private static final int ROLE_HEAP_BYTES = 56;
 

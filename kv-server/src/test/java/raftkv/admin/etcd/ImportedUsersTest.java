@@ -1,5 +1,6 @@
 package raftkv.admin.etcd;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static raftkv.admin.etcd.SnapshotFiles.read;
@@ -10,14 +11,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.springframework.security.crypto.bcrypt.BCrypt;
+import raftkv.ports.ExitCode;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
 import raftkv.state.auth.AuthLimits;
 import raftkv.state.auth.AuthState;
+import raftkv.state.auth.AuthTable;
 import raftkv.state.auth.Role;
 import raftkv.state.auth.User;
 import raftkv.state.model.Access;
 import raftkv.state.model.Permission;
+import raftkv.state.model.Rejection;
+import raftkv.state.store.HashSum;
 
 /** Users and roles in etcd's snapshots. */
 class ImportedUsersTest {
@@ -84,6 +90,33 @@ class ImportedUsersTest {
         .asString()
         .startsWith("warning: dropped permissions that grant nothing in etcd")
         .endsWith("roles (5): a, b, c, d, e");
+  }
+
+  @Test
+  void aUserWhosePasswordWasChangedToEmptyCanGetANewOne() throws IOException, Rejection {
+    AuthState auth = read(new DatabaseBuilder().user("app", "").build()).auth();
+    Bytes imported = auth.user("app").passwordHash();
+    assertThat(AuthLimits.isUsableHash(imported)).isTrue();
+    assertThat(BCrypt.checkpw("", new String(imported.toByteArray(), StandardCharsets.US_ASCII)))
+        .isFalse();
+
+    AuthTable table = new AuthTable(new HashSum(), auth);
+    Bytes hash = bytes("$2a$10$" + SALT_AND_DIGEST);
+    table.changePassword("app", hash, 100);
+
+    assertThat(table.state().user("app").passwordHash()).isEqualTo(hash);
+  }
+
+  @Test
+  void aNameThatIsNotUtf8IsNotReportedAsDamage() {
+    byte[] file = new DatabaseBuilder().user("user-#", "", "role-#").role("role-#").build();
+    byte[] latin1 = new String(file, ISO_8859_1).replace("-#", "-\u00e9").getBytes(ISO_8859_1);
+
+    assertThatThrownBy(() -> read(latin1))
+        .isInstanceOfSatisfying(
+            StorageFailure.class,
+            failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.USAGE))
+        .hasMessageContainingAll("not UTF-8", "user-\\xe9", "role-\\xe9", "--without-users");
   }
 
   @Test
