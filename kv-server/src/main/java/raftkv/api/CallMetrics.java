@@ -10,6 +10,7 @@ import io.grpc.ServerBuilder;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Collection;
@@ -164,7 +165,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
   private final class ClientTracer extends TrafficTracer {
     private final long startNanos = nowNanos();
     private volatile @Nullable MethodCalls calls;
-    private String host = "";
+    private @Nullable InetAddress host;
 
     ClientTracer() {
       super(CallMetrics.this.traffic);
@@ -179,7 +180,8 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     public void serverCallStarted(ServerCallInfo<?, ?> call) {
       MethodDescriptor<?, ?> descriptor = call.getMethodDescriptor();
       if (descriptor.getSchemaDescriptor() != null) {
-        host = host(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        host = remote instanceof InetSocketAddress internet ? internet.getAddress() : null;
         calls = start(descriptor);
       }
     }
@@ -200,11 +202,5 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         end(own, status, startNanos);
       }
     }
-  }
-
-  private static String host(@Nullable SocketAddress address) {
-    return address instanceof InetSocketAddress internet && internet.getAddress() != null
-        ? internet.getAddress().getHostAddress()
-        : "unknown";
   }
 }

@@ -1,9 +1,12 @@
 package raftkv.api;
 
+import java.net.InetAddress;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Map;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Counts the messages of clients by host, for the present and the last minute. */
 public final class CallerCounts {
@@ -12,14 +15,12 @@ public final class CallerCounts {
   /** More hosts than these are counted as one. */
   private static final int MAX_HOSTS = 1_000;
 
-  private static final String OTHERS = "others";
-
   private final LongSupplier clock;
 
-  // Guarded by this.
+  // Guarded by this. The null key stands for all other hosts.
   private long begunNanos;
-  private TreeMap<String, Long> present = new TreeMap<>();
-  private TreeMap<String, Long> last = new TreeMap<>();
+  private Map<@Nullable InetAddress, long[]> present = new HashMap<>();
+  private Map<@Nullable InetAddress, long[]> last = new HashMap<>();
 
   /** The messages of a host in the last full minute. */
   public record Caller(String host, long messages) {}
@@ -29,27 +30,32 @@ public final class CallerCounts {
     this.begunNanos = clock.getAsLong();
   }
 
-  synchronized void count(String host) {
+  /** Runs for every message, so it formats nothing, and allocates only for a new host. */
+  synchronized void count(@Nullable InetAddress host) {
     turn();
     boolean fits = present.size() < MAX_HOSTS || present.containsKey(host);
-    present.merge(fits ? host : OTHERS, 1L, Long::sum);
+    present.computeIfAbsent(fits ? host : null, first -> new long[1])[0]++;
   }
 
   /** The hosts with the most messages in the last full minute, the busiest first. */
   public synchronized List<Caller> busiest(int count) {
     turn();
     return last.entrySet().stream()
-        .map(entry -> new Caller(entry.getKey(), entry.getValue()))
-        .sorted(Comparator.comparing(Caller::messages).reversed())
+        .map(entry -> new Caller(name(entry.getKey()), entry.getValue()[0]))
+        .sorted(Comparator.comparing(Caller::messages).reversed().thenComparing(Caller::host))
         .limit(count)
         .toList();
+  }
+
+  private static String name(@Nullable InetAddress host) {
+    return host == null ? "others" : host.getHostAddress();
   }
 
   private void turn() {
     long minutes = (clock.getAsLong() - begunNanos) / MINUTE_NANOS;
     if (minutes > 0) {
-      last = minutes == 1 ? present : new TreeMap<>();
-      present = new TreeMap<>();
+      last = minutes == 1 ? present : new HashMap<>();
+      present = new HashMap<>();
       begunNanos += minutes * MINUTE_NANOS;
     }
   }

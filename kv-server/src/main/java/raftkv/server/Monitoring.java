@@ -29,10 +29,7 @@ import raftkv.server.runtime.RequestThreads;
 import raftkv.storage.DataDirectory;
 import raftkv.tls.NodeCertificate;
 
-/**
- * The port for monitoring and what it measures. Without {@code --http-port}, calls and fsyncs are
- * not measured.
- */
+/** A node's measurements and health, and their pages on the client port and the monitoring port. */
 final class Monitoring implements AutoCloseable {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
 
@@ -64,8 +61,7 @@ final class Monitoring implements AutoCloseable {
         PageHandler.forClientPort(pages, names(config, config.listen()), renderers);
     ServerConfig.Http http = config.http();
     this.port = http == null ? null : openPort(config, http, own, renderers, pages);
-    this.disk =
-        http == null ? disk : new MeasuredDisk(disk, forces, checkpointForces, Monitoring::isWal);
+    this.disk = new MeasuredDisk(disk, forces, checkpointForces, Monitoring::isWal);
   }
 
   /**
@@ -136,11 +132,6 @@ final class Monitoring implements AutoCloseable {
     if (port != null) {
       port.renew(own);
     }
-  }
-
-  /** Whether there is a port, so that measuring makes sense. */
-  boolean isOpen() {
-    return port != null;
   }
 
   @Override

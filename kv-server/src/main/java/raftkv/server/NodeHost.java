@@ -87,9 +87,7 @@ final class NodeHost implements AutoCloseable {
             netty,
             startup.directory().clusterId(),
             incarnation);
-    if (startup.monitoring().isOpen()) {
-      netty.intercept(startup.monitoring().calls.peers.interceptor());
-    }
+    netty.intercept(startup.monitoring().calls.peers.interceptor());
     monitorCertificates();
   }
 
@@ -141,7 +139,7 @@ final class NodeHost implements AutoCloseable {
     var builder = netty.server(NodeSettings.listenAddress(config));
     ApiServer api =
         new ApiServer(
-            monitoring.isOpen() ? monitoring.calls.counting(builder) : builder,
+            monitoring.calls.counting(builder),
             transport.service(),
             node(requests),
             services(requests, rebuild),
@@ -153,7 +151,7 @@ final class NodeHost implements AutoCloseable {
                 requests,
                 netty.inbound(),
                 readWorker,
-                monitoring.isOpen() ? monitoring.calls : null,
+                monitoring.calls,
                 monitoring.clientPortPages)));
     return api;
   }

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import raftkv.net.TestPorts;
 
-/** Reads the pages of one node's monitoring port. */
+/** Reads the pages of one node's monitoring port or client port. */
 final class MonitoringClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -14,8 +14,16 @@ final class MonitoringClient {
   private static final Pattern STALLED =
       Pattern.compile("condition=\"loop stalled\"|loop has not answered|event loop responds");
 
-  /** The value for the node's {@code --http-port}. */
-  final int port = TestPorts.next();
+  final int port;
+
+  /** Chooses a value for the node's {@code --http-port}. */
+  MonitoringClient() {
+    this(TestPorts.next());
+  }
+
+  MonitoringClient(int port) {
+    this.port = port;
+  }
 
   RawHttp.Response get(String path) throws IOException {
     try (RawHttp http = new RawHttp(port)) {

@@ -13,7 +13,7 @@ final class NetworkMetrics {
     addCalls(text, calls.methods());
     text.counter("etcd_network_client_grpc_received_bytes_total", "Bytes of client requests.")
         .value(calls.traffic.receivedBytes());
-    text.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of gRPC responses to clients.")
+    text.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of responses to clients.")
         .value(calls.traffic.sentBytes());
     addPeers(text, calls.peers);
   }

@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Set;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
-import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
 import raftkv.api.GuardedMethods;
 import raftkv.net.http.Exchange;
@@ -35,7 +34,6 @@ public final class Gateway implements HttpHandler {
    *
    * @param inbound counts the open calls of both protocols
    * @param worker converts large messages
-   * @param metrics null if calls are not measured
    * @param monitoring serves {@code /livez}, {@code /readyz} and {@code /metrics}
    */
   public record Node(
@@ -43,7 +41,7 @@ public final class Gateway implements HttpHandler {
       Requests requests,
       InboundControl inbound,
       Worker worker,
-      @Nullable CallMetrics metrics,
+      CallMetrics metrics,
       HttpHandler monitoring) {}
 
   /** Creates the gateway. */

@@ -43,6 +43,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
   private ServerCall.Listener<Q> handler = new ServerCall.Listener<>() {};
   private long demand;
   private int delivered;
+  private int sent;
   private boolean deliveryDue;
   private boolean halfClosed;
   private volatile boolean cancelled;
@@ -63,7 +64,6 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
       List<byte[]> requests) {
     Channel channel = exchange.channel();
     Long timeout = headers.timeoutNanos();
-    ServerStreamTracer.Factory metrics = node.metrics();
     this.endpoint = endpoint;
     this.exchange = exchange;
     this.body = body;
@@ -75,9 +75,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
             ? Context.ROOT.withCancellation()
             : Context.ROOT.withDeadlineAfter(timeout, TimeUnit.NANOSECONDS, channel.eventLoop());
     this.tracer =
-        metrics == null
-            ? new ServerStreamTracer() {}
-            : metrics.newServerStreamTracer(
+        node.metrics()
+            .newServerStreamTracer(
                 endpoint.method().getMethodDescriptor().getFullMethodName(), headers.metadata());
     this.admission = new Http1Call(node.inbound(), exchange::abort);
     this.response = new JsonResponse(exchange, node.worker(), endpoint.streamsResponses());
@@ -190,6 +189,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
 
   private void send(JsonMessage json) {
     if (status == null) {
+      tracer.outboundMessageSent(sent++, json.wireBytes(), json.wireBytes());
       response.send(json);
     } else {
       json.release();

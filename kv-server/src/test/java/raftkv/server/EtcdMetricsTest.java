@@ -1,0 +1,104 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * The series that etcd's alerts and dashboard query, scraped as etcd's are: from the client port of
+ * nodes without {@code --http-port}.
+ */
+class EtcdMetricsTest {
+  private static final String PUT = "{\"key\":\"YQ==\",\"value\":\"Yg==\"}";
+
+  @TempDir private static Path directory;
+  private static LocalCluster cluster;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = new LocalCluster(directory, 2).start();
+    cluster.raise();
+    cluster.client(1).call("etcdserverpb.KV/Put", PUT);
+    cluster.client(2).call("etcdserverpb.KV/Put", PUT);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  /** The sum of the series that have this name and these labels; NaN if there is none. */
+  private static double sum(int node, String selector) {
+    List<String> parts = List.of(selector.split(" "));
+    return new MonitoringClient(cluster.ports.get(node - 1))
+        .page("/metrics")
+        .lines()
+        .filter(line -> line.startsWith(parts.get(0) + "{") || line.startsWith(parts.get(0) + " "))
+        .filter(line -> parts.stream().allMatch(line::contains))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .reduce(Double::sum)
+        .orElse(Double.NaN);
+  }
+
+  private static void awaitCondition(String what, Callable<Boolean> holds) {
+    await(what).pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(60)).until(holds);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "etcd_server_has_leader",
+        "etcd_server_leader_changes_seen_total",
+        "etcd_server_proposals_committed_total",
+        "etcd_server_proposals_applied_total",
+        "etcd_server_quota_backend_bytes",
+        "etcd_mvcc_db_total_size_in_bytes",
+        "etcd_mvcc_db_total_size_in_use_in_bytes",
+        "etcd_disk_wal_fsync_duration_seconds_bucket le=\"+Inf\"",
+        "etcd_disk_backend_commit_duration_seconds_bucket le=\"+Inf\"",
+        "etcd_network_client_grpc_received_bytes_total",
+        "etcd_network_client_grpc_sent_bytes_total",
+        "etcd_network_peer_received_bytes_total",
+        "etcd_network_peer_sent_bytes_total",
+        "etcd_network_peer_round_trip_time_seconds_bucket To= le=\"+Inf\"",
+        "grpc_server_started_total grpc_type=\"unary\"",
+        "grpc_server_handled_total grpc_type=\"unary\" grpc_method=\"Put\" grpc_code=\"OK\"",
+        "grpc_server_handling_seconds_bucket grpc_type=\"unary\" grpc_method=\"Put\" le=\"+Inf\"",
+        "process_resident_memory_bytes"
+      })
+  void leaderAndFollowerMeasure(String selector) {
+    awaitCondition(selector, () -> sum(1, selector) > 0 && sum(2, selector) > 0);
+  }
+
+  @Test
+  void responsesInJsonCountAsTraffic() throws IOException {
+    double before = sum(1, "etcd_network_client_grpc_sent_bytes_total");
+    try (RawHttp http = new RawHttp(cluster.ports.get(0))) {
+      assertThat(http.post("/v3/kv/range", "{\"key\":\"YQ==\"}").body()).contains("Yg==");
+    }
+
+    assertThat(sum(1, "etcd_network_client_grpc_sent_bytes_total")).isGreaterThan(before);
+  }
+
+  @Test
+  void troubleHasItsSeriesBeforeItHappens() {
+    Stream.of(
+            "etcd_server_proposals_failed_total",
+            "etcd_server_proposals_pending",
+            "etcd_network_peer_sent_failures_total To=\"2\"")
+        .forEach(selector -> awaitCondition(selector, () -> sum(1, selector) >= 0));
+    assertThat(sum(1, "etcd_server_proposals_failed_total")).isZero();
+  }
+}
