@@ -61,6 +61,11 @@ final class EtcdWatchClient extends ClientCall.Listener<WatchResponse> {
     return events().stream().map(event -> event.getKv().getModRevision()).toList();
   }
 
+  /** The revision in the header of each message. */
+  List<Long> headers() {
+    return messages.stream().map(message -> message.getHeader().getRevision()).toList();
+  }
+
   WatchResponse last() {
     return messages.get(messages.size() - 1);
   }

@@ -1,3 +1,4 @@
+// One thing: the messages of an etcd watch stream, which share one fixture.
 package raftkv.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -6,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -159,9 +161,10 @@ class EtcdWatchTest {
     IntStream.range(0, 25).forEach(i -> write(put("big" + i, MIB)));
     EtcdWatchClient client = reading(ALL).create(everything()).create(everything().setPrevKv(true));
 
-    write(delete("big"));
+    long revision = write(delete("big"));
 
     assertThat(client.revisions()).hasSize(25);
+    assertThat(client.last().getHeader().getRevision()).isLessThan(revision);
     assertThat(client.last().getWatchId()).isEqualTo(1);
     assertThat(client.last().getCanceled()).isTrue();
     assertThat(client.last().getCancelReason()).contains("bytes", "fragments");
@@ -245,6 +248,59 @@ class EtcdWatchTest {
     assertThat(client.messages)
         .extracting(message -> message.getHeader().getRevision())
         .containsExactly(revision, revision, revision);
+  }
+
+  @Test
+  void aClientThatResumesAfterAnyHeaderMissesNothing() {
+    List<Long> revisions = IntStream.range(0, 3).mapToObj(i -> write(put("a", 600_000))).toList();
+    EtcdWatchClient client = reading(ALL).create(key("a").setStartRevision(revisions.get(0)));
+
+    assertThat(client.messages).hasSize(4);
+    List<Long> unsent = new ArrayList<>(revisions);
+    for (WatchResponse message : client.messages) {
+      message.getEventsList().forEach(event -> unsent.remove(event.getKv().getModRevision()));
+      long next = message.getHeader().getRevision() + 1;
+      assertThat(reading(ALL).create(key("a").setStartRevision(next)).revisions())
+          .isEqualTo(unsent);
+    }
+  }
+
+  @Test
+  void aCancelResponseNamesNoRevisionThatWasNotSent() {
+    long first = write(put("a", MIB));
+    write(put("a", MIB));
+    EtcdWatchClient client = reading(1).create(key("a").setStartRevision(first));
+
+    client.cancel(0);
+    client.call.request(ALL);
+
+    assertThat(client.revisions()).containsExactly(first);
+    assertThat(client.last().getCanceled()).isTrue();
+    assertThat(client.last().getHeader().getRevision()).isEqualTo(first);
+  }
+
+  @Test
+  void aClientThatResumesAfterACompactedResponseIsToldAgain() {
+    long first = write(put("a", 1));
+    write(put("a", 2));
+    apply(new Compact(null, write(put("a", 3))));
+
+    EtcdWatchClient client = reading(ALL).create(key("a").setStartRevision(first));
+
+    assertThat(client.last().getCompactRevision()).isPositive();
+    assertThat(client.headers()).containsExactly(first - 1, first - 1);
+  }
+
+  /** Go's client gives the joined fragments the header of the first. */
+  @Test
+  void fragmentsNameTheirOwnRevision() {
+    long split = write(put("a", MIB), put("b", MIB));
+    long next = write(put("a", MIB));
+
+    EtcdWatchClient client =
+        reading(ALL).create(everything().setFragment(true).setStartRevision(split));
+
+    assertThat(client.headers()).containsExactly(split - 1, split, split, next);
   }
 
   @Test

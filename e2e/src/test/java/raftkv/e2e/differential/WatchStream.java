@@ -262,7 +262,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
         continue;
       }
       if (response.getCreated() || response.getCanceled()) {
-        watch.lines.add(Messages.toText(names.toNames(withoutEvents(response))));
+        watch.lines.add(Messages.toText(names.toNames(withoutEvents(watch, response))));
       }
       WatchResponse.Builder events = WatchResponse.newBuilder();
       response.getEventsList().stream()
@@ -273,10 +273,17 @@ final class WatchStream implements StreamObserver<WatchResponse> {
     watch.lines.addAll(watch.problems);
   }
 
-  /** If the start was compacted, etcd's header has no revision. */
-  private static WatchResponse withoutEvents(WatchResponse response) {
+  /**
+   * Drops the headers that differ. If the start was compacted, etcd's has no revision. If the watch
+   * may start in the past, etcd's {@code created} names the newest revision, and the product's the
+   * one before the start.
+   */
+  private static WatchResponse withoutEvents(Watch watch, WatchResponse response) {
+    long start = watch.request.getStartRevision();
+    boolean mayReplay = !response.getCanceled() && start > 0 && start < FAR_REVISION;
     WatchResponse.Builder without = response.toBuilder().clearEvents();
-    return (response.getCompactRevision() == 0 ? without : without.clearHeader()).build();
+    return (mayReplay || response.getCompactRevision() != 0 ? without.clearHeader() : without)
+        .build();
   }
 
   @Override

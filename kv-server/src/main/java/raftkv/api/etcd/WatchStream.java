@@ -67,7 +67,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
       case CREATE_REQUEST -> create(request.getCreateRequest());
       case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
       case PROGRESS_REQUEST -> {
-        subscription.requestProgress(through -> sendProgress(NO_ID, through));
+        subscription.requestProgress(through -> send(response(NO_ID, through)));
         call.request(1);
       }
       case REQUESTUNION_NOT_SET -> call.request(1);
@@ -113,7 +113,11 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   }
 
   private void answerRefused(String reason) {
-    answer(response(NO_ID).setCreated(true).setCanceled(true).setCancelReason(reason));
+    answer(
+        response(NO_ID, node.revision())
+            .setCreated(true)
+            .setCanceled(true)
+            .setCancelReason(reason));
   }
 
   /** Go's client compares the reason with this form of the error, to decide whether to log in. */
@@ -140,14 +144,14 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     }
   }
 
-  /** The newest log entries may have changed no key. Their indexes are future revisions. */
-  private void sendProgress(long id, long throughIndex) {
-    long revision = Math.min(throughIndex, node.revision());
-    send(response(id).setHeader(node.header(revision)));
-  }
-
-  private WatchResponse.Builder response(long id) {
-    return WatchResponse.newBuilder().setHeader(node.header()).setWatchId(id);
+  /**
+   * Clients and proxies resume after the revision in a header, so it names what has been sent, not
+   * what the store has (safety rule 9.3).
+   */
+  private WatchResponse.Builder response(long id, long sentThrough) {
+    // Log entries after the last change are future revisions to a client. The first revision is 1.
+    long revision = Math.max(1, Math.min(sentThrough, node.revision()));
+    return WatchResponse.newBuilder().setHeader(node.header(revision)).setWatchId(id);
   }
 
   private void send(WatchResponse.Builder response) {
@@ -198,6 +202,9 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     private final boolean withPrevious;
     private @Nullable ClientWatch watch;
 
+    /** The log index up to which all events have been sent. */
+    private long sentThrough;
+
     Watcher(long id, boolean withPrevious) {
       this.id = id;
       this.withPrevious = withPrevious;
@@ -219,12 +226,13 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
       if (watch != null) {
         watch.close();
       }
-      answer(response(id).setCanceled(true));
+      answer(response(id, sentThrough).setCanceled(true));
     }
 
     @Override
     public void started(long from, boolean available) {
-      answer(response(id).setCreated(true));
+      sentThrough = from - 1;
+      answer(response(id, sentThrough).setCreated(true));
     }
 
     /** As in etcd, a refused watch uses up no id, unless a later one has taken the next. */
@@ -238,7 +246,12 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
     @Override
     public void events(Batch batch) {
-      WireMessage head = WireMessage.of(response(id).setFragment(batch.more()).build());
+      // Go's client joins fragments under the first one's header, so each names its own revision.
+      WireMessage head =
+          WireMessage.of(response(id, batch.through()).setFragment(batch.more()).build());
+      if (!batch.more()) {
+        sentThrough = batch.through();
+      }
       boolean streamed = ValueLoader.isStreamed(batch.bytes(), batch.changes().size());
       WireMessage body =
           streamed
@@ -254,17 +267,18 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
     @Override
     public void progress(long through) {
-      sendProgress(id, through);
+      sentThrough = through;
+      send(response(id, through));
     }
 
     @Override
     public void compacted(long oldest) {
-      end(response(id).setCompactRevision(oldest));
+      end(response(id, sentThrough).setCompactRevision(oldest));
     }
 
     @Override
     public void undeliverable(Refusal refusal) {
-      end(response(id).setCancelReason(reasonOf(refusal)));
+      end(response(id, sentThrough).setCancelReason(reasonOf(refusal)));
     }
 
     private void end(WatchResponse.Builder response) {
