@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.function.BiConsumer;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
+import raftkv.ports.StateReader;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.ValueHandle;
 import raftkv.raft.Check;
@@ -22,20 +23,29 @@ record BackupSource(
     KvStateMachine machine, LogPosition last, Disk disk, String name, long sizeBytes)
     implements RestoreSource {
   static BackupSource read(Path source, Progress progress) throws IOException {
-    Path file = source.toAbsolutePath().normalize();
-    Path directory = file.getParent();
-    if (directory == null || !Files.isRegularFile(file)) {
+    BackupFile.Contents contents = verify(source, progress, KvStateReader.indexing());
+    KvStateMachine machine = new KvStateMachine();
+    machine.restore(contents.image());
+    Path file = source.toAbsolutePath();
+    return new BackupSource(
+        machine,
+        contents.file().meta().lastIncluded(),
+        progress.reading(file.getRoot()),
+        file.toString(),
+        Files.size(file));
+  }
+
+  /** Checks every byte of a backup, and passes its state to the reader. */
+  static BackupFile.Contents verify(Path source, Progress progress, StateReader reader)
+      throws IOException {
+    if (!Files.isRegularFile(source)) {
       throw new StorageFailure(
           ExitCode.UNAVAILABLE, source + " is not a regular file: save the backup to one first");
     }
-    Disk disk = progress.reading(directory);
-    String name = String.valueOf(file.getFileName());
+    Path file = source.toAbsolutePath();
+    Disk disk = progress.reading(file.getRoot());
     progress.begin("verifying the backup", Files.size(file));
-    BackupFile.Contents contents = BackupFile.read(disk, name, KvStateReader.indexing());
-    KvStateMachine machine = new KvStateMachine();
-    machine.restore(contents.image());
-    return new BackupSource(
-        machine, contents.file().meta().lastIncluded(), disk, name, Files.size(file));
+    return BackupFile.read(disk, file.toString(), reader);
   }
 
   @Override

@@ -2,7 +2,6 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
@@ -32,11 +31,8 @@ final class DirectoryIdentity {
    */
   static Identified read(Path directory, Disk disk, Printer printer)
       throws IOException, Tool.WrongFile {
-    if (!Files.exists(directory)) {
-      throw new NoSuchFileException(directory.toString(), null, "it does not exist");
-    }
     if (!Files.isDirectory(directory)) {
-      throw new NoSuchFileException(directory.toString(), null, "it is not a directory");
+      throw new StorageFailure(ExitCode.UNAVAILABLE, directory + " is not a directory");
     }
     boolean holdsData = DataDirectory.holdsData(disk.list());
     try {

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.admin.etcd.EtcdSnapshot;
-import raftkv.ports.ExitCode;
 import raftkv.ports.StateHash;
 import raftkv.ports.StorageFailure;
 import raftkv.ports.ValueHandle;
@@ -28,9 +27,7 @@ interface RestoreSource extends AutoCloseable {
   static RestoreSource read(RestoreRequest request, Progress progress, Consumer<String> notes)
       throws IOException, RestoreRequest.Wrong {
     Path source = request.source();
-    if (!Files.exists(source)) {
-      throw new StorageFailure(ExitCode.UNAVAILABLE, source + " does not exist");
-    }
+    Tools.requireExists(source);
     boolean fromEtcd = EtcdSource.recognizes(source, progress);
     if (request.has(EtcdSnapshot.NO_CHECKSUM) && !fromEtcd) {
       throw new RestoreRequest.Wrong(

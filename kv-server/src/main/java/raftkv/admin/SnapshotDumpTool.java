@@ -2,7 +2,6 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
@@ -23,9 +22,6 @@ record SnapshotDumpTool(Path file) implements Tool {
     Path absolute = file.toAbsolutePath().normalize();
     Path directory = absolute.getParent();
     String name = String.valueOf(absolute.getFileName());
-    if (!Files.exists(absolute)) {
-      throw new NoSuchFileException(file.toString(), null, "it does not exist");
-    }
     if (directory == null || Files.isDirectory(absolute)) {
       throw new WrongFile(file + " is a directory: specify one of its snapshot-*.snap files");
     }

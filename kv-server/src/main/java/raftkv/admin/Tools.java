@@ -2,8 +2,11 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -70,6 +73,7 @@ public final class Tools {
   private static ExitCode run(
       String name, String path, Printer printer, Progress progress, PrintStream err) {
     try {
+      requireExists(Path.of(path));
       return tool(name, Path.of(path)).run(printer, progress);
     } catch (Tool.WrongFile foreign) {
       err.println("kv-server " + name + ": " + foreign.getMessage());
@@ -86,6 +90,18 @@ public final class Tools {
     }
   }
 
+  /** Unlike {@link Files#exists}, does not report a path without permission as missing. */
+  static void requireExists(Path path) {
+    try {
+      Files.readAttributes(path, BasicFileAttributes.class);
+    } catch (NoSuchFileException missing) {
+      throw new StorageFailure(ExitCode.UNAVAILABLE, path + " does not exist");
+    } catch (IOException unreadable) {
+      throw new StorageFailure(
+          ExitCode.UNAVAILABLE, path + " cannot be read: " + IoCause.of(unreadable));
+    }
+  }
+
   private static Tool tool(String name, Path path) {
     return switch (name) {
       case "wal-dump" -> new WalDumpTool(path);
@@ -95,9 +111,11 @@ public final class Tools {
   }
 
   private static String usage(String name) {
-    if (name.equals(RESTORE)) {
-      return RestoreRequest.USAGE;
-    }
-    return "kv-server " + name + " [--json] " + (name.equals("snapshot-dump") ? "FILE" : "DIR");
+    return switch (name) {
+      case RESTORE -> RestoreRequest.USAGE;
+      case "wal-dump" -> "kv-server wal-dump [--json] DIR";
+      case "snapshot-dump" -> "kv-server snapshot-dump [--json] FILE";
+      default -> "kv-server verify [--json] DIR|FILE";
+    };
   }
 }

@@ -1,20 +1,24 @@
 package raftkv.admin;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
 import raftkv.ports.ExitCode;
 import raftkv.ports.Fence;
+import raftkv.ports.SnapshotFile;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.DurableState;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
+import raftkv.state.image.KvStateReader;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.DumpLine;
 import raftkv.storage.FileFenceStore;
@@ -29,14 +33,52 @@ import raftkv.storage.wal.WalConfig;
  * {@code verify DIR}: runs a start in the directory, without changing anything, and prints the
  * result. Reads every snapshot completely, applies the entries that are known to be committed, and
  * checks every value that the state or a checkpoint refers to.
+ *
+ * <p>{@code verify FILE}: checks a backup as {@code restore} does, without keeping its keys in
+ * memory.
  */
-record VerifyTool(Path directory) implements Tool {
+record VerifyTool(Path path) implements Tool {
   static final String LOG = "segment-*";
 
   @Override
   public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
-    Disk files = progress.reading(directory);
-    DataDirectory.Owner owner = DirectoryIdentity.read(directory, files, printer).owner();
+    if (Files.isDirectory(path)) {
+      directory(printer, progress);
+    } else {
+      backup(printer, progress);
+    }
+    printer.accept(
+        DumpLine.of("result", ".", 0)
+            .with("faults", printer.faults())
+            .with("what", printer.faults() == 0 ? "intact" : "not intact, see above"));
+    return printer.exitCode();
+  }
+
+  private void backup(Printer printer, Progress progress) throws IOException {
+    String name = String.valueOf(path.getFileName());
+    LongAdder keys = new LongAdder();
+    try {
+      SnapshotFile file =
+          BackupSource.verify(path, progress, KvStateReader.reporting(entry -> keys.increment()))
+              .file();
+      printer.accept(
+          DumpLine.of("backup", name, 0)
+              .with("index", file.meta().lastIncluded().index())
+              .with("keys", keys.sum())
+              .with("bytes", Files.size(path))
+              .with("hash", file.hash().toString())
+              .with("cluster", file.meta().membership().clusterId().toString()));
+    } catch (StorageFailure failure) {
+      if (failure.exitCode() != ExitCode.DAMAGED && failure.exitCode() != ExitCode.NEWER_FORMAT) {
+        throw failure;
+      }
+      fault(printer, failure.exitCode(), name, String.valueOf(failure.getMessage()));
+    }
+  }
+
+  private void directory(Printer printer, Progress progress) throws IOException, WrongFile {
+    Disk files = progress.reading(path);
+    DataDirectory.Owner owner = DirectoryIdentity.read(path, files, printer).owner();
     List<String> snapshots = SnapshotDump.names(files);
     List<String> checkpoints = new ArrayList<>();
     for (String name : snapshots) {
@@ -57,11 +99,6 @@ record VerifyTool(Path directory) implements Tool {
     if (printer.faults() > 0 && !snapshots.equals(SnapshotDump.names(files))) {
       warn(printer, ".", "a running node has replaced files: stop it and verify again");
     }
-    printer.accept(
-        DumpLine.of("result", ".", 0)
-            .with("faults", printer.faults())
-            .with("what", printer.faults() == 0 ? "intact" : "not intact, see above"));
-    return printer.exitCode();
   }
 
   /** Verifies a snapshot; does not print its chunks and members. */

@@ -6,6 +6,7 @@
  *   kv-server wal-dump [--json] DIR          every record and entry of the log
  *   kv-server snapshot-dump [--json] FILE    every part of a snapshot, and what is in it
  *   kv-server verify [--json] DIR            whether a node would start from it, and with what
+ *   kv-server verify [--json] FILE           whether a backup is intact
  *   kv-server restore FILE ...               a data directory of a new cluster, from a backup
  * </pre>
  *

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
       "  kv-server cert ...              create TLS certificates",
       "  kv-server health ...            check whether a local node is ready",
       "  kv-server restore FILE ...      restore a backup or an etcd snapshot",
-      "  kv-server verify DIR            check a data directory (read-only)",
+      "  kv-server verify DIR|FILE       check a data directory or a backup (read-only)",
       "  kv-server wal-dump DIR          print every WAL record (read-only)",
       "  kv-server snapshot-dump FILE    print a snapshot's contents (read-only)",
       "",

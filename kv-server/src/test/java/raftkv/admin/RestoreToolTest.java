@@ -185,6 +185,42 @@ final class RestoreToolTest {
   }
 
   @Test
+  void verifyPrintsTheIndexKeysSizeAndHashOfABackup() throws Exception {
+    String hash = BackupSource.read(backup, new Progress(line -> {}, () -> 0)).hash().toString();
+
+    for (Path file : List.of(backup, savedByEtcdctl())) {
+      Run run = run("verify", file.toString());
+      assertThat(run.code).isEqualTo(ExitCode.CLEAN);
+      assertThat(run.err).isEmpty();
+      assertThat(run.out.lines())
+          .containsExactly(
+              (file.getFileName() + ":0 backup index=33 keys=7 bytes=" + Files.size(file))
+                  + (" hash=" + hash + " cluster=" + NodeFiles.CLUSTER),
+              ".:0 result faults=0 intact");
+    }
+    assertThat(run("verify", "--json", backup.toString()).out)
+        .contains("\"type\":\"backup\",\"index\":33,\"keys\":7,");
+  }
+
+  @Test
+  void verifyFindsDamageInABackup() throws Exception {
+    byte[] intact = Files.readAllBytes(savedByEtcdctl());
+    List<byte[]> damaged =
+        List.of(
+            flipped(intact, 0),
+            flipped(intact, 400),
+            flipped(intact, intact.length - 1),
+            Arrays.copyOf(intact, 400),
+            new byte[0]);
+
+    for (byte[] contents : damaged) {
+      Run run = run("verify", Files.write(backup, contents).toString());
+      assertThat(run.code).isEqualTo(ExitCode.DAMAGED);
+      assertThat(run.out).startsWith("backup:0 DAMAGE ").contains("faults=1 not intact");
+    }
+  }
+
+  @Test
   void aSurvivorGivesItsCommittedEntriesAndNamesTheOthers() throws IOException {
     forgetCommitsBehind(40);
 

@@ -180,9 +180,15 @@ final class ToolsTest {
 
     for (String tool : List.of("wal-dump", "verify")) {
       refused(ExitCode.UNAVAILABLE, "does not exist", tool, missing.toString());
-      refused(ExitCode.UNAVAILABLE, "not a directory", tool, snapshot.toString());
       refused(ExitCode.IDENTITY, "not a data directory", tool, foreign.toString());
     }
+    refused(ExitCode.UNAVAILABLE, "not a directory", "wal-dump", snapshot.toString());
+    assertThat(run("wal-dump", snapshot.toString()).err)
+        .containsExactly("kv-server wal-dump: " + snapshot + " is not a directory");
+    assertThat(run("verify", missing.toString()).err)
+        .containsExactly("kv-server verify: " + missing + " does not exist");
+    assertThat(run("snapshot-dump", missing.toString()).err)
+        .containsExactly("kv-server snapshot-dump: " + missing + " does not exist");
     refused(ExitCode.UNAVAILABLE, "does not exist", "snapshot-dump", missing.toString());
     refused(ExitCode.IDENTITY, "is a directory", "snapshot-dump", foreign.toString());
     refused(
@@ -190,7 +196,7 @@ final class ToolsTest {
     refused(ExitCode.USAGE, "[--json] DIR", "wal-dump");
     refused(ExitCode.USAGE, "[--json] DIR", "verify", "a", "b");
     refused(ExitCode.USAGE, "[--json] FILE", "snapshot-dump", "--all");
-    assertThat(run("verify", "--help").out).containsExactly("kv-server verify [--json] DIR");
+    assertThat(run("verify", "--help").out).containsExactly("kv-server verify [--json] DIR|FILE");
   }
 
   /** The exit code is that of a start on the same files. */
