@@ -25,7 +25,7 @@ final class AdmissionRules {
       return;
     }
     if (progress.state() == Progress.State.REPLICATE) {
-      progress.catchUp.onReply(progress.matchIndex(), node.commitIndex(), node.now(), lapNanos());
+      progress.catchUp.onReply(progress.matchIndex(), leader.readIndex(), node.now(), lapNanos());
     }
     if (!membership().isReplica(progress.peer) && obstacle(progress) == null) {
       VoterIdentity identity = Check.present(progress.identity(), "the peer has responded");

@@ -528,7 +528,11 @@ final class Leader extends Role {
     progress.sent(round.number(), entries.size(), bytes);
   }
 
-  private long readIndex() {
+  /**
+   * An index that covers all committed entries. A new leader's commit index may be far behind its
+   * predecessor's until the first entry of its term is committed.
+   */
+  long readIndex() {
     return Math.max(node.log().commitIndex(), firstIndex);
   }
 

@@ -35,6 +35,19 @@ class AdmissionRulesTest {
     assertThat(leader.core().log().last()).isEqualTo(at(5, 2));
   }
 
+  /** A new leader's commit index says nothing about how much a peer lacks. */
+  @Test
+  void doesNotTakeAPeerForCaughtUpThatOnlyReachedAnOutdatedCommitIndex() {
+    leader.lead();
+    hear(3, 1, 1, NEW);
+    hear(2, 4, 1, PaperNode.identity(2));
+
+    hear(3, 2, 1, NEW);
+
+    assertThat(leader.view().peers().get(1).obstacle()).isEqualTo(Obstacle.CATCHING_UP);
+    assertThat(lastKind()).isEqualTo(EntryKind.NOOP);
+  }
+
   @Test
   void proposesItOnce() {
     leader.lead();

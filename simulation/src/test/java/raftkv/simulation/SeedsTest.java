@@ -149,6 +149,15 @@ class SeedsTest {
 
   @Tag("long")
   @ParameterizedTest
+  @ValueSource(longs = {1_734_000_147})
+  void seedsOfLevel3ThatOnceFoundABugPass(long seed) {
+    RunResult result = new SimWorld(seed, Scenario.ofLevel(3), RunLimits.NONE, null).run();
+
+    assertThat(result.failure()).isNull();
+  }
+
+  @Tag("long")
+  @ParameterizedTest
   @ValueSource(longs = {31, 89, 183, 700_492, 701_327, 701_903})
   void seedsWithMembershipChangesThatOnceFoundABugPass(long seed) {
     RunResult result = new SimWorld(seed, Scenario.MEMBERS, RunLimits.NONE, null).run();
