@@ -21,7 +21,7 @@ final class EntryDescription {
   static String of(LogEntry entry) {
     try {
       return switch (entry.kind()) {
-        case NOOP -> "no-op: the beginning of a term";
+        case NOOP -> "no-op: the beginning of a term, or a test write before a removal";
         case COMMAND -> command(CommandCodec.decode(entry.body())) + caller(entry.body());
         case SETTINGS -> settings(Settings.decode(entry.body()));
         case ADMIT -> admission(Admission.decode(entry.body()));

@@ -160,7 +160,7 @@ final class MemberChangeTest extends MemberCluster {
     pass(millisSinceCrash);
 
     assertThat(refused(new Remove(id(2)), Reason.QUORUM_AT_RISK).sentence())
-        .endsWith("restart, replace or remove node 3 first");
+        .endsWith("repair, replace or remove node 3 first");
     change(node(2), new Remove(id(3)));
     change(node(1), new Remove(id(2)));
     refused(new Remove(id(1)), Reason.LAST_VOTER);
@@ -275,7 +275,8 @@ final class MemberChangeTest extends MemberCluster {
   @Test
   void aChangeInFlightIsUnknownIfTheNodeStops() {
     form(3);
-    Answer<Outcome<MemberResult>> answer = proposeAndCutOff(new Remove(id(3)));
+    Answer<Outcome<MemberResult>> answer =
+        proposeAndCutOff(new Add(id(4), address(4), true, false));
 
     node(1).stop();
 

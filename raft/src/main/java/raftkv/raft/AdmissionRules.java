@@ -50,7 +50,17 @@ final class AdmissionRules {
     if (!leader.mayChangeMembers()) {
       return Obstacle.CHANGE_IN_PROGRESS;
     }
-    if (!followers.rollCallWith(progress.peer).hasMajority()) {
+    // A replica that caught up long ago proves its disk by storing the entry that promotes it.
+    if (progress.matchIndex() < membership().configurationIndex()) {
+      return Obstacle.CATCHING_UP;
+    }
+    // Readmission leaves the quorum as it is, and may be the way out for a cluster with a full
+    // disk.
+    RollCall resulting =
+        progress.isVoter()
+            ? followers.rollCallOfResponses()
+            : followers.rollCallWith(progress.peer);
+    if (!resulting.hasMajority()) {
       return Obstacle.NO_QUORUM;
     }
     return awaitsSecondLearner(progress) ? Obstacle.AWAITS_SECOND_LEARNER : null;

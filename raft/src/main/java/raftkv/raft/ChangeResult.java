@@ -3,7 +3,7 @@ package raftkv.raft;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The result of {@link RaftNode#changeMembers}. Only {@link Proposed} has changed anything. */
+/** The result of {@link RaftNode#changeMembers}. Only {@link Proposed} has changed the members. */
 public sealed interface ChangeResult {
   /** The CONFIG entry is in the log. It takes effect for good if it is committed there. */
   record Proposed(LogPosition position) implements ChangeResult {}
@@ -68,7 +68,7 @@ public sealed interface ChangeResult {
     MEMBER_ALIVE,
     /** The only voter cannot be removed. */
     LAST_VOTER,
-    /** No majority of the resulting voters responds. The named ones are silent or wiped. */
+    /** No majority of the resulting voters can commit. The named ones cannot help. */
     NO_QUORUM,
     /** The leader is to be removed, but no other voter can take over. */
     NO_SUCCESSOR,

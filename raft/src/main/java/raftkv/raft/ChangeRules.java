@@ -17,6 +17,9 @@ final class ChangeRules {
   private static final List<String> LOOPBACK_HOSTS =
       List.of("localhost", "[::1]", "[0:0:0:0:0:0:0:1]");
 
+  /** How long a disk may take for the test write before a removal, beyond an election timeout. */
+  private static final long TEST_WRITE_NANOS = 1_000_000_000L;
+
   private final RaftNode node;
   private final Leader leader;
   private final Followers followers;
@@ -133,13 +136,17 @@ final class ChangeRules {
       if (membership.members().size() == 1) {
         return new Refused(Reason.LAST_VOTER);
       }
-      RollCall remaining = followers.rollCallWithout(id);
+      RollCall remaining = followers.rollCallWithout(id, 0);
       if (!remaining.hasMajority()) {
         return refuseOrWait(Reason.NO_QUORUM, remaining.absent());
       }
-      if (!followers.rollCallWithout(id, arrivalNanos).hasMajority()) {
-        // A voter that has just crashed still seems to respond, for up to an election timeout.
-        return new ChangeResult.Wait();
+      // A voter that has just crashed, or whose idle disk hangs, seems well until it has to write.
+      Leader.TestWrite test = leader.testWriteSince(arrivalNanos);
+      remaining = followers.rollCallWithout(id, test.index());
+      if (!remaining.hasMajority()) {
+        return node.now() - test.nanos() < TEST_WRITE_NANOS + node.longestTimeoutNanos()
+            ? new ChangeResult.Wait()
+            : new Refused(Reason.NO_QUORUM, remaining.absent());
       }
     }
     if (id.equals(node.self())) {
@@ -181,7 +188,10 @@ final class ChangeRules {
       return false;
     }
     VoterIdentity identity = progress.identity();
-    return identity != null && membership.names(voter, identity.incarnation());
+    return identity != null
+        && !identity.admitted()
+        && !followers.counts(progress)
+        && membership.names(voter, identity.incarnation());
   }
 
   /** A remote machine could never dial members at loopback addresses (safety rule 13.11). */

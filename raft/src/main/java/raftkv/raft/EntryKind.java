@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The kinds of log entries. The codes are part of the disk and wire format. */
 public enum EntryKind {
-  /** The entry with which a leader begins its term (Raft §5.4.2, §8). Empty body. */
+  /** Begins a term (Raft §5.4.2, §8), or tests the disks before a removal. Empty body. */
   NOOP(1),
   /** A command for the state machine. */
   COMMAND(2),

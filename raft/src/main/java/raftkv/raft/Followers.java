@@ -114,41 +114,60 @@ final class Followers {
         && node.now() - progress.contactNanos() < node.longestTimeoutNanos();
   }
 
-  /** Which of the current voters respond. */
+  /** Which of the current voters can help to commit. */
   RollCall rollCall() {
-    return rollCall(votingRules().voters(), Progress.NEVER);
+    return rollCall(votingRules().voters(), this::canStore);
   }
 
-  /** Which of the voters respond that there would be after admitting that member. */
-  RollCall rollCallWith(NodeId admitted) {
+  /** Which of the current voters respond, even if their disks are full. */
+  RollCall rollCallOfResponses() {
+    return rollCall(votingRules().voters(), voter -> true);
+  }
+
+  /** Which voters could help to commit after promoting that learner. */
+  RollCall rollCallWith(NodeId promoted) {
     SortedSet<NodeId> resulting = new TreeSet<>(votingRules().voters());
-    resulting.add(admitted);
-    return rollCall(resulting, Progress.NEVER);
+    resulting.add(promoted);
+    return rollCall(resulting, this::canStore);
   }
 
-  /** Which of the voters respond that there would be after removing that one. */
-  RollCall rollCallWithout(NodeId removed) {
-    return rollCallWithout(removed, Progress.NEVER);
-  }
-
-  /** The same, but only responses to rounds that were sent at that time or later count. */
-  RollCall rollCallWithout(NodeId removed, long sinceNanos) {
-    List<NodeId> resulting = new ArrayList<>(votingRules().voters());
+  /**
+   * Which voters could help to commit after removing that one.
+   *
+   * @param storedIndex they must also have stored the log up to here
+   */
+  RollCall rollCallWithout(NodeId removed, long storedIndex) {
+    SortedSet<NodeId> resulting = new TreeSet<>(votingRules().voters());
     resulting.remove(removed);
-    return rollCall(resulting, sinceNanos);
+    return rollCall(resulting, voter -> canStore(voter) && storedIndex(voter) >= storedIndex);
   }
 
   /** A promoted learner would count at once, but a wiped voter not (safety rule 13.1). */
-  private RollCall rollCall(Collection<NodeId> resulting, long sinceNanos) {
+  private RollCall rollCall(Collection<NodeId> resulting, Predicate<NodeId> isAble) {
     List<NodeId> absent = new ArrayList<>();
-    for (Progress progress : followers.values()) {
-      boolean isWiped = progress.isVoter() && !counts(progress);
-      boolean isSilent = !responds(progress) || progress.contactNanos() < sinceNanos;
-      if (resulting.contains(progress.peer) && (isWiped || isSilent)) {
-        absent.add(progress.peer);
+    for (NodeId voter : resulting) {
+      Progress progress = followers.get(voter);
+      boolean isPresent =
+          progress == null || (responds(progress) && (!progress.isVoter() || counts(progress)));
+      if (!isPresent || !isAble.test(voter)) {
+        absent.add(voter);
       }
     }
     return new RollCall(resulting.size(), absent);
+  }
+
+  /**
+   * Whether a member, which may be this node, can be relied on for the next entry. One whose disk
+   * is full or hung, or that waits for a snapshot, still responds to heartbeats.
+   */
+  private boolean canStore(NodeId member) {
+    Progress progress = followers.get(member);
+    return progress == null ? node.abilities().mayLead() : progress.mayLead();
+  }
+
+  private long storedIndex(NodeId member) {
+    Progress progress = followers.get(member);
+    return progress == null ? node.stable().durableIndex() : progress.matchIndex();
   }
 
   /**

@@ -28,6 +28,9 @@ final class Leader extends Role {
    */
   private record Round(long number, long quorumContactAgeNanos, boolean answerWanted) {}
 
+  /** A no-op that shows which voters can store entries, and when it was appended. */
+  record TestWrite(long index, long nanos) {}
+
   /** A leadership transfer that is under way (thesis §3.10). Nothing is proposed meanwhile. */
   private static final class Transfer {
     final NodeId target;
@@ -53,6 +56,7 @@ final class Leader extends Role {
   private boolean heartbeatDue = true;
   private @Nullable Transfer transfer;
   private Freshness freshness;
+  private TestWrite testWrite = new TestWrite(0, Progress.NEVER);
 
   /** Begins to lead. The caller appends the first entry of the term at {@code firstIndex} next. */
   Leader(RaftNode node, long firstIndex) {
@@ -289,6 +293,15 @@ final class Leader extends Role {
     return transfer == null
         && commit >= firstIndex
         && !node.stable().votingRules().changesBetween(commit, node.log().lastIndex());
+  }
+
+  /** Returns a test write of that time or later, and appends one if there is none. */
+  TestWrite testWriteSince(long nanos) {
+    if (testWrite.nanos() < nanos) {
+      long index = node.appendOwn(EntryKind.NOOP, Bytes.EMPTY).index();
+      testWrite = new TestWrite(index, Math.max(nanos, node.now()));
+    }
+    return testWrite;
   }
 
   /**

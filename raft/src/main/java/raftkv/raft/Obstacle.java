@@ -14,7 +14,7 @@ public enum Obstacle {
   UNHEALTHY,
   /** Another change or a leadership transfer has to finish first (safety rule 13.3). */
   CHANGE_IN_PROGRESS,
-  /** No majority of the resulting voters responds. */
+  /** No majority of the resulting voters can commit. */
   NO_QUORUM,
   /** The number of voters would become even, and a second learner is about to catch up. */
   AWAITS_SECOND_LEARNER

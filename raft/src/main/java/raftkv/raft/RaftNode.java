@@ -139,7 +139,7 @@ public final class RaftNode {
    *     it (safety rule 13.12)
    * @param startupAddresses the addresses of the current members, this node included; the others'
    *     are used only for the first CONFIG entry
-   * @param arrivalNanos when the request arrived; a removal relies only on later responses (safety
+   * @param arrivalNanos when the request arrived; a removal relies only on later writes (safety
    *     rule 13.7)
    */
   public ChangeResult changeMembers(
@@ -150,9 +150,10 @@ public final class RaftNode {
     if (!(role instanceof Leader leader)) {
       return new ChangeResult.NotLeader(leaderHint());
     }
+    long lastIndex = log().lastIndex();
     ChangeResult result =
         leader.changeMembers(change, expectedIndex, startupAddresses, arrivalNanos);
-    changed |= result instanceof ChangeResult.Proposed;
+    changed |= log().lastIndex() > lastIndex;
     return result;
   }
 

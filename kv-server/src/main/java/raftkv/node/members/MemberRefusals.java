@@ -113,7 +113,10 @@ final class MemberRefusals {
   private static Refusal noQuorum(String named) {
     return refusal(
         Reason.QUORUM_AT_RISK,
-        "the change would leave no responsive majority of voters: restart, replace or remove "
+        "the change would leave no majority of voters that can commit, because of "
+            + named
+            + " (down, catching up, or with a full or hung disk): see kv-cli status, and repair,"
+            + " replace or remove "
             + named
             + " first");
   }

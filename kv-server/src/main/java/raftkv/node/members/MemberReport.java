@@ -74,7 +74,7 @@ record MemberReport(
       case CATCHING_UP -> peer.needsSnapshot() ? "receiving a snapshot" : "catching up";
       case UNHEALTHY -> "loading a snapshot, or unhealthy: see its status";
       case CHANGE_IN_PROGRESS -> "waiting for another change";
-      case NO_QUORUM -> "too few voters respond";
+      case NO_QUORUM -> "too few voters can commit";
       case AWAITS_SECOND_LEARNER -> "waiting for a second learner";
     };
   }
