@@ -292,7 +292,7 @@ public final class CertTool {
 
   private CertificateAuthority.Credentials issue(
       CertificateAuthority by, Identity identity, List<String> hosts) throws TlsFault {
-    return by.issue(identity, hosts, CertificateAuthority.Validity.ofDays(options.days));
+    return by.issue(identity, hosts, options.days);
   }
 
   private Path folder(Identity identity) {

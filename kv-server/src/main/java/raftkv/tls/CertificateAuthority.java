@@ -41,19 +41,6 @@ final class CertificateAuthority {
   /** A key and its certificate. */
   record Credentials(PrivateKey key, X509Certificate certificate) {}
 
-  /**
-   * When a certificate is valid.
-   *
-   * @param from the beginning, in the words of {@code keytool}. An hour ago, because the clocks of
-   *     other machines may be late
-   * @param days the duration
-   */
-  record Validity(String from, int days) {
-    static Validity ofDays(int days) {
-      return new Validity("-1H", days);
-    }
-  }
-
   /** Makes a new authority. */
   static CertificateAuthority create(String cluster) throws TlsFault {
     List<String> options =
@@ -65,7 +52,7 @@ final class CertificateAuthority {
             "-ext",
             "KeyUsage:critical=keyCertSign,cRLSign");
     return new CertificateAuthority(
-        inStore(store -> generate(store, SELF, Validity.ofDays(AUTHORITY_DAYS), options)));
+        inStore(store -> generate(store, SELF, AUTHORITY_DAYS, options)));
   }
 
   /** The authority with that key. */
@@ -82,7 +69,7 @@ final class CertificateAuthority {
    *
    * @param hosts names and addresses by which clients reach a node; none for others
    */
-  Credentials issue(Identity identity, List<String> hosts, Validity validity) throws TlsFault {
+  Credentials issue(Identity identity, List<String> hosts, int days) throws TlsFault {
     boolean node = identity.role() == Identity.Role.NODE;
     List<String> names = new ArrayList<>(List.of("uri:" + identity));
     for (String host : hosts) {
@@ -103,7 +90,7 @@ final class CertificateAuthority {
     return inStore(
         store -> {
           save(store);
-          return generate(store, ISSUED, validity, options);
+          return generate(store, ISSUED, days, options);
         });
   }
 
@@ -139,13 +126,13 @@ final class CertificateAuthority {
     }
   }
 
-  private static Credentials generate(
-      Path store, String alias, Validity validity, List<String> options)
+  private static Credentials generate(Path store, String alias, int days, List<String> options)
       throws IOException, GeneralSecurityException, TlsFault {
     List<String> command =
         new ArrayList<>(List.of("-genkeypair", "-alias", alias, "-keyalg", "EC"));
     command.addAll(List.of("-groupname", "secp256r1", "-sigalg", "SHA256withECDSA"));
-    command.addAll(List.of("-startdate", validity.from(), "-validity", "" + validity.days()));
+    // Valid since an hour ago, because the clocks of other machines may be behind.
+    command.addAll(List.of("-startdate", "-1H", "-validity", "" + days));
     command.addAll(List.of("-keystore", store.toString(), "-storetype", "PKCS12"));
     command.addAll(List.of("-storepass", PASSWORD));
     command.addAll(options);

@@ -2,12 +2,20 @@ package raftkv.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,13 +23,42 @@ import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.ports.ExitCode;
 import raftkv.ports.Identity;
 
+/** Each certificate that the tool creates starts keytool, so most tests use the fixture's CA. */
 final class CertToolTest {
-  private static final Path CERTS = TestCertificates.directory();
-
   @TempDir Path temporary;
 
+  private Path certs;
+
+  private record Result(ExitCode code, String err) {}
+
+  @BeforeEach
+  void copyTheFixture(@TempDir Path copy) throws IOException {
+    certs = copy;
+    for (String folder : List.of("authority", "node2", "client-web")) {
+      Files.createDirectory(certs.resolve(folder));
+      try (Stream<Path> files = Files.list(TestCertificates.directory().resolve(folder))) {
+        for (Path file : files.toList()) {
+          Files.copy(file, certs.resolve(folder).resolve(file.getFileName()));
+        }
+      }
+    }
+  }
+
   @Test
-  void eachHolderHasItsIdentityFromTheAuthority() throws Exception {
+  @Tag("long")
+  void newClusterHasItsIdentitiesNamesAndPrivateKeys() throws Exception {
+    certs = temporary.resolve("certs");
+    assertThat(run(certs, "init", "--nodes", "1=localhost,2=kv2,2=10.0.0.2,3=[::1]:9001").code())
+        .isEqualTo(ExitCode.CLEAN);
+    run(certs, "client", "web");
+    run(certs, "operator", "alice");
+
+    assertEachHolderHasItsIdentityFromTheAuthority();
+    assertNodeHasAllItsNames();
+    assertOnlyTheOwnerReadsKeys();
+  }
+
+  private void assertEachHolderHasItsIdentityFromTheAuthority() throws Exception {
     PublicKey authority = certificate("authority/ca.crt").getPublicKey();
     for (String folder : List.of("node1", "node2", "node3", "client-web", "operator-alice")) {
       certificate(folder + "/tls.crt").verify(authority);
@@ -35,8 +72,7 @@ final class CertToolTest {
     assertThat(Identity.of(certificate("authority/ca.crt"))).isNull();
   }
 
-  @Test
-  void nodeHasAllItsNames() throws Exception {
+  private void assertNodeHasAllItsNames() throws Exception {
     assertThat(names("node2/tls.crt"))
         .containsExactly(
             "raftkv://raftkv/node/2",
@@ -47,13 +83,12 @@ final class CertToolTest {
             "0:0:0:0:0:0:0:1");
   }
 
-  @Test
-  void onlyTheOwnerReadsKeys() throws Exception {
+  private void assertOnlyTheOwnerReadsKeys() throws Exception {
     for (String file : List.of("authority/ca.key", "node1/tls.key", "client-web/tls.key")) {
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(CERTS.resolve(file))))
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(certs.resolve(file))))
           .isEqualTo("rw-------");
     }
-    assertThat(CERTS.resolve("node1/ca.key")).doesNotExist();
+    assertThat(certs.resolve("node1/ca.key")).doesNotExist();
   }
 
   @Test
@@ -61,7 +96,7 @@ final class CertToolTest {
     X509Certificate before = certificate("node2/tls.crt");
     List<String> names = names("node2/tls.crt");
 
-    TestCertificates.Result run = TestCertificates.run(CERTS, "renew", "node2", "--days", "7");
+    Result run = run(certs, "renew", "node2", "--days", "7");
 
     assertThat(run.code()).isEqualTo(ExitCode.CLEAN);
     X509Certificate after = certificate("node2/tls.crt");
@@ -72,7 +107,7 @@ final class CertToolTest {
 
   @Test
   void laterNodeGetsItsCertificateFromTheSameAuthority() throws Exception {
-    TestCertificates.Result run = TestCertificates.run(CERTS, "node", "14=kv14:9001,14=10.0.0.14");
+    Result run = run(certs, "node", "14=kv14:9001,14=10.0.0.14");
 
     assertThat(run.code()).isEqualTo(ExitCode.CLEAN);
     certificate("node14/tls.crt").verify(certificate("authority/ca.crt").getPublicKey());
@@ -82,24 +117,24 @@ final class CertToolTest {
 
   @Test
   void noNodeIsAddedIfOneOfThemExists() {
-    TestCertificates.Result run = TestCertificates.run(CERTS, "node", "15=kv15", "2=other");
+    Result run = run(certs, "node", "15=kv15", "2=other");
 
     assertThat(run.code()).isEqualTo(ExitCode.USAGE);
     assertThat(run.err()).contains("node2 already exists");
-    assertThat(CERTS.resolve("node15")).doesNotExist();
+    assertThat(certs.resolve("node15")).doesNotExist();
   }
 
   @Test
   void nothingIsReplacedWithoutBeingAsked() throws Exception {
-    byte[] key = Files.readAllBytes(CERTS.resolve("authority/ca.key"));
+    byte[] key = Files.readAllBytes(certs.resolve("authority/ca.key"));
 
-    TestCertificates.Result again = TestCertificates.run(CERTS, "init", "--nodes", "1=a");
-    TestCertificates.Result client = TestCertificates.run(CERTS, "client", "web");
+    Result again = run(certs, "init", "--nodes", "1=a");
+    Result client = run(certs, "client", "web");
 
     assertThat(again.code()).isEqualTo(ExitCode.USAGE);
     assertThat(again.err()).contains("authority already exists");
     assertThat(client.err()).contains("client-web already exists");
-    assertThat(Files.readAllBytes(CERTS.resolve("authority/ca.key"))).isEqualTo(key);
+    assertThat(Files.readAllBytes(certs.resolve("authority/ca.key"))).isEqualTo(key);
   }
 
   @ParameterizedTest
@@ -128,7 +163,7 @@ final class CertToolTest {
   void wrongWordsAreOneSentenceAndWriteNothing(String words, String sentence) {
     Path directory = temporary.resolve("certs");
 
-    TestCertificates.Result run = TestCertificates.run(directory, words.strip().split(" +"));
+    Result run = run(directory, words.strip().split(" +"));
 
     assertThat(run.code()).isEqualTo(ExitCode.USAGE);
     assertThat(run.err().lines()).singleElement().asString().contains(sentence);
@@ -137,7 +172,7 @@ final class CertToolTest {
 
   @Test
   void withoutAnAuthorityNothingCanBeIssued() {
-    TestCertificates.Result run = TestCertificates.run(temporary, "client", "web");
+    Result run = run(temporary, "client", "web");
 
     assertThat(run.code()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(run.err()).contains("does not exist: run 'cert init' first");
@@ -145,17 +180,26 @@ final class CertToolTest {
 
   @Test
   void nameOutsideOfTheDirectoryIsRefused() {
-    TestCertificates.Result run = TestCertificates.run(CERTS, "client", "../web");
+    Result run = run(certs, "client", "../web");
 
     assertThat(run.code()).isEqualTo(ExitCode.USAGE);
     assertThat(run.err()).contains("'../web' is not a valid name");
   }
 
-  private static X509Certificate certificate(String file) throws TlsFault {
-    return PemFiles.readCertificates(CERTS.resolve(file)).get(0);
+  private static Result run(Path directory, String... words) {
+    List<String> all = new ArrayList<>(List.of("cert"));
+    all.addAll(List.of(words));
+    all.addAll(List.of("--dir", directory.toString()));
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    ExitCode code = CertTool.run(all.toArray(new String[0]), System.out, new PrintStream(err));
+    return new Result(code, err.toString(StandardCharsets.UTF_8));
   }
 
-  private static List<String> names(String file) throws Exception {
+  private X509Certificate certificate(String file) throws TlsFault {
+    return PemFiles.readCertificates(certs.resolve(file)).get(0);
+  }
+
+  private List<String> names(String file) throws Exception {
     return certificate(file).getSubjectAlternativeNames().stream()
         .map(name -> String.valueOf(name.get(1)))
         .toList();

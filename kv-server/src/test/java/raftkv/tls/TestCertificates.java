@@ -1,92 +1,59 @@
 package raftkv.tls;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import raftkv.ports.ExitCode;
+import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
+import raftkv.tls.ExternalCa.Issued;
+import raftkv.tls.ExternalCa.Template;
+import raftkv.tls.ExternalCa.Usage;
 
 /**
- * The certificates of a cluster of three. They are made once for all test processes, because each
- * starts another program. Each process has a copy, which it may change.
+ * The certificates of a cluster of three, laid out as by {@code kv-server cert}, but created in
+ * this process.
  */
 public final class TestCertificates {
+  private static final String LOCAL = "dns:localhost ip:127.0.0.1 ip:::1";
+  private static final ExternalCa CA = authority();
   private static final Path DIRECTORY = make();
 
   private TestCertificates() {}
 
-  /** What the command has printed, and its exit code. */
-  record Result(ExitCode code, String out, String err) {}
+  private static ExternalCa authority() {
+    return ExternalCa.root(Template.ca("raftkv authority of raftkv").pathLength(0).keyUsage(5));
+  }
+
+  private static Template template(String role, String name, String hosts) {
+    String names = "uri:raftkv://raftkv/" + role + "/" + name + " " + hosts;
+    Usage usage = role.equals("node") ? Usage.BOTH : Usage.CLIENT;
+    return Template.leaf("CN=" + role + " " + name, usage, names.split(" "))
+        .keyUsage(0)
+        .until(Instant.now().plus(365, ChronoUnit.DAYS));
+  }
 
   private static Path make() {
     try {
       Path own = Files.createTempDirectory("kv-test-certs");
       Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(own)));
-      Path built = Files.createDirectories(Path.of("target"));
-      Path shared = built.resolve("test-certificates");
-      try (FileChannel file =
-              FileChannel.open(
-                  built.resolve("test-certificates.lock"),
-                  StandardOpenOption.CREATE,
-                  StandardOpenOption.WRITE);
-          FileLock onlyOne = file.lock()) {
-        assertThat(onlyOne.isValid()).isTrue();
-        if (!isCurrent(shared)) {
-          delete(shared);
-          fill(shared);
-        }
-        copy(shared, own);
-      }
+      Path authority = Files.createDirectory(own.resolve("authority"));
+      PemFiles.writeKey(authority.resolve("ca.key"), CA.key());
+      PemFiles.writeCertificates(authority.resolve("ca.crt"), List.of(CA.certificate()));
+      CA.issue(template("node", "1", LOCAL)).write(own.resolve("node1"));
+      CA.issue(template("node", "2", "dns:kv2 ip:10.0.0.2 " + LOCAL)).write(own.resolve("node2"));
+      CA.issue(template("node", "3", LOCAL)).write(own.resolve("node3"));
+      CA.issue(template("client", "web", "")).write(own.resolve("client-web"));
+      CA.issue(template("operator", "alice", "")).write(own.resolve("operator-alice"));
+      authority().issue(template("node", "2", LOCAL)).write(own.resolve("rogue/node2"));
       return own;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    }
-  }
-
-  private static void fill(Path directory) {
-    assertThat(run(directory, "init", "--nodes", "1=localhost,2=kv2,2=10.0.0.2,3=[::1]:9001"))
-        .matches(run -> run.code() == ExitCode.CLEAN);
-    run(directory, "client", "web");
-    run(directory, "operator", "alice");
-    run(directory.resolve("rogue"), "init", "--nodes", "2=localhost");
-  }
-
-  /** Whether all certificates were made today, by the classes as they are now. */
-  private static boolean isCurrent(Path directory) throws IOException {
-    Path last = directory.resolve("rogue/node2/tls.key");
-    if (!Files.exists(last)) {
-      return false;
-    }
-    Instant made = Files.getLastModifiedTime(last).toInstant();
-    try (Stream<Path> classes = Files.list(Path.of("target/classes/raftkv/tls"))) {
-      return made.isAfter(Instant.now().minus(1, ChronoUnit.DAYS))
-          && classes.allMatch(file -> file.toFile().lastModified() < made.toEpochMilli());
-    }
-  }
-
-  private static void copy(Path from, Path to) throws IOException {
-    try (Stream<Path> files = Files.walk(from)) {
-      for (Path file : files.filter(Files::isRegularFile).toList()) {
-        Path copy = to.resolve(from.relativize(file));
-        Files.createDirectories(copy.getParent());
-        Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
-      }
     }
   }
 
@@ -112,18 +79,6 @@ public final class TestCertificates {
     return DIRECTORY;
   }
 
-  static Result run(Path directory, String... words) {
-    List<String> all = new ArrayList<>(List.of("cert"));
-    all.addAll(List.of(words));
-    all.addAll(List.of("--dir", directory.toString()));
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    ExitCode code =
-        CertTool.run(all.toArray(new String[0]), new PrintStream(out), new PrintStream(err));
-    return new Result(
-        code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
-  }
-
   /** Reads the files of a node, such as {@code rogue/node2}. */
   public static NodeCertificate ofNode(String folder, int node) {
     Path files = DIRECTORY.resolve(folder);
@@ -137,16 +92,10 @@ public final class TestCertificates {
   }
 
   /** Issues a certificate for node 2 that expires after the given time. */
-  public static NodeCertificate expiringIn(int seconds) throws TlsFault {
-    NodeCertificate usual = ofNode("node2", 2);
-    CertificateAuthority ca =
-        CertificateAuthority.of(
-            new CertificateAuthority.Credentials(
-                PemFiles.readKey(DIRECTORY.resolve("authority/ca.key")),
-                usual.authorities().get(0)));
-    var validity = new CertificateAuthority.Validity("-24H+" + seconds + "S", 1);
-    var issued = ca.issue(usual.identity(), List.of("localhost"), validity);
+  public static NodeCertificate expiringIn(int seconds) {
+    Issued issued =
+        CA.issue(template("node", "2", LOCAL).until(Instant.now().plusSeconds(seconds)));
     return new NodeCertificate(
-        issued.key(), List.of(issued.certificate()), usual.authorities(), usual.identity());
+        issued.key(), issued.chain(), List.of(issued.root()), Identity.of(issued.leaf()));
   }
 }

@@ -11,7 +11,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
 final class TlsFilesTest {
@@ -50,27 +49,12 @@ final class TlsFilesTest {
 
   @Test
   void endedCertificateIsRefused() throws Exception {
-    CertificateAuthority authority =
-        CertificateAuthority.of(
-            new CertificateAuthority.Credentials(
-                PemFiles.readKey(CERTS.resolve("authority/ca.key")),
-                PemFiles.readCertificates(CERTS.resolve("authority/ca.crt")).get(0)));
-    CertificateAuthority.Credentials ended =
-        authority.issue(
-            new Identity("raftkv", Identity.Role.NODE, "1"),
-            List.of("localhost"),
-            new CertificateAuthority.Validity("-10d", 5));
-    PemFiles.writeKey(temporary.resolve("tls.key"), ended.key());
-    PemFiles.writeCertificates(temporary.resolve("tls.crt"), List.of(ended.certificate()));
+    NodeCertificate ended = TestCertificates.expiringIn(-60);
+    TlsFiles files =
+        new ExternalCa.Issued(ended.key(), ended.chain(), ended.authorities().get(0))
+            .write(temporary);
 
-    assertThat(
-            refusal(
-                new TlsFiles(
-                    temporary.resolve("tls.crt"),
-                    temporary.resolve("tls.key"),
-                    CERTS.resolve("node1/ca.crt"))))
-        .contains("expired on")
-        .contains("renew it");
+    assertThat(refusal(files)).contains("expired on").contains("renew it");
   }
 
   @Test
