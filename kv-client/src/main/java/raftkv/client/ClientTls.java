@@ -6,13 +6,9 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509ExtendedTrustManager;
 import raftkv.pem.Pem;
 import raftkv.pem.PemException;
 
@@ -36,7 +32,7 @@ record ClientTls(SslContext context, List<X509Certificate> chain) {
           GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
               .protocols("TLSv1.3", "TLSv1.2")
               .keyStoreType(KEY_STORE)
-              .trustManager(trusting(Pem.read(files.authority()).certificates()));
+              .trustManager(new ServerCheck(Pem.read(files.authority()).certificates()));
       Path certificate = files.certificate();
       Path keyFile = files.key();
       if (certificate == null || keyFile == null) {
@@ -51,20 +47,8 @@ record ClientTls(SslContext context, List<X509Certificate> chain) {
       return new ClientTls(builder.keyManager(key, chain).build(), chain);
     } catch (PemException invalid) {
       throw new IllegalArgumentException(invalid.sentence(), invalid);
-    } catch (GeneralSecurityException | IOException unusable) {
+    } catch (IOException unusable) {
       throw new IllegalArgumentException("cannot set up TLS: " + unusable.getMessage(), unusable);
     }
-  }
-
-  private static ServerCheck trusting(List<X509Certificate> authorities)
-      throws GeneralSecurityException, IOException {
-    KeyStore store = KeyStore.getInstance(KEY_STORE);
-    store.load(null, null);
-    for (X509Certificate authority : authorities) {
-      store.setCertificateEntry(Integer.toString(store.size()), authority);
-    }
-    TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-    factory.init(store);
-    return new ServerCheck((X509ExtendedTrustManager) factory.getTrustManagers()[0]);
   }
 }

@@ -4,19 +4,19 @@ import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
+import raftkv.pem.TrustedCas;
 
-/** Leaves the verification of a node's certificate to the JDK, and explains a rejection. */
+/** Verifies a node's certificate and host name, and explains a rejection. */
 final class ServerCheck extends X509ExtendedTrustManager {
   private static final int DNS_NAME = 2;
   private static final int IP_ADDRESS = 7;
 
-  private final X509ExtendedTrustManager verifier;
+  private final TrustedCas verifier;
 
   /** A rejected certificate, with a message for the user. */
   static final class Untrusted extends CertificateException {
@@ -30,8 +30,8 @@ final class ServerCheck extends X509ExtendedTrustManager {
     }
   }
 
-  ServerCheck(X509ExtendedTrustManager verifier) {
-    this.verifier = verifier;
+  ServerCheck(List<X509Certificate> authorities) {
+    this.verifier = new TrustedCas(authorities);
   }
 
   @Override
@@ -51,18 +51,22 @@ final class ServerCheck extends X509ExtendedTrustManager {
     if (expiry != null) {
       return new Untrusted(TlsProblem.SERVER_CERTIFICATE_EXPIRED, "the node's " + expiry, rejected);
     }
+    if (rejected instanceof TrustedCas.Rejected path) {
+      return switch (path.reason()) {
+        case UNKNOWN_CA -> {
+          String issuer = chain[chain.length - 1].getIssuerX500Principal().getName();
+          String text = "the node's certificate is from an unknown CA, '" + issuer + "'";
+          yield new Untrusted(TlsProblem.UNKNOWN_CA, text, rejected);
+        }
+        case VALIDITY -> unusable(TlsProblem.SERVER_CERTIFICATE_EXPIRED, rejected);
+        case RESTRICTED -> unusable(TlsProblem.OTHER, rejected);
+      };
+    }
     try {
       // Without the engine, the host name is not checked.
       verifier.checkServerTrusted(chain, authType);
     } catch (CertificateException invalid) {
-      // Only a failure to build or validate the path has a cause; a wrong key usage has none.
-      if (invalid.getCause() == null) {
-        String text = "the node's certificate is unusable: " + invalid.getMessage();
-        return new Untrusted(TlsProblem.OTHER, text, rejected);
-      }
-      String issuer = chain[chain.length - 1].getIssuerX500Principal().getName();
-      String text = "the node's certificate is from an unknown CA, '" + issuer + "'";
-      return new Untrusted(TlsProblem.UNKNOWN_CA, text, rejected);
+      return unusable(TlsProblem.OTHER, invalid);
     }
     // With the engine, the JDK also restricts algorithms; that failure has a cause.
     if (rejected.getCause() != null) {
@@ -72,18 +76,17 @@ final class ServerCheck extends X509ExtendedTrustManager {
     return new Untrusted(TlsProblem.WRONG_HOST_NAME, text, rejected);
   }
 
+  private static Untrusted unusable(TlsProblem problem, CertificateException cause) {
+    return new Untrusted(
+        problem, "the node's certificate is unusable: " + cause.getMessage(), cause);
+  }
+
   /** Describes the first certificate that is not valid now; null if all are. */
   static @Nullable String expiryOf(List<X509Certificate> chain) {
-    Instant now = Instant.now();
     for (X509Certificate certificate : chain) {
-      String name = "certificate '" + certificate.getSubjectX500Principal().getName() + "'";
-      Instant from = certificate.getNotBefore().toInstant();
-      Instant until = certificate.getNotAfter().toInstant();
-      if (now.isAfter(until)) {
-        return name + " expired at " + until;
-      }
-      if (now.isBefore(from)) {
-        return name + " is not valid until " + from;
+      String problem = TrustedCas.validityProblem(certificate);
+      if (problem != null) {
+        return "certificate '" + certificate.getSubjectX500Principal().getName() + "' " + problem;
       }
     }
     return null;

@@ -10,7 +10,7 @@ public enum TlsProblem {
   UNKNOWN_CA,
   /** The node's certificate does not cover the host name of the endpoint. */
   WRONG_HOST_NAME,
-  /** A certificate of the node has expired, or is not valid yet. */
+  /** The certificate of the node or of one of its CAs has expired, or is not valid yet. */
   SERVER_CERTIFICATE_EXPIRED,
   /** The node requires a client certificate, and none is configured. */
   CLIENT_CERTIFICATE_MISSING,

@@ -11,9 +11,8 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import raftkv.pem.TrustedCas;
 import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
@@ -44,7 +43,7 @@ public record NodeCertificate(
 
   /** Accepts everybody of this cluster; with an external CA, every certificate that it issued. */
   public IdentityCheck callers() {
-    return new IdentityCheck(authority(), this::clusterRefusal);
+    return new IdentityCheck(new TrustedCas(authorities), this::clusterRefusal);
   }
 
   /**
@@ -55,7 +54,7 @@ public record NodeCertificate(
    */
   public IdentityCheck node(@Nullable NodeId expected, @Nullable String host) {
     return new IdentityCheck(
-        authority(),
+        new TrustedCas(authorities),
         presented ->
             isExternal() ? hostRefusal(presented, host) : nodeRefusal(presented, expected));
   }
@@ -114,21 +113,6 @@ public record NodeCertificate(
       return factory.getKeyManagers()[0];
     } catch (GeneralSecurityException | IOException impossible) {
       throw new IllegalStateException("this Java cannot show certificates", impossible);
-    }
-  }
-
-  private X509TrustManager authority() {
-    try {
-      KeyStore known = KeyStore.getInstance("PKCS12");
-      known.load(null, null);
-      for (X509Certificate one : authorities) {
-        known.setCertificateEntry("authority" + known.size(), one);
-      }
-      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-      factory.init(known);
-      return (X509TrustManager) factory.getTrustManagers()[0];
-    } catch (GeneralSecurityException | IOException impossible) {
-      throw new IllegalStateException("this Java cannot check certificates", impossible);
     }
   }
 }

@@ -4,19 +4,17 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.regex.Pattern;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
+import raftkv.pem.TrustedCas;
 import raftkv.ports.Identity;
 
 /** Reads the subject of a certificate. */
 public final class Subjects {
-  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Zl}\\p{Zp}]");
-
   private Subjects() {}
 
   /** The holder of a certificate, for a log line: its URI if it has one, else its subject. */
@@ -28,7 +26,7 @@ public final class Subjects {
   }
 
   static String printable(X500Principal subject) {
-    String name = UNPRINTABLE.matcher(subject.getName()).replaceAll("?");
+    String name = TrustedCas.printable(subject.getName());
     return name.isEmpty() ? "a certificate without a subject" : name;
   }
 

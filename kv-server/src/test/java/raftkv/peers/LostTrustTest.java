@@ -26,6 +26,9 @@ import raftkv.address.NodeAddress;
 import raftkv.net.NettyLoop;
 import raftkv.raft.NodeId;
 import raftkv.tls.CallerRules;
+import raftkv.tls.ExternalCa;
+import raftkv.tls.ExternalCa.Template;
+import raftkv.tls.ExternalCa.Usage;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TestCertificates;
 
@@ -52,6 +55,26 @@ class LostTrustTest {
       node.health.setStatus("", ServingStatus.NOT_SERVING);
       assertThat(unaffected).hasNext();
     }
+  }
+
+  @Test
+  void restrictionsOfACaApplyInBothDirections() throws Exception {
+    ExternalCa root = ExternalCa.root("root");
+    try (Node node = new Node(1, nodeOf(root, Usage.BOTH));
+        Node server = new Node(2, nodeOf(root, Usage.SERVER));
+        Node client = new Node(3, nodeOf(root, Usage.CLIENT))) {
+      node.streamFrom(server);
+      client.streamFrom(node);
+
+      assertDisconnected(() -> server.streamFrom(node));
+      assertDisconnected(() -> node.streamFrom(client));
+    }
+  }
+
+  private static NodeCertificate nodeOf(ExternalCa root, Usage ofIntermediate) {
+    return root.intermediate(Template.ca("intermediate").usage(ofIntermediate))
+        .issue("CN=node", Usage.BOTH, "ip:127.0.0.1")
+        .asNode();
   }
 
   /** Needs real time, because Java's TLS reads the system clock. */

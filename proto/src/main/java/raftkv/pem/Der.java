@@ -80,11 +80,15 @@ final class Der {
     }
   }
 
-  /** This element with its tag and length. */
-  byte[] encoded() {
+  byte[] content() {
     byte[] bytes = new byte[content.remaining()];
     content.duplicate().get(bytes);
-    return encode(tag, bytes);
+    return bytes;
+  }
+
+  /** This element with its tag and length. */
+  byte[] encoded() {
+    return encode(tag, content());
   }
 
   /** Encodes an element whose content is the concatenation of the parts. */

@@ -1,4 +1,4 @@
-/** Reads keys and certificates from PEM files, for the server and the client. Does not know TLS. */
+/** Reads PEM files and verifies certificate chains, for the server and the client. */
 @NullMarked
 package raftkv.pem;
 

@@ -123,6 +123,26 @@ class TlsErrorsIT {
         .contains("is from an unknown CA, 'CN=ca'", "--tls-ca");
   }
 
+  /** Each file has the name and key of the node's CA. */
+  @ParameterizedTest
+  @CsvSource({
+    "0, basicConstraints=CA:true, expired at 2",
+    "2, extendedKeyUsage=clientAuth, lacks the extended key usage serverAuth",
+    "2, nameConstraints=permitted;DNS:a.test, has name constraints that do not allow localhost"
+  })
+  void restrictedCa(int days, String extension, String reason) throws IOException, PemException {
+    Files.writeString(file("restricted.ext"), "basicConstraints=CA:true\n" + extension);
+    new OpenSsl(directory)
+        .run(
+            "x509 -in ca.crt -key ca.key -extfile restricted.ext -out restricted.crt -days "
+                + days);
+    Instant end = Pem.read(file("restricted.crt")).certificates().get(0).getNotAfter().toInstant();
+    await().until(() -> days > 0 || Instant.now().isAfter(end));
+
+    assertThat(admitted().with("KV_TLS_CA", file("restricted.crt")).fail(3, "status"))
+        .contains("the CA certificate 'CN=ca' " + reason);
+  }
+
   @Test
   void wrongHostName() {
     String byAddress = "127.0.0.1:" + secured.node(1).port();
