@@ -5,11 +5,14 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.pem.Pem;
+import raftkv.pem.TrustedCas;
+import raftkv.pem.TrustedCas.Purpose;
+import raftkv.pem.TrustedCas.Rejected;
+import raftkv.ports.Causes;
 import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
@@ -21,9 +24,7 @@ import raftkv.raft.NodeId;
  * @param authorities whose certificates this node accepts. While an authority is replaced, both
  */
 public record TlsFiles(Path certificate, Path key, Path authorities) {
-  private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
-  private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
-  private static final String ANY_USAGE = "2.5.29.37.0";
+  private static final int DIGITAL_SIGNATURE = 0;
 
   /**
    * Reads the files and checks that they fit together.
@@ -64,15 +65,13 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
   }
 
   private void checkUsage(X509Certificate own) throws TlsFault {
-    List<String> usages;
+    boolean allowsBoth;
     try {
-      usages = own.getExtendedKeyUsage();
-    } catch (CertificateParsingException malformed) {
-      usages = List.of();
+      allowsBoth = Purpose.SERVER.isAllowedBy(own) && Purpose.CLIENT.isAllowedBy(own);
+    } catch (CertificateException malformed) {
+      allowsBoth = false;
     }
-    if (usages != null
-        && !usages.contains(ANY_USAGE)
-        && !usages.containsAll(List.of(SERVER_AUTH, CLIENT_AUTH))) {
+    if (!allowsBoth) {
       throw new TlsFault(
           certificate
               + " needs the extended key usages serverAuth and clientAuth, because a node also"
@@ -90,12 +89,25 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
   }
 
   private void checkChain(NodeCertificate read) throws TlsFault {
+    X509Certificate[] chain = read.chain().toArray(new X509Certificate[0]);
+    boolean[] keyUsage = chain[0].getKeyUsage();
+    if (keyUsage != null && !keyUsage[DIGITAL_SIGNATURE]) {
+      throw new TlsFault(certificate + " lacks the key usage digitalSignature, which TLS needs");
+    }
     try {
-      read.callers().recheck(read.chain().toArray(new X509Certificate[0]), true);
+      read.callers().recheck(chain, true);
+      // A node is also a client of its peers.
+      var unused = new TrustedCas(read.authorities()).path(chain, Purpose.CLIENT);
     } catch (CertificateException untrusted) {
+      if (untrusted instanceof Rejected rejected
+          && rejected.reason() == Rejected.Reason.UNKNOWN_CA) {
+        throw new TlsFault(
+            "%s is not signed by a CA in %s, or an intermediate CA is missing"
+                .formatted(certificate, authorities));
+      }
       throw new TlsFault(
-          "%s is not signed by a CA in %s, or an intermediate CA is missing or has expired"
-              .formatted(certificate, authorities));
+          "%s cannot be used with %s: %s"
+              .formatted(certificate, authorities, Causes.rootMessage(untrusted)));
     }
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,7 @@ import raftkv.ports.CallerIdentity;
 import raftkv.ports.CallerIdentity.Access;
 import raftkv.raft.NodeId;
 import raftkv.tls.ExternalCa.Issued;
+import raftkv.tls.ExternalCa.Template;
 import raftkv.tls.ExternalCa.Usage;
 
 /** What a node accepts as its own certificate, and whom it sees in those of others. */
@@ -42,6 +44,20 @@ final class ExternalCertificatesTest {
     assertRefused(CA.issue("CN=a", Usage.CLIENT, "dns:kv1"), "serverAuth and clientAuth");
     assertRefused(CA.issue("CN=a", Usage.BOTH, "dns:kv2"), "valid for kv2, but not for this node");
     assertRefused(CA.issue("CN=kv1", Usage.BOTH), "valid for no host");
+  }
+
+  @Test
+  void unusableChainIsRefusedWithItsReason() {
+    Template leaf = Template.leaf("CN=a", Usage.BOTH, "dns:kv1");
+    Template expired = Template.ca("old").until(Instant.parse("2021-01-01T00:00:00Z"));
+    Template forServers = Template.ca("servers").usage(Usage.SERVER);
+
+    assertRefused(ExternalCa.root(expired).issue(leaf), "CA certificate 'CN=old' expired at 2021");
+    assertRefused(CA.intermediate(forServers).issue(leaf), "extended key usage clientAuth");
+    assertRefused(CA.issue(leaf.keyUsage(2)), "lacks the key usage digitalSignature");
+    assertRefused(
+        CA.issue(leaf.keyUsage(0).extension("2a0304", true, ExternalCa.hex("0500"))),
+        "critical extension");
   }
 
   @Test
