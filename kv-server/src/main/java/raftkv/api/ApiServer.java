@@ -1,6 +1,7 @@
 package raftkv.api;
 
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
 import io.grpc.ServerInterceptor;
@@ -13,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import raftkv.health.HealthMonitor;
 import raftkv.node.contract.Requests;
 import raftkv.ports.CallerIdentity;
@@ -149,6 +151,12 @@ public final class ApiServer {
   /** The methods of all APIs, for HTTP/1.1. */
   public GuardedMethods methods() {
     return methods;
+  }
+
+  /** The methods of all gRPC services. */
+  Stream<MethodDescriptor<?, ?>> descriptors() {
+    return server.getServices().stream()
+        .flatMap(service -> service.getServiceDescriptor().getMethods().stream());
   }
 
   /**

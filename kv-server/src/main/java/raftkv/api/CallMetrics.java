@@ -10,6 +10,7 @@ import io.grpc.ServerBuilder;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -100,9 +101,22 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     end(start(method), status, startNanos);
   }
 
-  /** All methods that were called, sorted by name. */
+  /** Starts the series of all methods of a server at 0. */
+  public void register(ApiServer server) {
+    server
+        .descriptors()
+        .filter(method -> !RaftPeerGrpc.SERVICE_NAME.equals(method.getServiceName()))
+        .forEach(this::callsOf);
+  }
+
+  /** All methods, sorted by name. */
   public Collection<MethodCalls> methods() {
     return new TreeMap<>(methods).values();
+  }
+
+  /** The methods that were called, sorted by name. */
+  public Collection<MethodCalls> calledMethods() {
+    return methods().stream().filter(calls -> calls.startedCount() > 0).toList();
   }
 
   /** The number of unary and pipelined calls that have ended. */
@@ -119,9 +133,12 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     return methods.values().stream().filter(MethodCalls::isRequest);
   }
 
+  private MethodCalls callsOf(MethodDescriptor<?, ?> method) {
+    return methods.computeIfAbsent(method.getFullMethodName(), name -> new MethodCalls(method));
+  }
+
   private MethodCalls start(MethodDescriptor<?, ?> method) {
-    MethodCalls calls =
-        methods.computeIfAbsent(method.getFullMethodName(), name -> new MethodCalls(method));
+    MethodCalls calls = callsOf(method);
     calls.start();
     return calls;
   }
@@ -199,8 +216,17 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     public void streamClosed(Status status) {
       MethodCalls own = calls;
       if (own != null) {
-        end(own, status, startNanos);
+        end(own, isDisconnect(status) ? Status.CANCELLED : status, startNanos);
       }
     }
+  }
+
+  /**
+   * Whether gRPC reports that the connection has ended. No client receives this status. Like etcd,
+   * we count it as a cancellation, because it is how the streams of every exiting process end.
+   */
+  private static boolean isDisconnect(Status status) {
+    return status.getCause() instanceof IOException
+        || "connection terminated for unknown reason".equals(status.getDescription());
   }
 }

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.Status.Code;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.SortedMap;
@@ -29,6 +30,10 @@ public final class MethodCalls {
           Code.RESOURCE_EXHAUSTED,
           Code.DEADLINE_EXCEEDED);
 
+  /** By the value of the code. */
+  private static final List<String> LABELS =
+      Stream.of(Code.values()).map(MethodCalls::camelCase).toList();
+
   /** Tracers see no trailers, so a redirect is recognized by its description. */
   private static final String REDIRECT = Refusal.notLeader().sentence();
 
@@ -49,6 +54,9 @@ public final class MethodCalls {
           "Compact",
           "LeaseGrant",
           "LeaseRevoke");
+
+  /** The methods of both APIs that read a key or a range. */
+  private static final Set<String> READS = Set.of("Get", "List", "Count", "Range", "RangeStream");
 
   /** The time from the start of a call to its end. */
   public final DurationHistogram durations = new DurationHistogram();
@@ -106,6 +114,10 @@ public final class MethodCalls {
     return WRITES.contains(method);
   }
 
+  public boolean isRead() {
+    return READS.contains(method);
+  }
+
   /** The service without its package, and the method: "KvService/Put". */
   public String name() {
     return service.substring(service.lastIndexOf('.') + 1) + "/" + method;
@@ -119,6 +131,10 @@ public final class MethodCalls {
     return Stream.of(Code.values()).mapToLong(code -> ended.get(code.value())).sum();
   }
 
+  public long succeededCount() {
+    return ended.get(Code.OK.value());
+  }
+
   /** The calls that ended with a server error. A redirect is not one. */
   public long failedCount() {
     return failed.get();
@@ -129,14 +145,14 @@ public final class MethodCalls {
     return redirected.get();
   }
 
-  /** The calls that have ended, by the label of their status; without zeros. */
+  /**
+   * The calls that have ended, by the label of their status. Zeros are included, because Prometheus
+   * sees no increase in the first sample of a series.
+   */
   public SortedMap<String, Long> endedByStatus() {
     SortedMap<String, Long> counts = new TreeMap<>();
     for (Code code : Code.values()) {
-      long count = ended.get(code.value());
-      if (count > 0) {
-        counts.put(label(code), count);
-      }
+      counts.put(label(code), ended.get(code.value()));
     }
     return counts;
   }
@@ -152,6 +168,10 @@ public final class MethodCalls {
     if (code == Code.CANCELLED && (service.startsWith("etcd") || service.startsWith("v3"))) {
       return "Canceled";
     }
+    return LABELS.get(code.value());
+  }
+
+  private static String camelCase(Code code) {
     StringBuilder label = new StringBuilder();
     for (String word : code.name().split("_", -1)) {
       label.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));

@@ -52,7 +52,8 @@ final class Monitoring implements AutoCloseable {
     this.health = new HealthMonitor(config.self(), local, HealthMonitor.STALL, healthWorker::wake);
     DurationHistogram forces = new DurationHistogram();
     DurationHistogram checkpointForces = new DurationHistogram();
-    Metrics metrics = new Metrics(calls, forces, disk::freeSpaceBytes, health, checkpointForces);
+    Metrics metrics =
+        new Metrics(config.self(), calls, forces, disk::freeSpaceBytes, health, checkpointForces);
     LocalNode node =
         new LocalNode(config.self(), version, MachineClock::nanos, MachineClock::wallMillis);
     this.pages = new MonitoringPages(node, metrics);

@@ -215,6 +215,7 @@ final class NodeHost implements AutoCloseable {
   void listen(ApiServer api) {
     ClientLimit.start(this, config.peers().size(), startup.directory().values());
     CallMetrics calls = startup.monitoring().calls;
+    calls.register(api);
     calls.setWarmingUp(true);
     try {
       String host = NodeAddress.isWildcard(config.listen()) ? Addresses.LOOPBACK : config.listen();

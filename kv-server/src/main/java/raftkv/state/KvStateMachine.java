@@ -76,6 +76,7 @@ public final class KvStateMachine implements StateMachine {
   private PastReads past = new PastReads();
   private final ValueCache valueCache = new ValueCache();
   private final LocalResults localResults = new LocalResults();
+  private final WriteCounts writes = new WriteCounts();
   private final LeaseCommands leaseBook = new LeaseCommands(operations.leases, this::level);
 
   private KvLimits limits = KvLimits.DEFAULTS;
@@ -471,6 +472,11 @@ public final class KvStateMachine implements StateMachine {
     return operations.store.count();
   }
 
+  /** The writes that this process has applied. */
+  public WriteCounts.Totals writes() {
+    return writes.totals();
+  }
+
   /** The number of sessions. */
   public int sessionCount() {
     return sessions.count();
@@ -586,7 +592,14 @@ public final class KvStateMachine implements StateMachine {
 
   private Bytes applyOperation(KvCommand.Operation operation, Rights rights, long index) {
     return answer(
-        operation, rights, index, () -> rights.visiblePart(operations.apply(operation, index)));
+        operation, rights, index, () -> rights.visiblePart(applyAndCount(operation, index)));
+  }
+
+  private KvAnswer applyAndCount(KvCommand.Operation operation, long index) {
+    long keys = keyCount();
+    KvAnswer answer = operations.apply(operation, index);
+    writes.add(operation, answer, keys - keyCount());
+    return answer;
   }
 
   /**

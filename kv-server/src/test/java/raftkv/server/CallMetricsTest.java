@@ -1,5 +1,6 @@
 package raftkv.server;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -8,14 +9,19 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.api.CallMetrics;
 import raftkv.proto.etcd.LeaseGrantRequest;
 import raftkv.proto.etcd.LeaseGrpc;
@@ -64,7 +70,10 @@ class CallMetricsTest {
 
   @Test
   void pipelinedCallsCountOneByOneAndTheWarmUpDoesNot() throws Exception {
-    assertThat(metrics()).noneMatch(line -> line.startsWith("grpc_server_"));
+    assertThat(metrics())
+        .filteredOn(line -> line.startsWith("grpc_server_"))
+        .isNotEmpty()
+        .allMatch(line -> line.endsWith("} 0") && !line.contains("RaftPeer"));
 
     PipelineRequest.Builder calls = PipelineRequest.newBuilder();
     calls.addCallsBuilder().setPut(PutRequest.getDefaultInstance());
@@ -87,6 +96,42 @@ class CallMetricsTest {
         .doesNotContain(
             "etcd_network_client_grpc_received_bytes_total 0",
             "etcd_network_client_grpc_sent_bytes_total 0");
+  }
+
+  /** A process that exits cancels no stream: its connections just end. */
+  @ParameterizedTest(name = "by a reset: {0}")
+  @ValueSource(booleans = {false, true})
+  void clientThatDisconnectsHasCancelledItsStreams(boolean resets) throws Exception {
+    String labels = PUT.replace("Put", "Pipeline").replace("unary", "bidi_stream");
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), cluster.ports.get(0))) {
+      socket.setSoLinger(resets, 0);
+      socket.getOutputStream().write(openingOf("/kv.v1.KvService/Pipeline"));
+      monitoring.awaitMetric("grpc_server_started_total" + labels + "} 1");
+      if (!resets) {
+        socket.shutdownOutput();
+        socket.getInputStream().readAllBytes();
+      }
+    }
+
+    monitoring.awaitMetric("grpc_server_handling_seconds_count" + labels + "} 1");
+    assertThat(metrics())
+        .contains(
+            "grpc_server_handled_total" + labels + ",grpc_code=\"Cancelled\"} 1",
+            "grpc_server_handled_total" + labels + ",grpc_code=\"Unavailable\"} 0");
+  }
+
+  /** HTTP/2's preface, empty settings, and the headers of a call as literals. */
+  private static byte[] openingOf(String path) {
+    StringBuilder headers = new StringBuilder();
+    for (String field :
+        List.of(":method POST", ":scheme http", ":path " + path, "content-type application/grpc")) {
+      headers.append('\0');
+      Stream.of(field.split(" "))
+          .forEach(text -> headers.append((char) text.length()).append(text));
+    }
+    String settings = "\0\0\0\4\0\0\0\0\0";
+    String frame = "\0\0" + (char) headers.length() + "\1\4\0\0\0\1" + headers;
+    return ("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + settings + frame).getBytes(ISO_8859_1);
   }
 
   @Test

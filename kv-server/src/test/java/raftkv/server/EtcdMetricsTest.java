@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.api.etcd.EtcdServices;
 
 /**
  * The series that etcd's alerts and dashboard query, scraped as etcd's are: from the client port of
@@ -90,6 +91,66 @@ class EtcdMetricsTest {
     }
 
     assertThat(sum(1, "etcd_network_client_grpc_sent_bytes_total")).isGreaterThan(before);
+  }
+
+  /** Without a first sample of 0, the rate of a counter misses its first increase. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "Unknown",
+        "FailedPrecondition",
+        "ResourceExhausted",
+        "Internal",
+        "Unavailable",
+        "DataLoss",
+        "DeadlineExceeded"
+      })
+  void failuresStartAtZero(String code) {
+    String selector = "grpc_server_handled_total grpc_type=\"unary\" grpc_code=\"" + code + "\"";
+
+    assertThat(sum(1, selector + " grpc_method=\"Put\"")).isZero();
+    assertThat(sum(1, selector + " grpc_method=\"Compact\"")).isZero();
+  }
+
+  @Test
+  void openStreamsAreThoseStartedAndNotHandled() throws IOException {
+    assertThat(openStreams("Watch")).isZero();
+    assertThat(openStreams("Lease")).isZero();
+
+    try (RawHttp watcher = new RawHttp(cluster.ports.get(0))) {
+      watcher.send("POST /v3/watch", "{\"create_request\":{\"key\":\"YQ==\"}}").head();
+      assertThat(openStreams("Watch")).isOne();
+    }
+    awaitCondition("the watch has ended", () -> openStreams("Watch") == 0);
+  }
+
+  private static double openStreams(String service) {
+    String labels = " grpc_service=\"etcdserverpb." + service + "\" grpc_type=\"bidi_stream\"";
+    return sum(1, "grpc_server_started_total" + labels)
+        - sum(1, "grpc_server_handled_total" + labels);
+  }
+
+  @Test
+  void everyMemberCountsWritesButOnlyItsOwnReads() throws Exception {
+    String put = "{\"request_put\":{\"key\":\"eA==\"}}";
+    String delete = "{\"request_delete_range\":{\"key\":\"eQ==\"}}";
+    ReflectionClient client = cluster.client(2);
+    client.call("etcdserverpb.KV/Txn", "{\"success\":[" + put + "," + delete + "]}");
+    client.call("etcdserverpb.KV/Range", "{\"key\":\"eA==\"}");
+    client.call("kv.v1.KvService/Get", "{\"key\":\"x\"}");
+
+    awaitCondition("two reads", () -> sum(2, "etcd_mvcc_range_total") == 2);
+    for (int node : List.of(1, 2)) {
+      awaitCondition("a transaction", () -> sum(node, "etcd_mvcc_txn_total") == 1);
+      assertThat(sum(node, "etcd_mvcc_put_total")).isEqualTo(3);
+      assertThat(sum(node, "etcd_mvcc_delete_total")).isOne();
+    }
+  }
+
+  @Test
+  void membersNameThemselvesAsInStatus() {
+    assertThat(sum(2, "etcd_server_id server_id=\"2\"")).isOne();
+    assertThat(sum(2, "etcd_server_version server_version=\"" + EtcdServices.VERSION)).isOne();
   }
 
   @Test

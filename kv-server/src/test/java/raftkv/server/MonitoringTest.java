@@ -126,7 +126,7 @@ class MonitoringTest {
           .containsPattern("etcd_network_peer_sent_failures_total.To=\"3\". [1-9]")
           .containsPattern("etcd_network_peer_sent_bytes_total [1-9]")
           .containsPattern("etcd_network_peer_received_bytes_total [1-9]")
-          .doesNotContain("grpc_method=\"Status\"");
+          .doesNotContainPattern("grpc_method=\"Status\".*} [1-9]");
     }
   }
 

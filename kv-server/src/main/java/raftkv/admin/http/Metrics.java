@@ -4,10 +4,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import raftkv.api.CallMetrics;
+import raftkv.api.MethodCalls;
+import raftkv.api.etcd.EtcdServices;
 import raftkv.health.ClusterHealth;
 import raftkv.node.contract.NodeStatus;
 import raftkv.ports.DurationHistogram;
+import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
+import raftkv.state.WriteCounts;
 import raftkv.state.model.Limit;
 
 /**
@@ -22,6 +26,7 @@ import raftkv.state.model.Limit;
  * @param checkpointForces the durations of fsyncs outside the WAL
  */
 public record Metrics(
+    NodeId self,
     CallMetrics calls,
     DurationHistogram forces,
     LongSupplier freeDiskBytes,
@@ -37,6 +42,7 @@ public record Metrics(
     addRaft(text, status);
     MemberMetrics.addTo(text, status);
     addData(text, facts);
+    addOperations(text, facts.writes());
     addLog(text, status);
     addValues(text, status.values());
     return finish(text);
@@ -51,6 +57,10 @@ public record Metrics(
 
   /** Adds the metrics that need no event loop. */
   private String finish(PrometheusText text) {
+    text.gauge("etcd_server_id", "Always 1; the label is this node's id in hexadecimal.")
+        .value(1, "server_id", Long.toHexString(self.value()));
+    text.gauge("etcd_server_version", "Always 1; the label is the version of etcd's API.")
+        .value(1, "server_version", EtcdServices.VERSION);
     HealthMetrics.addTo(text, health.get());
     text.histogram("raftkv_disk_force_seconds", "Latency of fsync.")
         .durations(forces)
@@ -142,6 +152,21 @@ public record Metrics(
             "etcd_server_quota_backend_bytes",
             "Projected live size at which the store or disk is full.")
         .value(facts.projectedQuotaBytes(freeDiskBytes.getAsLong()));
+  }
+
+  private void addOperations(PrometheusText text, WriteCounts.Totals writes) {
+    text.counter("etcd_mvcc_put_total", "Puts applied, including those in transactions.")
+        .value(writes.puts());
+    text.counter("etcd_mvcc_delete_total", "Deletes applied, including those in transactions.")
+        .value(writes.deletes());
+    text.counter("etcd_mvcc_txn_total", "Transactions applied with conditions or several steps.")
+        .value(writes.transactions());
+    text.counter("etcd_mvcc_range_total", "Reads of a key or range that this node has served.")
+        .value(
+            calls.methods().stream()
+                .filter(MethodCalls::isRead)
+                .mapToLong(MethodCalls::succeededCount)
+                .sum());
   }
 
   private static void addLog(PrometheusText text, NodeStatus status) {

@@ -11,6 +11,11 @@ final class NetworkMetrics {
 
   static void addTo(PrometheusText text, CallMetrics calls) {
     addCalls(text, calls.methods());
+    // A histogram has 21 series, and a quantile of no calls is undefined anyway.
+    text.histogram("grpc_server_handling_seconds", "Duration of client calls.");
+    calls
+        .calledMethods()
+        .forEach(method -> text.durations(method.durations, method.durationLabels()));
     text.counter("etcd_network_client_grpc_received_bytes_total", "Bytes of client requests.")
         .value(calls.traffic.receivedBytes());
     text.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of responses to clients.")
@@ -29,8 +34,6 @@ final class NetworkMetrics {
     }
     text.counter("raftkv_redirects_total", "Unavailable calls that were redirects to the leader.")
         .value(methods.stream().mapToLong(MethodCalls::redirectedCount).sum());
-    text.histogram("grpc_server_handling_seconds", "Duration of client calls.");
-    methods.forEach(calls -> text.durations(calls.durations, calls.durationLabels()));
     text.counter("etcd_server_proposals_failed_total", "Writes that failed with a server error.")
         .value(
             methods.stream()

@@ -1,6 +1,7 @@
 package raftkv.admin.http;
 
 import raftkv.node.contract.NodeStatus;
+import raftkv.state.WriteCounts;
 import raftkv.state.model.Limit;
 import raftkv.state.model.OnlineLimits;
 
@@ -23,6 +24,7 @@ record NodeFacts(
     long dataBytes,
     long liveBytes,
     long historyBytes,
+    WriteCounts.Totals writes,
     OnlineLimits limits,
     int watches,
     int clients,

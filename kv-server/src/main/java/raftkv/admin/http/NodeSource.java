@@ -30,6 +30,7 @@ public record NodeSource(
         machine.dataBytes(),
         machine.liveBytes(),
         machine.historyBytes(),
+        machine.writes(),
         machine.onlineLimits(),
         watches.getAsInt(),
         connections.clients(),

@@ -19,7 +19,7 @@ final class RequestTables {
     table(
         page,
         List.of("Method", "Total", "Errors", "p50", "p99"),
-        calls.methods().stream().map(RequestTables::row).toList());
+        calls.calledMethods().stream().map(RequestTables::row).toList());
     page.end();
   }
 

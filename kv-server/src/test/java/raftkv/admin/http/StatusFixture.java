@@ -18,6 +18,7 @@ import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
 import raftkv.raft.Standing;
+import raftkv.state.WriteCounts;
 import raftkv.state.model.OnlineLimits;
 
 /** Builds the status of node 1, which leads unless the test says otherwise. */
@@ -84,7 +85,9 @@ final class StatusFixture {
 
   /** The index takes a tenth of its limit, for 5,000 bytes of data. */
   NodeFacts facts() {
-    return new NodeFacts(status(), 1, 0, 0, 100, 5_000, 0, OnlineLimits.DEFAULTS, 0, 0, 0, 0, 0);
+    WriteCounts.Totals writes = new WriteCounts.Totals(0, 0, 0);
+    return new NodeFacts(
+        status(), 1, 0, 0, 100, 5_000, 0, writes, OnlineLimits.DEFAULTS, 0, 0, 0, 0, 0);
   }
 
   static Metrics metrics(long freeDiskBytes) {
@@ -93,6 +96,7 @@ final class StatusFixture {
 
   static Metrics metrics(DurationHistogram forces, long freeDiskBytes) {
     return new Metrics(
+        SELF,
         new CallMetrics(() -> 0),
         forces,
         () -> freeDiskBytes,
