@@ -15,6 +15,7 @@ import raftkv.state.KvStateMachine;
 import raftkv.state.image.KvStateReader;
 import raftkv.state.model.KvEntry;
 import raftkv.storage.snapshot.BackupFile;
+import raftkv.storage.snapshot.SnapshotDump;
 
 /**
  * A backup file. The first pass verifies it and builds the index; the second streams its values.
@@ -22,6 +23,12 @@ import raftkv.storage.snapshot.BackupFile;
 record BackupSource(
     KvStateMachine machine, LogPosition last, Disk disk, String name, long sizeBytes)
     implements RestoreSource {
+  /** Whether a regular file begins like a backup or a checkpoint. */
+  static boolean recognizes(Path source, Progress progress) throws IOException {
+    Path file = source.toAbsolutePath();
+    return SnapshotDump.isSnapshot(progress.reading(file.getRoot()), file.toString());
+  }
+
   static BackupSource read(Path source, Progress progress) throws IOException {
     BackupFile.Contents contents = verify(source, progress, KvStateReader.indexing());
     KvStateMachine machine = new KvStateMachine();
@@ -41,6 +48,15 @@ record BackupSource(
     if (!Files.isRegularFile(source)) {
       throw new StorageFailure(
           ExitCode.UNAVAILABLE, source + " is not a regular file: save the backup to one first");
+    }
+    if (Files.size(source) == 0) {
+      throw new StorageFailure(ExitCode.DAMAGED, source + " is empty: save or copy it again");
+    }
+    if (!recognizes(source, progress)) {
+      throw new StorageFailure(
+          ExitCode.DAMAGED,
+          source
+              + " has an invalid snapshot header: it is neither a backup nor an etcd snapshot, or its first bytes are damaged");
     }
     Path file = source.toAbsolutePath();
     Disk disk = progress.reading(file.getRoot());

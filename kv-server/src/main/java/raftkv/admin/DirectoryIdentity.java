@@ -12,7 +12,7 @@ import raftkv.storage.DumpLine;
 
 /** Checks that a directory is a data directory, and reads who owns it. */
 final class DirectoryIdentity {
-  private static final String IDENTITY = "identity";
+  static final String IDENTITY = "identity";
 
   private DirectoryIdentity() {}
 

@@ -27,7 +27,7 @@ interface RestoreSource extends AutoCloseable {
   static RestoreSource read(RestoreRequest request, Progress progress, Consumer<String> notes)
       throws IOException, RestoreRequest.Wrong {
     Path source = request.source();
-    Tools.requireExists(source);
+    ForeignInput.reject(source, progress);
     boolean fromEtcd = EtcdSource.recognizes(source, progress);
     if (request.has(EtcdSnapshot.NO_CHECKSUM) && !fromEtcd) {
       throw new RestoreRequest.Wrong(

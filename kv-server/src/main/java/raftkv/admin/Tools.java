@@ -2,11 +2,8 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -73,8 +70,14 @@ public final class Tools {
   private static ExitCode run(
       String name, String path, Printer printer, Progress progress, PrintStream err) {
     try {
-      requireExists(Path.of(path));
-      return tool(name, Path.of(path)).run(printer, progress);
+      Path input = Path.of(path);
+      ForeignInput.reject(input, progress);
+      if (EtcdSource.recognizes(input, progress)) {
+        throw new Tool.WrongFile(
+            path
+                + " was written by etcd: check it with 'etcdutl snapshot status', or import it with 'kv-server restore'");
+      }
+      return tool(name, input).run(printer, progress);
     } catch (Tool.WrongFile foreign) {
       err.println("kv-server " + name + ": " + foreign.getMessage());
       return ExitCode.IDENTITY;
@@ -87,18 +90,6 @@ public final class Tools {
     } catch (InvalidPathException wrong) {
       err.println("kv-server " + name + ": " + wrong.getMessage());
       return ExitCode.USAGE;
-    }
-  }
-
-  /** Unlike {@link Files#exists}, does not report a path without permission as missing. */
-  static void requireExists(Path path) {
-    try {
-      Files.readAttributes(path, BasicFileAttributes.class);
-    } catch (NoSuchFileException missing) {
-      throw new StorageFailure(ExitCode.UNAVAILABLE, path + " does not exist");
-    } catch (IOException unreadable) {
-      throw new StorageFailure(
-          ExitCode.UNAVAILABLE, path + " cannot be read: " + IoCause.of(unreadable));
     }
   }
 
