@@ -73,6 +73,17 @@ class BadStartsIT {
   }
 
   @Test
+  void directoryBelongsToEtcd() throws IOException {
+    Path data = directory.resolve("etcd");
+    Files.createFile(Files.createDirectories(data.resolve("member/snap")).resolve("db"));
+
+    Program ended = start("--id", "1", "--port", port(0), "--data-dir", data.toString());
+
+    assertEndsWith(ended, 11, "holds etcd's data");
+    assertThat(data.toFile().list()).containsExactly("member");
+  }
+
+  @Test
   void optionIsUnknown() {
     assertEndsWith(start("--id", "1", "--port", port(0), "--colour", "red"), 2, "--colour");
   }

@@ -5,6 +5,7 @@ import java.security.Security;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.logging.log4j.LogManager;
 import org.jspecify.annotations.Nullable;
+import raftkv.admin.ForeignInput;
 import raftkv.admin.Tools;
 import raftkv.node.contract.NodeFailure;
 import raftkv.ports.Causes;
@@ -73,6 +74,7 @@ public final class Main {
         new Server.Dependencies(
             version(), new SecureRandom().nextLong(), Main::fail, MachineClock::wallMillis);
     try {
+      ForeignInput.rejectEtcdDirectory(config.dataDirectory());
       RUNNING.set(
           Server.start(config, dependencies, () -> logs.toDirectory(config.dataDirectory())));
     } catch (StorageFailure failure) {
