@@ -13,9 +13,11 @@ import raftkv.raft.NodeId;
  *
  * @param startupAddresses from this node's options, its own included. They apply until the first
  *     membership change; from then on the replicated configuration has the addresses
+ * @param advertises whether this node has {@code --advertise}, which applies whenever it leads
  * @param requireTls whether clients must connect with TLS
  */
-public record Endpoints(SortedMap<NodeId, String> startupAddresses, boolean requireTls) {
+public record Endpoints(
+    SortedMap<NodeId, String> startupAddresses, boolean advertises, boolean requireTls) {
   /** Copies the addresses. */
   public Endpoints {
     startupAddresses = Collections.unmodifiableSortedMap(new TreeMap<>(startupAddresses));
@@ -23,7 +25,8 @@ public record Endpoints(SortedMap<NodeId, String> startupAddresses, boolean requ
 
   /** Returns the leader's address, or an empty string if it is unknown. */
   public String ofLeader(NodeHeader header) {
-    return header.leader() == null || !header.leaderAddress().isEmpty()
+    boolean isAdvertised = advertises && header.node().equals(header.leader());
+    return header.leader() == null || !(isAdvertised || header.leaderAddress().isEmpty())
         ? header.leaderAddress()
         : startupAddresses.getOrDefault(header.leader(), "");
   }

@@ -4,6 +4,7 @@ import io.grpc.ManagedChannel;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.proto.raft.v1.Hello;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
 
@@ -17,6 +18,9 @@ final class Dialer {
   private int attempts;
   private @Nullable NodeAddress address;
   private boolean secured;
+
+  /** This node's addresses in the last Hello. */
+  private List<NodeAddress> offered = List.of();
 
   Dialer(NodeId peer, LinkContext context) {
     this.peer = peer;
@@ -45,6 +49,20 @@ final class Dialer {
   /** The address of the selected route. */
   NodeAddress address() {
     return Check.present(address, "a route is selected");
+  }
+
+  /** The first message on the selected route. */
+  Hello hello(long linkNumber) {
+    offered = context.addresses().ownHints(address());
+    return context.handshake().hello(peer, linkNumber).toBuilder()
+        .addAllAddresses(offered.stream().map(NodeAddress::toString).toList())
+        .setDialledAddress(address().toString())
+        .build();
+  }
+
+  /** Whether this node has learned of an address of its own since the last Hello. */
+  boolean hasMoreToOffer() {
+    return !offered.containsAll(context.addresses().ownHints(address()));
   }
 
   /** A new channel on the selected route. */

@@ -4,7 +4,6 @@ import io.grpc.Channel;
 import io.grpc.ServerServiceDefinition;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -66,12 +65,11 @@ public final class GrpcTransport implements Transport, AutoCloseable {
             loop,
             netty,
             members,
-            new AddressBook(members, settings.addresses()),
+            new AddressBook(members, settings),
             handshake,
             rules,
             new RateLimitedLog(loop::nowNanos));
-    this.inbound =
-        new InboundLinks(context, (sender, hello) -> loop.execute(() -> peerHeard(sender, hello)));
+    this.inbound = new InboundLinks(context, this::peerHeard);
     this.calls = new MemberClient(context);
     this.outbound = new OutboundLinks(context, inbound, calls);
   }
@@ -135,17 +133,22 @@ public final class GrpcTransport implements Transport, AutoCloseable {
   public SortedMap<NodeId, String> startupAddresses() {
     SortedMap<NodeId, String> addresses = new TreeMap<>();
     context.settings().addresses().forEach((node, at) -> addresses.put(node, at.toString()));
+    addresses.put(context.settings().self(), context.settings().ownAddress().toString());
     return addresses;
   }
 
   @Override
   public @Nullable String reachedAt(NodeId peer) {
+    if (peer.equals(context.settings().self())) {
+      List<NodeAddress> own = context.addresses().ownReached();
+      return own.isEmpty() ? null : own.get(0).toString();
+    }
     OutboundLinks.Peer known = outbound.find(peer);
     Remote reached = known == null ? null : known.link.remote();
     if (reached == null || !inbound.hasDeliveredFrom(reached)) {
       return null;
     }
-    return Objects.equals(reached.address(), members.recordedAddress(peer))
+    return members.isAtRecordedAddress(reached)
         ? members.recordedText(peer)
         : String.valueOf(reached.address());
   }
@@ -291,8 +294,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
     calls.close();
   }
 
-  private void peerHeard(Remote sender, Hello hello) {
-    context.addresses().heard(sender, hello.getConfigurationIndex());
+  private void peerHeard(Remote sender) {
     OutboundLinks.Peer known = outbound.find(sender.node());
     if (known != null) {
       known.link.peerHeard(sender);

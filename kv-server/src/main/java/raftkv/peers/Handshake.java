@@ -88,7 +88,8 @@ final class Handshake {
         .setElectionTimeoutMaxMs((int) (settings.electionTimeoutMaxNanos() / MILLISECOND))
         .setHeartbeatMs((int) (settings.heartbeatNanos() / MILLISECOND))
         .setVersion(settings.version())
-        .setAddress(String.valueOf(settings.addresses().get(settings.self())))
+        .setAddress(settings.ownAddress().toString())
+        .setAddressIsAdvertised(settings.advertised() != null)
         .setConfigurationIndex(members.configurationIndex())
         .setRequiresAuthentication(requiresAuthentication.getAsBoolean())
         .build();

@@ -3,6 +3,7 @@ package raftkv.peers;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Transport;
 import raftkv.proto.raft.v1.ClusterIdKnown;
@@ -109,6 +110,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     BadPeerMessage.unless(frame.hasHello(), "the first message is not a Hello");
     Hello theirs = frame.getHello();
     Remote sender = Remote.of(theirs);
+    NodeAddress dialled = Remote.parseIfPresent(theirs.getDialledAddress());
     NodeId peer = sender.node();
     if (!links.isOpen()) {
       end(Status.UNAVAILABLE.withDescription("starting or stopping"));
@@ -129,7 +131,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     whenMembers.run();
     reader = new MessageReader(peer, context.settings().self());
     greet(context.handshake().hello(peer, theirs.getLinkNumber()));
-    links.opened(sender, theirs);
+    links.opened(sender, theirs, dialled);
   }
 
   private synchronized void greet(Hello own) {

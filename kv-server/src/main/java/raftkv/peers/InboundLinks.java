@@ -7,7 +7,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.ports.Transport;
@@ -26,7 +26,7 @@ final class InboundLinks {
   private final LinkContext context;
   private final KnownMembers members;
   private final Handshake handshake;
-  private final BiConsumer<Remote, Hello> peerHeard;
+  private final Consumer<Remote> peerHeard;
 
   /** Guarded by this: gRPC's thread opens and closes, the loop announces. */
   private final TreeMap<NodeId, InboundLink> current = new TreeMap<>();
@@ -37,9 +37,9 @@ final class InboundLinks {
   /**
    * Creates the object, without any stream.
    *
-   * @param peerHeard called with each peer whose Hello was accepted
+   * @param peerHeard called on the loop with each peer whose Hello was accepted
    */
-  InboundLinks(LinkContext context, BiConsumer<Remote, Hello> peerHeard) {
+  InboundLinks(LinkContext context, Consumer<Remote> peerHeard) {
     this.context = context;
     this.members = context.members();
     this.handshake = context.handshake();
@@ -144,8 +144,14 @@ final class InboundLinks {
   }
 
   /** Called when both sides have sent their Hello. */
-  void opened(Remote sender, Hello hello) {
-    peerHeard.accept(sender, hello);
+  void opened(Remote sender, Hello hello, @Nullable NodeAddress dialled) {
+    context
+        .loop()
+        .execute(
+            () -> {
+              context.addresses().heard(sender, hello.getConfigurationIndex(), dialled);
+              peerHeard.accept(sender);
+            });
     Transport.Receiver target = receiver;
     ClusterId shown = WireBytes.clusterId(hello.getClusterId());
     if (target != null && shown != null && members.isBlank() && !members.isMember(sender.node())) {

@@ -85,6 +85,19 @@ final class KnownMembers {
   }
 
   /**
+   * Whether a dialled process counts as being at its recorded address (safety rule 13.15). The
+   * membership may hold an {@code --advertise} that only clients can reach. A node that awaits its
+   * admission then qualifies by advertising it.
+   */
+  boolean isAtRecordedAddress(Remote reached) {
+    NodeAddress recorded = recordedAddress(reached.node());
+    return recorded != null
+        && (recorded.equals(reached.address())
+            || (recorded.equals(reached.advertised())
+                && !isNamed(reached.node(), reached.incarnation())));
+  }
+
+  /**
    * Whether one process has a stronger claim to an id than another one (safety rules 13.8, 13.15).
    * Without this, both would keep superseding each other's stream.
    */
@@ -97,7 +110,7 @@ final class KnownMembers {
       return Claim.NAMED_INCARNATION;
     }
     NodeAddress recorded = recordedAddress(process.node());
-    return recorded != null && recorded.equals(process.address())
+    return recorded != null && process.addresses().contains(recorded)
         ? Claim.AT_RECORDED_ADDRESS
         : Claim.OTHER;
   }

@@ -37,6 +37,7 @@ final class OutboundLinks {
     final ForwardClient forwards;
     final SnapshotClient snapshots;
     final FetchLogClient questions;
+    private final Dialer dialer;
 
     /** Checks since the link was last used. They are counted so that a send reads no clock. */
     private int idleChecks;
@@ -47,6 +48,7 @@ final class OutboundLinks {
       NodeId self = context.settings().self();
       EventLoop loop = context.loop();
       this.link = link;
+      this.dialer = dialer;
       this.forwards = new ForwardClient(self, peer, loop, context.handshake(), link);
       this.snapshots =
           new SnapshotClient(self, peer, loop, dialer::channel, link, context.settings().limits());
@@ -121,6 +123,12 @@ final class OutboundLinks {
     redialIfStricter();
     for (NodeId node : List.copyOf(peers.keySet())) {
       Peer peer = Check.present(peers.get(node), "only this loop removes links");
+      if (peer.link.isConnected()
+          && peer.dialer.hasMoreToOffer()
+          && inbound.runningAs(node) == null) {
+        // The peer may have no working address for this node, and only a Hello carries new ones.
+        peer.link.fail("this node has another address");
+      }
       if (members.isMember(node)) {
         seekRecordedAddress(node, peer);
       } else if (++peer.idleChecks > PeerSettings.IDLE_PINGS) {

@@ -157,8 +157,7 @@ final class PeerLink {
     call = dialled;
     dialled.start(new Listener(number), new Metadata());
     dialled.request(2);
-    dialled.sendMessage(
-        ExchangeRequest.newBuilder().setHello(handshake.hello(peer, number)).build());
+    dialled.sendMessage(ExchangeRequest.newBuilder().setHello(dialer.hello(number)).build());
     // A connection that cannot be established fails earlier, by its own timeout.
     setTimer(() -> fail(Transport.UNRESPONSIVE), 2 * limits.connectNanos());
   }

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.net.ChannelLimits;
 import raftkv.raft.Check;
@@ -13,7 +14,9 @@ import raftkv.raft.NodeId;
  * The settings of a node's links. Times are in nanoseconds, sizes in bytes.
  *
  * @param self this node
- * @param addresses the addresses in the options, including the one that this node advertises
+ * @param addresses the addresses in {@code --peers}, and this node's own apart from {@code
+ *     --advertise}
+ * @param advertised this node's {@code --advertise}, or null
  * @param founders the nodes to link with until the log has a membership; empty for a joiner
  * @param run a random number that identifies this process
  * @param version of this program, which peers log
@@ -27,6 +30,7 @@ import raftkv.raft.NodeId;
 public record PeerSettings(
     NodeId self,
     SortedMap<NodeId, NodeAddress> addresses,
+    @Nullable NodeAddress advertised,
     List<NodeId> founders,
     long run,
     String version,
@@ -48,6 +52,11 @@ public record PeerSettings(
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
     founders = founders.stream().sorted().toList();
     Check.that(addresses.containsKey(self), "a node has an address");
+  }
+
+  /** The address that this node's options give it. */
+  NodeAddress ownAddress() {
+    return advertised != null ? advertised : Check.present(addresses.get(self), "checked above");
   }
 
   /**

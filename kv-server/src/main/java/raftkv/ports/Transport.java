@@ -79,7 +79,8 @@ public interface Transport {
   /**
    * The address at which the peer was dialled, spelled as in the membership if it is that one
    * (safety rule 13.15). Null if there is no link, or if the latest messages from that id came from
-   * another process. Called on the loop.
+   * another process. For this node itself, an address at which a member has dialled it, or null if
+   * none has said so. Called on the loop.
    */
   @Nullable String reachedAt(NodeId peer);
 

@@ -2,6 +2,7 @@ package raftkv.server;
 
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 
 /**
@@ -14,6 +15,7 @@ final class MemberOptions {
   private final String listen;
   private final List<NodeAddress> contacts;
   private final PeerList peers;
+  private final @Nullable NodeAddress advertised;
 
   MemberOptions(Options options, int id, int port) {
     this.options = options;
@@ -22,6 +24,7 @@ final class MemberOptions {
     this.contacts =
         NodeAddress.items(options.join).stream().map(MemberOptions::contact).distinct().toList();
     this.peers = PeerList.parse(id, port, options.peers, !contacts.isEmpty());
+    this.advertised = options.advertise == null ? null : parseAdvertise(options.advertise);
   }
 
   private static NodeAddress contact(String item) {
@@ -42,7 +45,10 @@ final class MemberOptions {
 
   /** The address for clients, until the membership records one. */
   NodeAddress advertise() {
-    return contacts.isEmpty() ? ownAddress(() -> Addresses.LOOPBACK) : peerAddress();
+    if (advertised != null) {
+      return advertised;
+    }
+    return contacts.isEmpty() ? listedOrListening(() -> Addresses.LOOPBACK) : defaultPeerAddress();
   }
 
   ServerConfig.Joining joining() {
@@ -53,37 +59,45 @@ final class MemberOptions {
           (replace ? "--replace" : "--replica") + " needs --join with the address of a member");
     }
     boolean isFounder = contacts.isEmpty() || (peers.listedSelf() != null && !replace && !replica);
-    NodeAddress own = peerAddress();
+    ServerConfig.Joining joining =
+        new ServerConfig.Joining(
+            contacts, defaultPeerAddress(), advertised, isFounder, replace, replica);
+    NodeAddress own = joining.address();
     if (!isFounder && contacts.equals(List.of(own))) {
       throw new UsageError(
           "--join " + own + " is this node: use the address of an existing member");
     }
-    return new ServerConfig.Joining(contacts, own, isFounder, replace, replica);
+    return joining;
   }
 
   /** Next to founders on the loopback interface, the machine's name would not help anybody. */
-  private NodeAddress peerAddress() {
+  private NodeAddress defaultPeerAddress() {
+    if (advertised != null && !contacts.isEmpty() && peers.listedSelf() == null) {
+      // A joiner's --advertise is meant for the members, so there is no need to guess.
+      return advertised;
+    }
     boolean isLocal =
         !peers.peers().isEmpty()
             && peers.peers().values().stream().allMatch(NodeAddress::isLoopback);
-    return ownAddress(() -> isLocal ? Addresses.LOOPBACK : Addresses.hostName());
+    return listedOrListening(() -> isLocal ? Addresses.LOOPBACK : Addresses.hostName());
   }
 
-  private NodeAddress ownAddress(Supplier<String> insteadOfWildcard) {
-    if (options.advertise != null) {
-      NodeAddress given = Addresses.parse("--advertise", options.advertise, port);
-      if (!contacts.isEmpty() && NodeAddress.isWildcard(given.host())) {
-        throw new UsageError(
-            "--advertise "
-                + given
-                + " is not reachable by others: use this machine's name or address");
-      }
-      return given;
-    }
+  private NodeAddress listedOrListening(Supplier<String> insteadOfWildcard) {
     NodeAddress listed = peers.listedSelf();
     if (listed != null) {
       return listed;
     }
     return new NodeAddress(NodeAddress.isWildcard(listen) ? insteadOfWildcard.get() : listen, port);
+  }
+
+  private NodeAddress parseAdvertise(String text) {
+    NodeAddress given = Addresses.parse("--advertise", text, port);
+    if (!contacts.isEmpty() && NodeAddress.isWildcard(given.host())) {
+      throw new UsageError(
+          "--advertise "
+              + given
+              + " is not reachable by others: use this machine's name or address");
+    }
+    return given;
   }
 }

@@ -38,7 +38,8 @@ final class NodeSettings {
     config.peers().forEach((id, address) -> addresses.put(id, address.toString()));
     addresses.put(config.self(), config.advertise().toString());
     ServerConfig.Tls tls = config.tls();
-    return new Endpoints(addresses, tls != null && !tls.isOptional());
+    return new Endpoints(
+        addresses, config.joining().advertised() != null, tls != null && !tls.isOptional());
   }
 
   static RaftConfig raftConfig(ServerConfig config) {
@@ -83,10 +84,11 @@ final class NodeSettings {
 
   static PeerSettings peerSettings(ServerConfig config, String version, int newestLevel, long run) {
     SortedMap<NodeId, NodeAddress> addresses = new TreeMap<>(config.peers());
-    addresses.put(config.self(), config.joining().address());
+    addresses.put(config.self(), config.joining().defaultAddress());
     return new PeerSettings(
         config.self(),
         addresses,
+        config.joining().advertised(),
         List.copyOf(config.founders()),
         run,
         version,

@@ -123,8 +123,9 @@ final class Options {
       names = "--advertise",
       paramLabel = "HOST[:PORT]",
       description =
-          "Address at which clients and peers reach this node. Default: its entry in --peers,"
-              + " else the listen address, or the host name for 0.0.0.0.")
+          "Address at which clients reach this node, and peers too unless their --peers lists it."
+              + " Default: its entry in --peers, else the listen address, or the host name for"
+              + " 0.0.0.0.")
   @Nullable String advertise;
 
   @Option(

@@ -80,17 +80,25 @@ public record ServerConfig(
    * How a node becomes a member.
    *
    * @param contacts the addresses in {@code --join}; empty without it
-   * @param address where the other members reach this node
+   * @param defaultAddress where the other members may reach this node apart from {@code
+   *     --advertise}
+   * @param advertised the address in {@code --advertise}; null without it
    * @param isFounder whether it may take part in forming a new cluster
    * @param replace whether it takes over the id of a dead member
    * @param replica whether it stays a learner
    */
   public record Joining(
       List<NodeAddress> contacts,
-      NodeAddress address,
+      NodeAddress defaultAddress,
+      @Nullable NodeAddress advertised,
       boolean isFounder,
       boolean replace,
       boolean replica) {
+    /** The address with which this node asks to join. */
+    NodeAddress address() {
+      return advertised != null ? advertised : defaultAddress;
+    }
+
     /** Whether the node was started with {@code --join}. */
     boolean isRequested() {
       return !contacts.isEmpty();

@@ -85,7 +85,7 @@ final class ServiceFixture implements AutoCloseable {
     TreeMap<NodeId, String> addresses = new TreeMap<>();
     addresses.put(new NodeId(2), "two:9002");
     addresses.put(new NodeId(3), "three:9003");
-    Endpoints endpoints = new Endpoints(addresses, false);
+    Endpoints endpoints = new Endpoints(addresses, false, false);
     RefusalLog log = new RefusalLog(loop);
     Errors errors = new Errors(endpoints, ELECTION_NANOS, log);
     KvService service =

@@ -139,7 +139,7 @@ abstract class MemoryHost implements Transport {
 
   @Override
   public @Nullable String reachedAt(NodeId peer) {
-    return route(peer);
+    return peer.equals(self) ? null : route(peer);
   }
 
   @Override

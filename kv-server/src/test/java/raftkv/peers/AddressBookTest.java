@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import raftkv.address.NodeAddress;
+import raftkv.proto.raft.v1.Hello;
 import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
 import raftkv.raft.Roster;
@@ -14,27 +16,26 @@ import raftkv.raft.Roster;
 final class AddressBookTest {
   private static final NodeId TWO = new NodeId(2);
   private static final Remote SENDER =
-      new Remote(TWO, 1, Incarnation.NONE, new NodeAddress("hello", 1));
+      new Remote(TWO, 1, Incarnation.NONE, List.of(new NodeAddress("hello", 1)), null);
 
   private final KnownMembers members = new KnownMembers(List.of(new NodeId(1), TWO));
-  private final AddressBook book =
-      new AddressBook(members, Map.of(TWO, new NodeAddress("peers", 1)));
+  private final AddressBook book = new AddressBook(members, settings());
 
   @Test
   void recordedAddressComesBeforeTheHellosAndThatBeforePeers() {
     record("recorded:1");
-    book.heard(SENDER, 0);
+    book.heard(SENDER, 0, null);
 
     assertThat(book.candidates(TWO)).hasToString("[recorded:1, hello:1, peers:1]");
   }
 
   @Test
   void foundersAreDialledByPeersAloneUntilEitherSideKnowsAChange() {
-    book.heard(SENDER, 0);
+    book.heard(SENDER, 0, null);
     book.probed(TWO, new NodeAddress("probed", 1));
     assertThat(book.candidates(TWO)).hasToString("[peers:1]");
 
-    book.heard(SENDER, 7);
+    book.heard(SENDER, 7, null);
     assertThat(book.candidates(TWO)).hasToString("[hello:1, peers:1]");
   }
 
@@ -43,6 +44,45 @@ final class AddressBookTest {
     record("no port");
 
     assertThat(book.candidates(TWO)).hasToString("[peers:1]");
+  }
+
+  @Test
+  void ownHintsPutProvenAddressesFirstAndKeepLoopbackFromRemotePeers() {
+    book.heard(SENDER, 0, new NodeAddress("dialled", 1));
+
+    assertThat(book.ownHints(new NodeAddress("127.0.0.2", 1)))
+        .hasToString("[dialled:1, localhost:1, advertised:1]");
+    assertThat(book.ownHints(new NodeAddress("remote", 1)))
+        .hasToString("[dialled:1, advertised:1]");
+  }
+
+  @Test
+  void onlyTheFirstHintsOfAHelloAreKept() {
+    List<String> many = List.of("a:1", "b:1", "c:1", "d:1", "e:1");
+
+    book.heard(Remote.of(Hello.newBuilder().setSender(2).addAllAddresses(many).build()), 7, null);
+
+    assertThat(book.candidates(TWO)).hasToString("[a:1, b:1, c:1, d:1, peers:1]");
+  }
+
+  private static PeerSettings settings() {
+    NodeId one = new NodeId(1);
+    Map<NodeId, NodeAddress> addresses =
+        Map.of(one, new NodeAddress("localhost", 1), TWO, new NodeAddress("peers", 1));
+    NodeAddress advertised = new NodeAddress("advertised", 1);
+    return new PeerSettings(
+        one,
+        new TreeMap<>(addresses),
+        advertised,
+        List.of(),
+        1,
+        "test",
+        3,
+        1,
+        2,
+        3,
+        1,
+        TestLink.LIMITS);
   }
 
   private void record(String address) {

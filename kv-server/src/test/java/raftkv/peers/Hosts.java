@@ -35,6 +35,7 @@ final class Hosts {
     private final NodeId self;
     private final int port;
     private final TreeMap<NodeId, NodeAddress> addresses = new TreeMap<>();
+    private @Nullable NodeAddress advertised;
     private List<NodeId> founders = List.of();
     private @Nullable Membership membership;
     private @Nullable ClusterId clusterId;
@@ -51,6 +52,11 @@ final class Hosts {
 
     Host peers(Map<Integer, Integer> ports) {
       ports.forEach((id, at) -> addresses.put(new NodeId(id), new NodeAddress("127.0.0.1", at)));
+      return this;
+    }
+
+    Host advertise(int at) {
+      advertised = new NodeAddress("127.0.0.1", at);
       return this;
     }
 
@@ -113,7 +119,18 @@ final class Hosts {
               usual.snapshotBytesPerSecond(),
               usual.snapshotPatienceNanos());
       return new PeerSettings(
-          self, addresses, founders, ++runs, "test", 3, TestLink.HEAP_BYTES, 2, 3, 1, limits);
+          self,
+          addresses,
+          advertised,
+          founders,
+          ++runs,
+          "test",
+          3,
+          TestLink.HEAP_BYTES,
+          2,
+          3,
+          1,
+          limits);
     }
   }
 

@@ -124,6 +124,7 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
     return new PeerSettings(
         new NodeId(self),
         peers,
+        null,
         List.copyOf(peers.keySet()),
         run,
         "test",

@@ -25,7 +25,7 @@ final class MemberOptionsTest {
     assertThat(config.joining())
         .isEqualTo(
             new ServerConfig.Joining(
-                List.of(new NodeAddress("kv1", 9001)), own, false, false, false));
+                List.of(new NodeAddress("kv1", 9001)), own, null, false, false, false));
     assertThat(config.advertise()).isEqualTo(own);
   }
 

@@ -1,7 +1,9 @@
 package raftkv.node.members;
 
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.MemberRequest;
@@ -138,8 +140,7 @@ final class ChangePlanner {
         ? objection
         : stepOf(
             change,
-            context.raft.changeMembers(
-                change, expected, transport.startupAddresses(), call.arrivalNanos));
+            context.raft.changeMembers(change, expected, startupAddresses(), call.arrivalNanos));
   }
 
   /** Checks a change that would list a new machine. The core alone decides all others. */
@@ -183,8 +184,21 @@ final class ChangePlanner {
   private @Nullable String addressOf(NodeId node) {
     Membership membership = membership();
     return membership.roster() == null && membership.isMember(node)
-        ? transport.startupAddresses().get(node)
+        ? startupAddresses().get(node)
         : membership.address(node);
+  }
+
+  /**
+   * The addresses for the first CONFIG entry. This node's own is where the members dial it, because
+   * its {@code --advertise} may be meant for clients only (safety rule 13.11).
+   */
+  private Map<NodeId, String> startupAddresses() {
+    Map<NodeId, String> addresses = new TreeMap<>(transport.startupAddresses());
+    String dialled = transport.reachedAt(context.self());
+    if (dialled != null && membership().roster() == null) {
+      addresses.put(context.self(), dialled);
+    }
+    return addresses;
   }
 
   private Membership membership() {

@@ -1,0 +1,100 @@
+package raftkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.net.TestPorts;
+import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.NodeStatus.MemberStatus;
+import raftkv.raft.NodeView;
+
+/** Whole servers whose addresses differ from the obvious ones. Nodes 1 and 2 are the founders. */
+@Tag("long")
+@Timeout(120)
+final class MemberAddressesTest {
+  @TempDir Path directory;
+  private LocalCluster cluster;
+
+  /** Nothing listens there. */
+  private final List<String> forClients =
+      List.of("127.0.0.1:" + TestPorts.next(), "127.0.0.1:" + TestPorts.next());
+
+  @BeforeEach
+  void create() {
+    cluster = new LocalCluster(directory, 3).withoutPeers();
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+    assertThat(cluster.failures).isEmpty();
+  }
+
+  @Test
+  void foundersWhoseAdvertiseOnlyClientsReachGrowAndReadmit() throws Exception {
+    startFounder(1);
+    startFounder(2);
+    cluster.start(3, "--join", address(1));
+    int leader = awaitLeader(member -> member.counts(), 1, 2);
+
+    assertThat(status(3).members())
+        .extracting(MemberStatus::address)
+        .containsExactly(address(1), address(2), address(3));
+    assertThat(cluster.client(leader).call("kv.v1.KvService/Get", "{\"key\":\"k\"}"))
+        .contains(forClients.get(leader - 1));
+
+    cluster.stop(leader);
+    Files.move(directory.resolve("node" + leader), directory.resolve("lost"));
+    awaitLeader(member -> true, 3 - leader, 3);
+    startFounder(leader);
+
+    patiently().until(() -> status(leader).raft().counts());
+  }
+
+  private void startFounder(int id) {
+    String other = (3 - id) + "=" + address(3 - id);
+    cluster.start(id, "--peers", other, "--advertise", forClients.get(id - 1));
+  }
+
+  /** Waits until one of these nodes leads three members that all meet the condition. */
+  private int awaitLeader(Predicate<MemberStatus> condition, int... candidates) {
+    Predicate<Integer> leads =
+        id -> {
+          NodeStatus status = status(id);
+          return status.raft().role() == NodeView.RoleName.LEADER
+              && status.members().stream().filter(condition).count() == 3;
+        };
+    return patiently()
+        .until(() -> IntStream.of(candidates).boxed().filter(leads).findAny(), Optional::isPresent)
+        .orElseThrow();
+  }
+
+  private static ConditionFactory patiently() {
+    return Awaitility.await().pollInterval(Duration.ofMillis(20)).atMost(Duration.ofSeconds(60));
+  }
+
+  private NodeStatus status(int id) {
+    CompletableFuture<NodeStatus> status = new CompletableFuture<>();
+    cluster.requests(id).status(status::complete);
+    return status.join();
+  }
+
+  private String address(int id) {
+    return "127.0.0.1:" + cluster.ports.get(id - 1);
+  }
+}
