@@ -69,8 +69,8 @@ public final class GrpcTransport implements Transport, AutoCloseable {
             handshake,
             rules,
             new RateLimitedLog(loop::nowNanos));
-    this.inbound = new InboundLinks(context, this::peerHeard);
     this.calls = new MemberClient(context);
+    this.inbound = new InboundLinks(context, new ExpectedCluster(context, calls), this::peerHeard);
     this.outbound = new OutboundLinks(context, inbound, calls);
   }
 
@@ -91,7 +91,8 @@ public final class GrpcTransport implements Transport, AutoCloseable {
   @Override
   public void send(NodeId to, PeerMessage message) {
     if (handshake.clusterId() == null && members.ids().isEmpty()) {
-      // A joiner keeps the cluster id of the first node that it replies to (safety rule 13.6).
+      // A joiner keeps the cluster id of the first accepted node that it replies to (safety rule
+      // 13.6).
       ClusterId shown = inbound.clusterIdOf(to);
       if (shown != null) {
         clusterIdKnown(shown);

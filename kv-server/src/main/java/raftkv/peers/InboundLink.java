@@ -122,10 +122,12 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     remote = sender;
     pingedNanos = context.loop().nowNanos();
     usedNanos = pingedNanos;
-    String refusal = links.accept(this, theirs, sender);
+    Status refusal = links.accept(this, theirs, sender);
     if (refusal != null) {
-      links.warn("refused node " + peer, refusal);
-      end(Status.FAILED_PRECONDITION.withDescription(refusal));
+      if (refusal.getCode() != Status.Code.UNAVAILABLE) {
+        links.warn("refused node " + peer, String.valueOf(refusal.getDescription()));
+      }
+      end(refusal);
       return;
     }
     whenMembers.run();

@@ -1,5 +1,6 @@
 package raftkv.peers;
 
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ final class InboundLinks {
   private final LinkContext context;
   private final KnownMembers members;
   private final Handshake handshake;
+  private final ExpectedCluster expected;
   private final Consumer<Remote> peerHeard;
 
   /** Guarded by this: gRPC's thread opens and closes, the loop announces. */
@@ -39,7 +41,8 @@ final class InboundLinks {
    *
    * @param peerHeard called on the loop with each peer whose Hello was accepted
    */
-  InboundLinks(LinkContext context, Consumer<Remote> peerHeard) {
+  InboundLinks(LinkContext context, ExpectedCluster expected, Consumer<Remote> peerHeard) {
+    this.expected = expected;
     this.context = context;
     this.members = context.members();
     this.handshake = context.handshake();
@@ -75,23 +78,20 @@ final class InboundLinks {
   /**
    * Accepts a stream as its peer's newest, and ends the previous one.
    *
-   * @return the reason for a refusal, or null
+   * @return the refusal, or null; UNAVAILABLE if the peer should just dial again
    */
-  @Nullable String accept(InboundLink link, Hello hello, Remote sender) {
+  @Nullable Status accept(InboundLink link, Hello hello, Remote sender) {
     NodeId peer = sender.node();
     InboundLink before;
     synchronized (this) {
       // Under the lock: a stream is either checked against the new level here, or by checkLevels.
-      String refusal = handshake.refusal(hello, null);
-      if (refusal == null) {
-        refusal = rivalRefusal(sender);
-      }
+      Status refusal = refusal(hello, sender);
       if (refusal != null) {
         return refusal;
       }
       before = current.get(peer);
       if (before != null && before.isNewerThan(hello)) {
-        return "a newer stream of node " + peer + " is open";
+        return unfit("a newer stream of node " + peer + " is open");
       }
       current.put(peer, link);
     }
@@ -103,11 +103,43 @@ final class InboundLinks {
     return null;
   }
 
+  private @Nullable Status refusal(Hello hello, Remote sender) {
+    String refusal = handshake.refusal(hello, null);
+    if (refusal == null) {
+      refusal = rivalRefusal(sender);
+    }
+    if (refusal != null) {
+      return unfit(refusal);
+    }
+    // A founder must not form a cluster while it finds out whether this one is its own.
+    Transport.Receiver target = receiver;
+    ClusterId shown = WireBytes.clusterId(hello.getClusterId());
+    if (target != null && shown != null && members.isBlank() && !members.isMember(sender.node())) {
+      target.formedClusterSeen(sender.node(), shown);
+    }
+    return expected.refusal(sender.node(), shown);
+  }
+
+  /** Like {@link #accept}, for the Hello of a process that was dialled as that peer. */
+  @Nullable Status refusalOfDialled(NodeId peer, Hello hello, Remote reached) {
+    String refusal = handshake.refusal(hello, peer);
+    if (refusal == null) {
+      refusal = rivalRefusal(reached);
+    }
+    return refusal != null
+        ? unfit(refusal)
+        : expected.refusalOfDialled(reached, WireBytes.clusterId(hello.getClusterId()));
+  }
+
+  private static Status unfit(String sentence) {
+    return Status.FAILED_PRECONDITION.withDescription(sentence);
+  }
+
   /**
    * Why a process may not use its id, or null: one with a stronger claim is running (safety rule
    * 13.8). A stream that has gone silent protects nothing, so a wiped node soon takes its place.
    */
-  @Nullable String rivalRefusal(Remote process) {
+  private @Nullable String rivalRefusal(Remote process) {
     Remote holder = runningAs(process.node());
     if (holder == null || !members.outranks(holder, process)) {
       return null;
@@ -152,11 +184,6 @@ final class InboundLinks {
               context.addresses().heard(sender, hello.getConfigurationIndex(), dialled);
               peerHeard.accept(sender);
             });
-    Transport.Receiver target = receiver;
-    ClusterId shown = WireBytes.clusterId(hello.getClusterId());
-    if (target != null && shown != null && members.isBlank() && !members.isMember(sender.node())) {
-      target.formedClusterSeen(sender.node(), shown);
-    }
   }
 
   /** Why a call beside the stream is refused, or null. A guest must have an open stream. */

@@ -1,3 +1,4 @@
+// One thing: the state machine of a link.
 package raftkv.peers;
 
 import io.grpc.CallOptions;
@@ -253,13 +254,13 @@ final class PeerLink {
 
   private void onHello(Hello theirs) {
     Remote reached = Remote.of(theirs).at(dialer.address());
-    String refusal =
-        isConnected() ? "a second Hello on one stream" : handshake.refusal(theirs, peer);
-    if (refusal == null) {
-      refusal = inbound.rivalRefusal(reached);
-    }
-    if (refusal != null) {
-      refuse(refusal);
+    BadPeerMessage.unless(!isConnected(), "a second Hello on one stream");
+    Status refusal = inbound.refusalOfDialled(peer, theirs, reached);
+    if (refusal != null && refusal.getCode() == Status.Code.UNAVAILABLE) {
+      fail(LinkFailure.words(refusal));
+      return;
+    } else if (refusal != null) {
+      refuse(String.valueOf(refusal.getDescription()));
       return;
     }
     warnings.warnIfPresent("times of node " + peer, handshake.warning(theirs));

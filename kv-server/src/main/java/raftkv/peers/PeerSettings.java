@@ -17,6 +17,7 @@ import raftkv.raft.NodeId;
  * @param addresses the addresses in {@code --peers}, and this node's own apart from {@code
  *     --advertise}
  * @param advertised this node's {@code --advertise}, or null
+ * @param contacts the addresses in {@code --join}
  * @param founders the nodes to link with until the log has a membership; empty for a joiner
  * @param run a random number that identifies this process
  * @param version of this program, which peers log
@@ -31,6 +32,7 @@ public record PeerSettings(
     NodeId self,
     SortedMap<NodeId, NodeAddress> addresses,
     @Nullable NodeAddress advertised,
+    List<NodeAddress> contacts,
     List<NodeId> founders,
     long run,
     String version,
@@ -50,6 +52,7 @@ public record PeerSettings(
   /** Copies the collections. */
   public PeerSettings {
     addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
+    contacts = List.copyOf(contacts);
     founders = founders.stream().sorted().toList();
     Check.that(addresses.containsKey(self), "a node has an address");
   }

@@ -89,6 +89,7 @@ final class NodeSettings {
         config.self(),
         addresses,
         config.joining().advertised(),
+        config.joining().contacts(),
         List.copyOf(config.founders()),
         run,
         version,

@@ -75,6 +75,7 @@ final class AddressBookTest {
         new TreeMap<>(addresses),
         advertised,
         List.of(),
+        List.of(),
         1,
         "test",
         3,

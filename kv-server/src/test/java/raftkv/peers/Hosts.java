@@ -36,6 +36,7 @@ final class Hosts {
     private final int port;
     private final TreeMap<NodeId, NodeAddress> addresses = new TreeMap<>();
     private @Nullable NodeAddress advertised;
+    private List<NodeAddress> contacts = List.of();
     private List<NodeId> founders = List.of();
     private @Nullable Membership membership;
     private @Nullable ClusterId clusterId;
@@ -57,6 +58,11 @@ final class Hosts {
 
     Host advertise(int at) {
       advertised = new NodeAddress("127.0.0.1", at);
+      return this;
+    }
+
+    Host join(int at) {
+      contacts = List.of(new NodeAddress("127.0.0.1", at));
       return this;
     }
 
@@ -122,6 +128,7 @@ final class Hosts {
           self,
           addresses,
           advertised,
+          contacts,
           founders,
           ++runs,
           "test",

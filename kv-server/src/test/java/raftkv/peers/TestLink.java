@@ -125,6 +125,7 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
         new NodeId(self),
         peers,
         null,
+        List.of(),
         List.copyOf(peers.keySet()),
         run,
         "test",
