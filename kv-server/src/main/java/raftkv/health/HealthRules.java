@@ -58,7 +58,7 @@ final class HealthRules {
     checkClusterWide();
     problems.sort(Comparator.comparing(Problem::kind));
     HealthState state = problems.isEmpty() ? HealthState.HEALTHY : problems.get(0).kind().state();
-    int working = countVoters(NodeReport::isWorking);
+    int working = countVoters(report -> report.isWorking() && !lags(report));
     int spare = available ? Math.max(0, working - majority) : 0;
     return new ClusterHealth(
         state,
@@ -149,11 +149,16 @@ final class HealthRules {
           isLearner
               ? " is a learner and does not vote yet"
               : " lost its data and does not vote yet");
-    } else if (commitIndex != null && report.replication().reachedIndex() < context.dueIndex()) {
+    } else if (commitIndex != null && lags(report)) {
       long lag = commitIndex - report.replication().reachedIndex();
       String entries = TextFormat.count(lag) + (lag == 1 ? " entry" : " entries");
       add(Kind.MEMBER_LAGGING, listed, " is " + entries + " behind the leader");
     }
+  }
+
+  /** A member that lags cannot stand in for a failed one until it has caught up. */
+  private boolean lags(NodeReport report) {
+    return report.replication().reachedIndex() < context.dueIndex();
   }
 
   private void checkLink(MemberStatus member) {

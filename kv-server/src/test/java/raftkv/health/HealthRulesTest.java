@@ -114,7 +114,7 @@ class HealthRulesTest {
     assertThat(health().members().get(2).lagEntries()).isEqualTo(100);
 
     cluster.node(3).reached = DUE - 1;
-    assertHealth(DEGRADED, 1, "member_lagging: node 3 is 101 entries behind the leader");
+    assertHealth(DEGRADED, 0, "member_lagging: node 3 is 101 entries behind the leader");
   }
 
   @ParameterizedTest
