@@ -64,7 +64,9 @@ final class NoticeLog {
     }
     String words = NoticeText.of(notice, lastLeader);
     if (words != null && !isRepetition(notice)) {
-      Level level = notice instanceof Notice.MajorityLost ? Level.WARN : Level.INFO;
+      boolean isLoss =
+          notice instanceof Notice.MajorityLost || notice instanceof Notice.EntriesLost;
+      Level level = isLoss ? Level.WARN : Level.INFO;
       LOG.log(level, "{} node={} term={}", words, context.self(), context.raft.term());
     } else if (LOG.isDebugEnabled()) {
       LOG.debug("{} node={} term={}", notice, context.self(), context.raft.term());

@@ -66,6 +66,8 @@ final class NoticeText {
           + " with incarnation "
           + admitting.incarnation()
           + ": it has caught up";
+    } else if (notice instanceof Notice.EntriesLost lost) {
+      return entriesLost(lost);
     } else if (notice instanceof Notice.MajorityLost lost) {
       return "no leader can ever be elected: members "
           + TextFormat.list(lost.lost())
@@ -81,6 +83,16 @@ final class NoticeText {
       return "leadership transfer failed: " + failed.target() + " did not take over in time";
     }
     return null;
+  }
+
+  private static String entriesLost(Notice.EntriesLost lost) {
+    return "member "
+        + lost.node()
+        + " has lost entries that it acknowledged, up to index "
+        + lost.acknowledged()
+        + ": it runs on an older copy of its data directory, or its disk ignores fsync; sending them"
+        + " again"
+        + (lost.distrusted() ? ", and it does not vote until it is readmitted" : "");
   }
 
   private static String electionTimeout(Notice.ElectionTimeout timeout) {

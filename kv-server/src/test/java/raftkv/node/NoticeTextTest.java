@@ -52,6 +52,9 @@ class NoticeTextTest {
         .startsWith("an older volume is in place");
     assertThat(words(new Notice.Admitting(TWO, new Incarnation(1, 2))))
         .startsWith("admitting member 2");
+    assertThat(words(new Notice.EntriesLost(TWO, 17, true)))
+        .startsWith("member 2 has lost entries that it acknowledged, up to index 17")
+        .endsWith("until it is readmitted");
     assertThat(words(new Notice.MajorityLost(List.of(ONE, TWO))))
         .contains("members 1, 2 have lost their data", "remount their data directories");
     assertThat(words(new Notice.ClusterFormed(new ClusterId(1, 2)))).startsWith("cluster formed");
@@ -63,7 +66,7 @@ class NoticeTextTest {
   /** Every notice except these two has a log line, so that none is forgotten. */
   @Test
   void everyKindOfNoticeIsHandled() {
-    assertThat(Notice.class.getPermittedSubclasses()).hasSize(21);
+    assertThat(Notice.class.getPermittedSubclasses()).hasSize(22);
     // Suspension logs the removal, with the next step.
     assertThat(NoticeText.of(new Notice.Removed(812), ONE)).isNull();
     assertThat(NoticeText.of(new Notice.BecamePreCandidate(3), ONE)).isNull();

@@ -6,6 +6,9 @@ import org.jspecify.annotations.Nullable;
  * How a leader promotes a learner, and readmits a voter whose data is new (safety rules 5.4, 13.7).
  * The peer follows without counting. Once no {@link Obstacle} is left, the leader appends an ADMIT
  * entry that names the peer's incarnation.
+ *
+ * <p>A voter that has lost entries under its old incarnation is made to draw a new one first
+ * (safety rule 5.11).
  */
 final class AdmissionRules {
   private final RaftNode node;
@@ -20,14 +23,16 @@ final class AdmissionRules {
 
   /** Handles a response of a peer, and admits the peer if it is time for that. */
   void onReply(Progress progress) {
-    if (!isUnnamed(progress)) {
+    if (!needsAdmission(progress)) {
       progress.catchUp.reset();
       return;
     }
     if (progress.state() == Progress.State.REPLICATE) {
       progress.catchUp.onReply(progress.matchIndex(), leader.readIndex(), node.now(), lapNanos());
     }
-    if (!membership().isReplica(progress.peer) && obstacle(progress) == null) {
+    if (progress.isDistrusted()) {
+      maybeRetire(progress);
+    } else if (!membership().isReplica(progress.peer) && obstacle(progress) == null) {
       VoterIdentity identity = Check.present(progress.identity(), "the peer has responded");
       Admission admission = new Admission(progress.peer, identity.incarnation());
       leader.appendChange(EntryKind.ADMIT, admission.encode());
@@ -36,11 +41,36 @@ final class AdmissionRules {
   }
 
   /**
+   * Handles a peer that lacks entries which it has acknowledged. It may have forgotten votes too,
+   * which no entries restore. Those matter only to a voter, and only if there are majorities that
+   * share no other node, so not among two voters.
+   */
+  void onLostEntries(Progress progress) {
+    boolean distrust = isNamed(progress) && membership().members().size() > 2;
+    node.notice(new Notice.EntriesLost(progress.peer, progress.matchIndex(), distrust));
+    progress.lostEntries(distrust);
+  }
+
+  /**
+   * Names an incarnation that nobody holds, so that no later leader counts the distrusted one. That
+   * entry takes effect at once, so the other voters must be able to commit it.
+   */
+  private void maybeRetire(Progress progress) {
+    if (isNamed(progress)
+        && hasCaughtUp(progress)
+        && leader.mayChangeMembers()
+        && followers.rollCall().hasMajority()) {
+      Admission nobody = new Admission(progress.peer, Incarnation.draw(node.random()));
+      leader.appendChange(EntryKind.ADMIT, nobody.encode());
+    }
+  }
+
+  /**
    * What keeps that peer from being admitted now. Null if nothing does, or if it needs no
    * admission. For a replica, what would keep it from being promoted on request.
    */
   @Nullable Obstacle obstacle(Progress progress) {
-    if (!isUnnamed(progress)) {
+    if (!needsAdmission(progress)) {
       return null;
     }
     Obstacle own = obstacleAt(progress);
@@ -66,13 +96,22 @@ final class AdmissionRules {
     return awaitsSecondLearner(progress) ? Obstacle.AWAITS_SECOND_LEARNER : null;
   }
 
-  /** Whether the peer is a learner, or a voter for which the log names another incarnation. */
-  private boolean isUnnamed(Progress progress) {
-    VoterIdentity identity = progress.identity();
+  /** Whether the peer is a learner, or a voter whose incarnation is distrusted or not named. */
+  private boolean needsAdmission(Progress progress) {
     if (!progress.isVoter()) {
       return !progress.isDeparting();
     }
-    return identity != null && !membership().names(progress.peer, identity.incarnation());
+    return progress.identity() != null && (progress.isDistrusted() || !isNamed(progress));
+  }
+
+  private boolean isNamed(Progress progress) {
+    VoterIdentity identity = progress.identity();
+    return identity != null && membership().names(progress.peer, identity.incarnation());
+  }
+
+  private boolean hasCaughtUp(Progress progress) {
+    return progress.state() == Progress.State.REPLICATE
+        && progress.catchUp.isDone(progress.matchIndex(), node.now(), lapNanos());
   }
 
   /**
@@ -91,11 +130,10 @@ final class AdmissionRules {
     if (recorded != null && !recorded.equals(node.addressReached(progress.peer))) {
       return Obstacle.WRONG_ADDRESS;
     }
-    if (identity.admitted()) {
+    if (identity.admitted() || progress.isDistrusted()) {
       return Obstacle.OLD_VOLUME;
     }
-    if (progress.state() != Progress.State.REPLICATE
-        || !progress.catchUp.isDone(progress.matchIndex(), node.now(), lapNanos())) {
+    if (!hasCaughtUp(progress)) {
       return Obstacle.CATCHING_UP;
     }
     return progress.abilities().mayLead() ? null : Obstacle.UNHEALTHY;

@@ -189,7 +189,7 @@ final class ChangeRules {
     }
     VoterIdentity identity = progress.identity();
     return identity != null
-        && !identity.admitted()
+        && !progress.isDistrusted()
         && !followers.counts(progress)
         && membership.names(voter, identity.incarnation());
   }

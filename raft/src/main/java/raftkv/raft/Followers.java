@@ -105,7 +105,7 @@ final class Followers {
   }
 
   boolean counts(Progress progress) {
-    return votingRules().counts(progress.peer, progress.identity());
+    return !progress.isDistrusted() && votingRules().counts(progress.peer, progress.identity());
   }
 
   /** Whether the follower has echoed a round that was sent within the last election timeout. */

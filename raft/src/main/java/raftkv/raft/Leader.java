@@ -211,8 +211,11 @@ final class Leader extends Role {
         "no follower matches more than the leader has",
         reply.matchIndex(),
         node.log().lastIndex());
-    progress.matched(reply.matchIndex());
     RaftMessage.Rejection rejection = reply.rejection();
+    if (rejection != null && progress.provesLoss(rejection.prevIndex(), reply.round())) {
+      admissionRules.onLostEntries(progress);
+    }
+    progress.matched(reply.matchIndex(), reads.upcomingRound());
     if (rejection == null) {
       progress.accepted();
     } else {

@@ -144,7 +144,9 @@ public record NodeView(
                 progress.matchIndex(),
                 followers.counts(progress),
                 progress.latenessNanos(),
-                Standing.ofMember(leader.membership(), progress.peer, progress.identity()),
+                progress.isDistrusted() && progress.isVoter()
+                    ? Standing.WIPED
+                    : Standing.ofMember(leader.membership(), progress.peer, progress.identity()),
                 followers.responds(progress),
                 progress.silenceNanos(nowNanos),
                 progress.state() == Progress.State.SNAPSHOT,

@@ -68,6 +68,14 @@ public sealed interface Notice {
   record Admitting(NodeId node, Incarnation incarnation) implements Notice {}
 
   /**
+   * That follower of this leader lacks entries that it has acknowledged (safety rule 5.11).
+   *
+   * @param acknowledged the last entry that it had acknowledged
+   * @param distrusted whether it no longer counts until it is readmitted under a new incarnation
+   */
+  record EntriesLost(NodeId node, long acknowledged, boolean distrusted) implements Notice {}
+
+  /**
    * The members that still have their data are no majority (safety rule 5.6). No leader will ever
    * be elected.
    *

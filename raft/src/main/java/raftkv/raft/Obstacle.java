@@ -6,7 +6,7 @@ public enum Obstacle {
   SILENT,
   /** It was not reached at its recorded address (safety rule 13.15). */
   WRONG_ADDRESS,
-  /** It runs on a former voter's volume, and has yet to draw a new incarnation. */
+  /** It runs on an outdated volume or copy, and has yet to draw a new incarnation. */
   OLD_VOLUME,
   /** It lacks too much of the log. */
   CATCHING_UP,

@@ -34,8 +34,14 @@ final class Progress {
   private State state = State.PROBE;
   private long nextIndex;
 
-  /** Highest index known to be equal and durable there. Falls only when the incarnation changes. */
+  /** Highest index known to be equal and durable there. Falls only when the peer loses data. */
   private long matchIndex;
+
+  /** The first round that was sent after {@link #matchIndex} was recorded. */
+  private long matchRound;
+
+  /** Whether this incarnation has lost entries and must not count again (safety rule 5.11). */
+  private boolean isDistrusted;
 
   private final ArrayDeque<Flight> window = new ArrayDeque<>();
   private int windowBytes;
@@ -85,6 +91,10 @@ final class Progress {
   /** Whether the latest membership has the peer as a voter, wiped or not. */
   boolean isVoter() {
     return isVoter;
+  }
+
+  boolean isDistrusted() {
+    return isDistrusted;
   }
 
   boolean isDeparting() {
@@ -229,6 +239,7 @@ final class Progress {
   void heard(VoterIdentity newStanding, Abilities newAbilities, long round, long roundSentNanos) {
     if (identity != null && !identity.incarnation().equals(newStanding.incarnation())) {
       forget();
+      isDistrusted = false;
     }
     identity = newStanding;
     abilities = newAbilities;
@@ -238,12 +249,15 @@ final class Progress {
 
   /**
    * Records that the log is equal and durable there up to that index. Returns whether that is new.
+   *
+   * @param upcomingRound the next round that the leader sends
    */
-  boolean matched(long index) {
+  boolean matched(long index, long upcomingRound) {
     if (index <= matchIndex) {
       return false;
     }
     matchIndex = index;
+    matchRound = upcomingRound;
     nextIndex = Math.max(nextIndex, index + 1);
     while (!window.isEmpty() && window.getFirst().lastIndex() <= index) {
       windowBytes -= window.removeFirst().bytes();
@@ -276,6 +290,20 @@ final class Progress {
     }
     become(State.PROBE);
     nextIndex = Math.max(matchIndex + 1, Math.min(next, prevIndex));
+  }
+
+  /**
+   * Whether a refusal proves that the peer has lost entries that it acknowledged. A refusal from an
+   * earlier round may merely have been overtaken by the acknowledgement (safety rule 5.11).
+   */
+  boolean provesLoss(long prevIndex, long round) {
+    return prevIndex <= matchIndex && round >= matchRound;
+  }
+
+  /** Forgets what the peer acknowledged, so that its log is filled again. */
+  void lostEntries(boolean distrust) {
+    forgetLog();
+    isDistrusted |= distrust;
   }
 
   /** Searches again for the place where the logs agree, because appends in flight may be lost. */
@@ -338,11 +366,15 @@ final class Progress {
 
   /** Forgets what the peer held, because it lost its data (safety rule 5.4). */
   private void forget() {
+    forgetLog();
+    echoedRound = 0;
+    contactNanos = NEVER;
+  }
+
+  private void forgetLog() {
     become(State.PROBE);
     nextIndex = Math.max(1, nextIndex);
     matchIndex = 0;
-    echoedRound = 0;
-    contactNanos = NEVER;
     catchUp.reset();
   }
 

@@ -509,6 +509,10 @@ public final class RaftNode {
     return config;
   }
 
+  RandomGenerator random() {
+    return random;
+  }
+
   NodeId self() {
     return config.self();
   }

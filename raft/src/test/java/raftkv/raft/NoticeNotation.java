@@ -45,6 +45,9 @@ final class NoticeNotation {
         Notice.Removed.class, n -> "was removed at " + n.index() + ", and draws a new incarnation");
     words(Notice.Admitting.class, n -> "proposes to admit " + n.node());
     words(
+        Notice.EntriesLost.class,
+        n -> "finds that " + n.node() + " lost entries" + (n.distrusted() ? ", distrusts it" : ""));
+    words(
         Notice.MajorityLost.class,
         n -> "sees no way to a majority: " + Notation.list(n.lost()) + " do not count");
     words(Notice.ClusterFormed.class, n -> "knows the cluster formed");

@@ -25,7 +25,7 @@ class ProgressTest {
   private void replicating() {
     progress.sent(1, 0, 0);
     heard(1);
-    progress.matched(9);
+    progress.matched(9, 1);
     progress.accepted();
   }
 
@@ -94,7 +94,7 @@ class ProgressTest {
     assertThat(progress.mayReplicate(CONFIG)).isFalse();
     assertThat(progress.nextIndex()).isEqualTo(12);
 
-    progress.matched(10);
+    progress.matched(10, 1);
     assertThat(progress.mayReplicate(CONFIG)).isTrue();
   }
 
@@ -130,8 +130,8 @@ class ProgressTest {
 
   @Test
   void neverFallsBack() {
-    assertThat(progress.matched(7)).isTrue();
-    assertThat(progress.matched(5)).isFalse();
+    assertThat(progress.matched(7, 1)).isTrue();
+    assertThat(progress.matched(5, 1)).isFalse();
 
     assertThat(progress.matchIndex()).isEqualTo(7);
     heard(4);
@@ -183,7 +183,7 @@ class ProgressTest {
     progress.logBeginsAfter(15);
     progress.takeTransferDue(20, 0);
     heard(1);
-    progress.matched(15);
+    progress.matched(15, 1);
 
     progress.logBeginsAfter(15);
 

@@ -26,6 +26,7 @@ final class ScriptSetting {
     commands.put("restart", words -> each(words, this::restart));
     commands.put("replace", this::replace);
     commands.put("wipe", words -> each(words, this::wipe));
+    commands.put("copy", words -> node(words, 0).shelveCopy());
     commands.put("remount", this::remount);
     commands.put("disk", this::disk);
     commands.put("commit-hint", words -> node(words, 0).disk().forgetCommitAfter(words.number(1)));

@@ -26,6 +26,13 @@ final class TestDisk {
     return disk;
   }
 
+  TestDisk copy() {
+    TestDisk copy = of(hardState, entries, commitHint);
+    copy.snapshot = snapshot;
+    copy.base = base;
+    return copy;
+  }
+
   void submit(Write write) {
     queued.add(write);
   }

@@ -113,6 +113,11 @@ final class TestNode {
     replaceDisk(new TestDisk());
   }
 
+  /** Keeps a copy of what is durable, for {@link #remount}. */
+  void shelveCopy() {
+    shelf.add(disk.copy());
+  }
+
   void remount(int place) {
     disk.crash();
     shelf.add(disk);
