@@ -1,11 +1,13 @@
 package raftkv.server;
 
+import java.security.cert.X509Certificate;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.tls.NodeCertificate;
+import raftkv.tls.Subjects;
 import raftkv.tls.TlsFault;
 
 /**
@@ -91,10 +93,12 @@ final class CertificateWatch {
     int threshold = days <= LATE_DAYS ? LATE_DAYS : EARLY_DAYS;
     if (days <= EARLY_DAYS && threshold < warnedDays) {
       warnedDays = threshold;
+      X509Certificate first = used.firstToExpire();
       LOG.warn(
-          "the certificate of this node ends in {} days, on {}: renew it before it expires",
+          "the certificate of this node ends in {} days, on {}: renew {} before it expires",
           days,
-          used.end());
+          used.end(),
+          first.equals(used.chain().get(0)) ? "it" : "its CA '" + Subjects.holder(first) + "'");
     }
   }
 }

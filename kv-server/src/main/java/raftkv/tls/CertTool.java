@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -292,7 +294,15 @@ public final class CertTool {
 
   private CertificateAuthority.Credentials issue(
       CertificateAuthority by, Identity identity, List<String> hosts) throws TlsFault {
-    return by.issue(identity, hosts, options.days);
+    CertificateAuthority.Credentials issued = by.issue(identity, hosts, options.days);
+    Instant caEnd = by.credentials().certificate().getNotAfter().toInstant();
+    // A day's margin, since 'init --days 3650' creates the CA a moment before its certificates.
+    if (issued.certificate().getNotAfter().toInstant().isAfter(caEnd.plus(Duration.ofDays(1)))) {
+      out.printf(
+          "warning: %s works only until its CA expires on %s: replace the CA%n",
+          folder(identity), caEnd);
+    }
+    return issued;
   }
 
   private Path folder(Identity identity) {

@@ -24,16 +24,27 @@ import raftkv.raft.NodeId;
  * @param authorities whose certificates it accepts
  * @param identity the node's own, which names the cluster; null if an external CA has issued the
  *     certificate
+ * @param firstToExpire the node's certificate, or a CA above it that expires earlier
  */
 public record NodeCertificate(
     PrivateKey key,
     List<X509Certificate> chain,
     List<X509Certificate> authorities,
-    @Nullable Identity identity) {
+    @Nullable Identity identity,
+    X509Certificate firstToExpire) {
 
-  /** When the certificate ends. */
+  /** Finds the first certificate to expire, which takes signature checks. */
+  public NodeCertificate(
+      PrivateKey key,
+      List<X509Certificate> chain,
+      List<X509Certificate> authorities,
+      @Nullable Identity identity) {
+    this(key, chain, authorities, identity, TrustedCas.firstToExpire(chain, authorities));
+  }
+
+  /** When the certificate stops working, because it or one of its CAs expires. */
   public Instant end() {
-    return chain.get(0).getNotAfter().toInstant();
+    return firstToExpire.getNotAfter().toInstant();
   }
 
   /** Whether certificates are identified by host name and CN, instead of by URI (ADR 70). */

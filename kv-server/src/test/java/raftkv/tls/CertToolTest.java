@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.PublicKey;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -29,7 +31,7 @@ final class CertToolTest {
 
   private Path certs;
 
-  private record Result(ExitCode code, String err) {}
+  private record Result(ExitCode code, String out, String err) {}
 
   @BeforeEach
   void copyTheFixture(@TempDir Path copy) throws IOException {
@@ -103,6 +105,17 @@ final class CertToolTest {
     assertThat(names("node2/tls.crt")).isEqualTo(names);
     assertThat(after.getPublicKey()).isNotEqualTo(before.getPublicKey());
     assertThat(after.getNotAfter()).isBefore(before.getNotAfter());
+    assertThat(run.out()).doesNotContain("warning");
+  }
+
+  @Test
+  void renewalBeyondTheExpiryOfTheCaWarns() throws Exception {
+    Instant soon = Instant.now().plus(Duration.ofDays(2));
+    ExternalCa ca = ExternalCa.root(ExternalCa.Template.ca("old").until(soon));
+    PemFiles.writeKey(certs.resolve("authority/ca.key"), ca.key());
+    PemFiles.writeCertificates(certs.resolve("authority/ca.crt"), List.of(ca.certificate()));
+
+    assertThat(run(certs, "renew", "node2").out()).contains("works only until its CA expires");
   }
 
   @Test
@@ -190,9 +203,12 @@ final class CertToolTest {
     List<String> all = new ArrayList<>(List.of("cert"));
     all.addAll(List.of(words));
     all.addAll(List.of("--dir", directory.toString()));
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
-    ExitCode code = CertTool.run(all.toArray(new String[0]), System.out, new PrintStream(err));
-    return new Result(code, err.toString(StandardCharsets.UTF_8));
+    ExitCode code =
+        CertTool.run(all.toArray(new String[0]), new PrintStream(out), new PrintStream(err));
+    return new Result(
+        code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
   }
 
   private X509Certificate certificate(String file) throws TlsFault {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -23,6 +24,8 @@ final class ExternalCertificatesTest {
   private static final ExternalCa CA = ExternalCa.root("root").intermediate("intermediate");
   private static final Issued NODE =
       CA.issue("CN=kv1", Usage.BOTH, "dns:KV1", "dns:*.pods.test", "ip:10.0.0.1", "ip:::1");
+  private static final Instant SOON = Instant.parse("2100-01-01T00:00:00Z");
+  private static final Instant LATER = Instant.parse("2200-01-01T00:00:00Z");
 
   @TempDir Path directory;
 
@@ -58,6 +61,48 @@ final class ExternalCertificatesTest {
     assertRefused(
         CA.issue(leaf.keyUsage(0).extension("2a0304", true, ExternalCa.hex("0500"))),
         "critical extension");
+  }
+
+  @Test
+  void expiryIsTheEarliestInTheChain() {
+    for (int first = 0; first < 3; first++) {
+      Issued issued =
+          ExternalCa.root(Template.ca("root").until(first == 0 ? SOON : LATER))
+              .intermediate(Template.ca("intermediate").until(first == 1 ? SOON : LATER))
+              .issue(Template.leaf("CN=a", Usage.BOTH).until(first == 2 ? SOON : LATER));
+
+      assertThat(issued.asNode().end()).isEqualTo(SOON);
+    }
+  }
+
+  @Test
+  void replacedAndUnrelatedCasDoNotShortenTheExpiry() {
+    ExternalCa root = ExternalCa.root(Template.ca("root").until(SOON));
+    ExternalCa other = ExternalCa.root(Template.ca("other").until(SOON));
+    X509Certificate renewed = root.certify(root, Template.ca("root").until(LATER));
+    X509Certificate crossSigned = other.certify(root, Template.ca("root"));
+    Issued issued = root.issue("CN=a", Usage.BOTH);
+    List<X509Certificate> chain = List.of(issued.leaf(), crossSigned, root.certificate());
+    List<X509Certificate> trusted =
+        List.of(
+            other.certificate(),
+            root.certificate(),
+            renewed,
+            ExternalCa.root("root").certificate());
+
+    assertThat(new NodeCertificate(issued.key(), chain, trusted, null).end()).isEqualTo(LATER);
+  }
+
+  /** Clients that trust only the root depend on the intermediate that the node presents. */
+  @Test
+  void presentedIntermediateCountsEvenIfItsRenewalIsTrusted() {
+    ExternalCa root = ExternalCa.root("root");
+    ExternalCa old = root.intermediate(Template.ca("intermediate").until(SOON));
+    Issued issued = old.issue("CN=a", Usage.BOTH);
+    List<X509Certificate> trusted = List.of(root.certify(old, Template.ca("intermediate")));
+
+    assertThat(new NodeCertificate(issued.key(), issued.chain(), trusted, null).firstToExpire())
+        .isEqualTo(old.certificate());
   }
 
   @Test

@@ -9,8 +9,11 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -157,6 +160,37 @@ public final class TrustedCas extends X509ExtendedTrustManager {
       }
     }
     return complete;
+  }
+
+  /**
+   * The certificate that expires first, among the leaf and the CAs above it. Where a CA has several
+   * certificates, a trusted root counts before a presented intermediate, and that before a trusted
+   * one, which clients may not have. Among equals, the one that lasts longest counts.
+   */
+  public static X509Certificate firstToExpire(
+      List<X509Certificate> chain, List<X509Certificate> trusted) {
+    List<List<X509Certificate>> preferred =
+        List.of(
+            trusted.stream().filter(TrustedCas::isRoot).toList(),
+            chain.stream().filter(certificate -> !isRoot(certificate)).toList(),
+            trusted);
+    Comparator<X509Certificate> byExpiry = Comparator.comparing(X509Certificate::getNotAfter);
+    List<X509Certificate> path = new ArrayList<>();
+    Optional<X509Certificate> next = Optional.of(chain.get(0));
+    while (next.isPresent() && !path.contains(next.get())) {
+      X509Certificate last = next.get();
+      path.add(last);
+      next =
+          preferred.stream()
+              .map(among -> namedIssuers(last, among).filter(ca -> signed(ca, last)).max(byExpiry))
+              .flatMap(Optional::stream)
+              .findFirst();
+    }
+    return Collections.min(path, byExpiry);
+  }
+
+  private static boolean isRoot(X509Certificate certificate) {
+    return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
   }
 
   private static Stream<X509Certificate> namedIssuers(
