@@ -42,7 +42,11 @@ record ClientTls(SslContext context, List<X509Certificate> chain) {
       PrivateKey key = Pem.read(keyFile).privateKey();
       if (!Pem.isKeyOf(key, chain.get(0))) {
         throw new IllegalArgumentException(
-            "the key in " + keyFile + " does not match the certificate in " + certificate);
+            "the key in "
+                + keyFile
+                + " does not match the certificate in "
+                + certificate
+                + Pem.adviceOnOrder(key, chain));
       }
       return new ClientTls(builder.keyManager(key, chain).build(), chain);
     } catch (PemException invalid) {

@@ -39,7 +39,11 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
     List<X509Certificate> trusted = PemFiles.readCertificates(authorities);
     X509Certificate own = chain.get(0);
     if (!Pem.isKeyOf(secret, own)) {
-      throw new TlsFault(key + " does not match the certificate " + certificate);
+      throw new TlsFault(
+          key
+              + " does not match the certificate "
+              + certificate
+              + Pem.adviceOnOrder(secret, chain));
     }
     checkTime(own);
     Identity identity = Identity.of(own);

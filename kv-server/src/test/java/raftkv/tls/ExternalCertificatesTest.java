@@ -106,6 +106,13 @@ final class ExternalCertificatesTest {
   }
 
   @Test
+  void reversedChainIsExplained() {
+    List<X509Certificate> reversed = List.of(NODE.chain().get(1), NODE.leaf());
+
+    assertRefused(new Issued(NODE.key(), reversed, NODE.root()), "must come first");
+  }
+
+  @Test
   void malformedUriDoesNotSelectTheOtherMode() {
     Issued mistyped = CA.issue("CN=a", Usage.BOTH, "dns:kv1", "uri:raftkv://c/nodes/1");
 

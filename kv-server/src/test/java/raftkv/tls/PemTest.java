@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static raftkv.tls.ExternalCa.der;
 import static raftkv.tls.ExternalCa.hex;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.KeyPair;
+import java.security.KeyStore;
 import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.util.Arrays;
@@ -80,6 +83,53 @@ final class PemTest {
     assertKeyRefused(block("EC PRIVATE KEY", sec1(new byte[0])), "EC with a named curve");
     assertKeyRefused(block("EC PARAMETERS", P256), "has no private key");
     assertKeyRefused(block("RSA PRIVATE KEY", pkcs1()).substring(0, 200), "is truncated");
+  }
+
+  /** Windows PowerShell writes UTF-16, even when it appends to an ASCII file. */
+  @Test
+  void readsUtf16() throws Exception {
+    String leaf = block("CERTIFICATE", EC.leaf().getEncoded());
+    String rest =
+        block("CERTIFICATE", EC.chain().get(1).getEncoded())
+            + block("PRIVATE KEY", EC.key().getEncoded());
+    for (String encoding : List.of("UTF-16", "UTF-16LE", "x-UTF-16LE-BOM")) {
+      for (String ofLeaf : List.of(encoding, "US-ASCII")) {
+        Files.write(file(), leaf.getBytes(ofLeaf));
+        Pem pem = Pem.read(Files.write(file(), rest.getBytes(encoding), StandardOpenOption.APPEND));
+
+        assertThat(pem.certificates()).isEqualTo(EC.chain());
+        assertThat(pem.privateKey()).isEqualTo(EC.key());
+      }
+    }
+  }
+
+  @Test
+  void otherFormatsAreNamed() throws Exception {
+    String pem = block("CERTIFICATE", EC.leaf().getEncoded());
+
+    assertNamed(EC.leaf().getEncoded(), "is binary (DER or PKCS #12)");
+    assertNamed(EC.key().getEncoded(), "is binary (DER or PKCS #12)");
+    assertNamed(keyStore("PKCS12"), "is binary (DER or PKCS #12)");
+    assertNamed(keyStore("JKS"), "is a Java keystore");
+    assertNamed(Base64.getEncoder().encode(ascii(pem)), "base64 -d");
+    assertNamed(ascii(block("CERTIFICATE REQUEST", P256)), "only CERTIFICATE REQUEST");
+    assertNamed(new byte[0], "is empty");
+    assertThatThrownBy(() -> read(pem.replace("\n", "\\n")).certificates())
+        .hasMessageContaining("\\n in place of line breaks");
+  }
+
+  private static byte[] keyStore(String type) throws Exception {
+    KeyStore store = KeyStore.getInstance(type);
+    store.load(null, null);
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    store.store(bytes, "password".toCharArray());
+    return bytes.toByteArray();
+  }
+
+  private void assertNamed(byte[] content, String words) throws IOException {
+    Files.write(file(), content);
+    assertThatThrownBy(() -> Pem.read(file()).certificates()).hasMessageContaining(words);
+    assertThatThrownBy(() -> Pem.read(file()).privateKey()).hasMessageContaining(words);
   }
 
   @Test

@@ -19,6 +19,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The blocks of a PEM file (RFC 7468). A file may hold a key and certificates in any order. Other
@@ -31,12 +32,24 @@ public final class Pem {
   private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
   private static final Pattern WHITESPACE = Pattern.compile("\\s+");
 
+  /** The byte order marks of UTF-8 and UTF-16, and the zero bytes that pad ASCII in UTF-16. */
+  private static final Pattern ENCODING =
+      Pattern.compile("\\xEF\\xBB\\xBF|\\xFF\\xFE|\\xFE\\xFF|\\x00");
+
+  /** A SEQUENCE that soon has an INTEGER, as keys, certificates and PKCS #12 files do. */
+  private static final Pattern DER = Pattern.compile("(?s)\\x30.{1,12}\\x02");
+
   private final String name;
   private final List<Block> blocks = new ArrayList<>();
 
   private record Block(String label, String body) {
     byte[] decode() {
       return Base64.getDecoder().decode(WHITESPACE.matcher(body).replaceAll(""));
+    }
+
+    /** Why it cannot be parsed. Text copied from JSON keeps its escapes. */
+    String defect(String otherwise) {
+      return body.contains("\\n") ? "has \\n in place of line breaks" : otherwise;
     }
 
     /** PKCS #8 says so in the label, the older formats in a header line. */
@@ -60,6 +73,36 @@ public final class Pem {
       blocks.add(new Block(label, text.substring(begin.end(), end)));
       position = end + endLine.length();
     }
+    if (blocks.isEmpty()) {
+      refuseOtherFormat(text);
+    }
+  }
+
+  private void refuseOtherFormat(String text) throws PemException {
+    if (text.isBlank()) {
+      throw new PemException(name + " is empty");
+    }
+    if (DER.matcher(text).lookingAt()) {
+      throw new PemException(
+          name
+              + " is binary (DER or PKCS #12), not PEM: convert it with 'openssl x509 -inform DER',"
+              + " 'openssl pkey -inform DER' or 'openssl pkcs12 -nodes'");
+    }
+    if (text.startsWith("\u00fe\u00ed\u00fe\u00ed")) {
+      throw new PemException(
+          name
+              + " is a Java keystore, not PEM: convert it with 'keytool -importkeystore', then"
+              + " 'openssl pkcs12 -nodes'");
+    }
+    // "-----BEGIN" as it appears in a Kubernetes secret or a kubeconfig.
+    if (text.strip().startsWith("LS0tLS1CRUdJT")) {
+      throw new PemException(name + " is PEM encoded in base64: decode it with 'base64 -d'");
+    }
+  }
+
+  private PemException missing(String what) {
+    String found = blocks.stream().map(Block::label).distinct().collect(Collectors.joining(", "));
+    return new PemException(name + " has no " + what + (found.isEmpty() ? "" : ", only " + found));
   }
 
   /**
@@ -72,7 +115,8 @@ public final class Pem {
   }
 
   /**
-   * Reads a file with credentials as text, one character per byte.
+   * Reads a file with credentials as ASCII text. It may be encoded as UTF-8 or UTF-16, or be a
+   * concatenation of both. Any other byte becomes one character above 127.
    *
    * @throws PemException if it is missing, unreadable or too large
    */
@@ -90,7 +134,7 @@ public final class Pem {
     if (content.length > maxBytes) {
       throw new PemException(file + " is larger than the limit of " + (maxBytes >> 10) + " KiB");
     }
-    return new String(content, StandardCharsets.ISO_8859_1);
+    return ENCODING.matcher(new String(content, StandardCharsets.ISO_8859_1)).replaceAll("");
   }
 
   /**
@@ -106,7 +150,7 @@ public final class Pem {
       }
     }
     if (certificates.isEmpty()) {
-      throw new PemException(name + " has no certificate (BEGIN CERTIFICATE)");
+      throw missing("certificate (BEGIN CERTIFICATE)");
     }
     return List.copyOf(certificates);
   }
@@ -118,7 +162,8 @@ public final class Pem {
       return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(encoded);
     } catch (CertificateException | RuntimeException malformed) {
       // Java's parsers also throw unchecked exceptions at malformed input.
-      throw new PemException(name + " has a certificate that cannot be read: it is damaged");
+      throw new PemException(
+          name + " has a certificate that cannot be read: it " + block.defect("is damaged"));
     }
   }
 
@@ -132,7 +177,7 @@ public final class Pem {
         blocks.stream()
             .filter(block -> block.label().endsWith("PRIVATE KEY"))
             .findFirst()
-            .orElseThrow(() -> new PemException(name + " has no private key (BEGIN PRIVATE KEY)"));
+            .orElseThrow(() -> missing("private key (BEGIN PRIVATE KEY)"));
     if (key.isEncrypted()) {
       throw new PemException(
           name + " has an encrypted private key: decrypt it with 'openssl pkey -in FILE -out NEW'");
@@ -141,8 +186,17 @@ public final class Pem {
       return Pkcs8.parse(asPkcs8(key));
     } catch (GeneralSecurityException | RuntimeException malformed) {
       throw new PemException(
-          name + " has a private key that is damaged, or not RSA, EdDSA or EC with a named curve");
+          name
+              + " has a private key that "
+              + key.defect("is damaged, or not RSA, EdDSA or EC with a named curve"));
     }
+  }
+
+  /** Advice to append when a key does not match the first certificate; empty if there is none. */
+  public static String adviceOnOrder(PrivateKey key, List<X509Certificate> chain) {
+    return chain.stream().anyMatch(certificate -> isKeyOf(key, certificate))
+        ? ": the key's certificate must come first in that file, before its CAs"
+        : "";
   }
 
   /** Whether a private key belongs to a certificate. */
