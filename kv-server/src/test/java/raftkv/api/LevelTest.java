@@ -3,6 +3,7 @@ package raftkv.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.api.ErrorTableTest.failure;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import io.grpc.internal.testing.StreamRecorder;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.proto.kv.v1.CompareAndSetRequest;
 import raftkv.proto.kv.v1.CountRequest;
 import raftkv.proto.kv.v1.CountResponse;
 import raftkv.proto.kv.v1.DeleteRangeRequest;
@@ -28,6 +30,7 @@ import raftkv.proto.kv.v1.LeaseKeepAliveResponse;
 import raftkv.proto.kv.v1.LeaseRevokeRequest;
 import raftkv.proto.kv.v1.ListRequest;
 import raftkv.proto.kv.v1.PutRequest;
+import raftkv.proto.kv.v1.PutResponse;
 import raftkv.proto.kv.v1.WatchRequest;
 import raftkv.proto.kv.v1.WatchResponse;
 import raftkv.state.model.ModelLimits;
@@ -52,6 +55,13 @@ class LevelTest {
     return Stream.of(
         s -> s.kv.put(PutRequest.newBuilder().setKey("a").setTtlMs(5).build()),
         s -> s.kv.put(PutRequest.newBuilder().setKey("a").setLeaseId(5).build()),
+        s -> s.kv.put(PutRequest.newBuilder().setBytesKey(ByteString.fromHex("ff")).build()),
+        s ->
+            s.kv.compareAndSet(
+                CompareAndSetRequest.newBuilder()
+                    .setBytesKey(ByteString.fromHex("ff"))
+                    .setExpectedAbsent(true)
+                    .build()),
         s -> s.kv.get(GetRequest.newBuilder().setKey("a").setAtIndex(1).build()),
         s -> s.kv.list(ListRequest.newBuilder().setAtIndex(1).build()),
         s -> s.kv.count(CountRequest.newBuilder().setAtIndex(1).build()),
@@ -110,6 +120,23 @@ class LevelTest {
     assertThat(reason(keepAlive)).isEqualTo("LEASE_NOT_FOUND");
     assertThat(watch.getError()).isNull();
     assertThat(watch.getValues()).isNotEmpty();
+  }
+
+  @Test
+  void binaryPutOnANodeThatHasJustStartedWaitsForItsState() {
+    ArrayDeque<Runnable> held = new ArrayDeque<>();
+    service.requests.held = held;
+    StreamRecorder<PutResponse> put = StreamRecorder.create();
+    KvServiceGrpc.newStub(service.channel)
+        .put(PutRequest.newBuilder().setBytesKey(ByteString.fromHex("ff")).build(), put);
+
+    Objects.requireNonNull(service.requests.log)
+        .apply(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 20)));
+    while (!held.isEmpty()) {
+      held.remove().run();
+    }
+
+    assertThat(put.getValues()).extracting(PutResponse::getVersion).containsExactly(1L);
   }
 
   private static String reason(StreamRecorder<?> failed) {

@@ -27,7 +27,7 @@ final class CompareAndSetMethod
 
   @Override
   KvCommand command(CompareAndSetRequest request, RequestFields fields) {
-    Bytes key = fields.key(request.getKey());
+    Bytes key = fields.key(request.getKey(), request.getBytesKey());
     Condition condition = condition(request, fields);
     KvValue value =
         switch (request.getDataCase()) {
@@ -71,6 +71,11 @@ final class CompareAndSetMethod
               "one of expected_value, expected_value_bytes, expected_mod_index or expected_absent"
                   + " is required");
     };
+  }
+
+  @Override
+  boolean storesBinaryKey(CompareAndSetRequest request) {
+    return !request.getBytesKey().isValidUtf8();
   }
 
   @Override

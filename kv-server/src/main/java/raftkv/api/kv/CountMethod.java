@@ -19,9 +19,14 @@ final class CountMethod extends DataMethod<CountRequest, CountResponse> {
   void begin(CountRequest request, DataRequests data, long answerBy, Caller<CountResponse> caller) {
     KeyRange keys =
         KeySelection.ofPrefix(request.getPrefix(), request.getFrom(), request.getTo())
+            .or(request.hasBinaryKeys(), request.getBinaryKeys())
             .orAll(data.fields());
     long atIndex = request.getAtIndex();
-    boolean isNew = atIndex != 0 || !request.getFrom().isEmpty() || !request.getTo().isEmpty();
+    boolean isNew =
+        atIndex != 0
+            || request.hasBinaryKeys()
+            || !request.getFrom().isEmpty()
+            || !request.getTo().isEmpty();
     data.scanAt(
         keys,
         atIndex,

@@ -92,6 +92,20 @@ final class DataRequests {
         result -> response.apply(result, header(result)));
   }
 
+  /** Starts a write if the cluster has this level, and otherwise refuses it. */
+  <A> void whenAtLevel(int level, long answerBy, Caller<A> caller, Runnable write) {
+    if (machine.level() >= level) {
+      write.run();
+      return;
+    }
+    // A node that has just started may not have applied the entry that raised the level.
+    service.whenReadable(
+        new ReadRequest(new ReadRequest.Linearizable(), answerBy),
+        level,
+        new CallerResponder<>(caller, writeErrors, errors),
+        () -> errors.answer(caller::fail, write));
+  }
+
   private ResponseHeader header(KvAnswer answer) {
     ResponseHeader header = header();
     return answer.deduplicated() ? header.toBuilder().setDeduplicated(true).build() : header;

@@ -22,7 +22,7 @@ final class DeleteMethod extends WriteMethod<DeleteRequest, Delete.Done, DeleteR
 
   @Override
   KvCommand command(DeleteRequest request, RequestFields fields) {
-    Bytes key = fields.key(request.getKey());
+    Bytes key = fields.key(request.getKey(), request.getBytesKey());
     RequestIdentity identity =
         RequestFields.identity(
             request.getClientId(),

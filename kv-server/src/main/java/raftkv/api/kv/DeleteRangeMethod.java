@@ -27,7 +27,9 @@ final class DeleteRangeMethod
   KvCommand command(DeleteRangeRequest request, RequestFields fields) {
     String prefix = request.hasPrefix() ? request.getPrefix() : null;
     KeyRange keys =
-        new KeySelection(null, prefix, request.getFrom(), request.getTo()).required(fields);
+        KeySelection.of(null, prefix, request.getFrom(), request.getTo())
+            .or(request.hasBinaryKeys(), request.getBinaryKeys())
+            .required(fields);
     TxnStep delete = new TxnStep.Remove(keys, request.getWithPrevious());
     return new Txn(
         RequestFields.identity(

@@ -19,9 +19,7 @@ final class EntryMessages {
         .setLeaseId(entry.lease());
   }
 
-  /**
-   * An entry of which only the key is known. Clients of the etcd API can store keys of any bytes.
-   */
+  /** An entry of which only the key is known. */
   static Entry.Builder key(Bytes key) {
     ByteString bytes = wrap(key);
     return bytes.isValidUtf8()

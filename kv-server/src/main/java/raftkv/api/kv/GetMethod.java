@@ -22,7 +22,7 @@ final class GetMethod extends DataMethod<GetRequest, GetResponse> {
 
   @Override
   void begin(GetRequest request, DataRequests data, long answerBy, Caller<GetResponse> caller) {
-    KeyRange only = KeyRange.only(data.fields().key(request.getKey()));
+    KeyRange only = KeyRange.only(data.fields().key(request.getKey(), request.getBytesKey()));
     long atIndex = request.getAtIndex();
     data.scanAt(
         only,

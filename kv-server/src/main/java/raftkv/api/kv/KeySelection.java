@@ -1,8 +1,10 @@
 package raftkv.api.kv;
 
+import com.google.protobuf.ByteString;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.InvalidRequest;
+import raftkv.proto.kv.v1.BinaryKeys;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
@@ -14,12 +16,42 @@ import raftkv.state.model.KvEntry;
  * @param from the first key; empty for no bound
  * @param to the key behind the last one; empty for no bound
  */
-record KeySelection(@Nullable String key, @Nullable String prefix, String from, String to) {
+record KeySelection(
+    @Nullable ByteString key, @Nullable ByteString prefix, ByteString from, ByteString to) {
   private static final KeyRange ALL = KeyRange.prefix(Bytes.EMPTY);
+
+  /** The range that makes earlier releases reject a request with {@code binary_keys}. */
+  private static final KeySelection GUARD = of(null, null, "1", "0");
+
+  /** The selection in the text fields of a request. */
+  static KeySelection of(@Nullable String key, @Nullable String prefix, String from, String to) {
+    return new KeySelection(
+        key == null ? null : ByteString.copyFromUtf8(key),
+        prefix == null ? null : ByteString.copyFromUtf8(prefix),
+        ByteString.copyFromUtf8(from),
+        ByteString.copyFromUtf8(to));
+  }
 
   /** The selection of a request in which an empty prefix is the same as none. */
   static KeySelection ofPrefix(String prefix, String from, String to) {
-    return new KeySelection(null, prefix.isEmpty() ? null : prefix, from, to);
+    return of(null, prefix.isEmpty() ? null : prefix, from, to);
+  }
+
+  /** Returns the request's {@code binary_keys} if they are present, and otherwise this. */
+  KeySelection or(boolean present, BinaryKeys binary) {
+    if (!present) {
+      return this;
+    }
+    InvalidRequest.unless(
+        isEmpty() || equals(GUARD),
+        "KEYS_AMBIGUOUS",
+        "binary_keys",
+        "binary_keys cannot be combined with a key, a prefix, from or to");
+    return new KeySelection(
+        binary.hasKey() ? binary.getKey() : null,
+        binary.hasPrefix() ? binary.getPrefix() : null,
+        binary.getFrom(),
+        binary.getTo());
   }
 
   /** Returns the named keys, or all keys if none are named. */
@@ -49,7 +81,7 @@ record KeySelection(@Nullable String key, @Nullable String prefix, String from, 
         "from",
         "from and to cannot be combined with a key or a prefix");
     if (key != null) {
-      return KeyRange.only(fields.key(key));
+      return KeyRange.only(fields.key(key.toByteArray()));
     }
     return prefix == null ? between(fields) : KeyRange.prefix(fields.prefix(prefix));
   }

@@ -26,6 +26,7 @@ final class ListMethod extends DataMethod<ListRequest, ListResponse> {
     RequestFields fields = data.fields();
     KeyRange keys =
         KeySelection.ofPrefix(request.getPrefix(), request.getFrom(), request.getTo())
+            .or(request.hasBinaryKeys(), request.getBinaryKeys())
             .orAll(fields);
     int size = fields.pageSize(request.getPageSize());
     InvalidRequest.unlessNumber(request.getAtIndex(), "at_index");
@@ -60,6 +61,7 @@ final class ListMethod extends DataMethod<ListRequest, ListResponse> {
     boolean isNew =
         atIndex != 0
             || request.getReverse()
+            || request.hasBinaryKeys()
             || !request.getFrom().isEmpty()
             || !request.getTo().isEmpty();
     return response.setIndex(isNew ? indexOfState(atIndex, header) : 0).build();

@@ -30,7 +30,7 @@ final class PutMethod extends WriteMethod<PutRequest, Put.Done, PutResponse> {
 
   @Override
   KvCommand command(PutRequest request, RequestFields fields) {
-    Bytes key = fields.key(request.getKey());
+    Bytes key = fields.key(request.getKey(), request.getBytesKey());
     KvValue value =
         switch (request.getDataCase()) {
           case BYTES_VALUE -> fields.bytes(request.getBytesValue(), "value_bytes");
@@ -64,6 +64,11 @@ final class PutMethod extends WriteMethod<PutRequest, Put.Done, PutResponse> {
       long number) {
     TxnStep put = new TxnStep.Store(key, value, false, lease, number, false);
     return new Txn(identity, new TxnBranches(List.of(), List.of(put), List.of()));
+  }
+
+  @Override
+  boolean storesBinaryKey(PutRequest request) {
+    return !request.getBytesKey().isValidUtf8();
   }
 
   @Override

@@ -72,23 +72,33 @@ final class RequestFields {
     return machine.requestLimits();
   }
 
+  /** Returns the key of a request that has it as text or as bytes. */
+  Bytes key(String text, ByteString bytes) {
+    if (bytes.isEmpty()) {
+      return key(utf8(text));
+    }
+    InvalidRequest.unless(
+        text.isEmpty(), "KEYS_AMBIGUOUS", "key_bytes", "key cannot be combined with key_bytes");
+    return key(bytes.toByteArray());
+  }
+
   /** Returns the key after checking its size. */
-  Bytes key(String key) {
-    InvalidRequest.unless(!key.isEmpty(), "KEY_EMPTY", "key", "key is empty");
-    return sized(utf8(key), "KEY_TOO_LARGE", "key", limits().maxKeyBytes());
+  Bytes key(byte[] key) {
+    InvalidRequest.unless(key.length > 0, "KEY_EMPTY", "key", "key is empty");
+    return sized(key, "KEY_TOO_LARGE", "key", limits().maxKeyBytes());
   }
 
   /** Returns the prefix after checking its size. An empty prefix matches all keys. */
-  Bytes prefix(String prefix) {
-    return sized(utf8(prefix), "PREFIX_TOO_LARGE", "prefix", limits().maxKeyBytes());
+  Bytes prefix(ByteString prefix) {
+    return sized(prefix.toByteArray(), "PREFIX_TOO_LARGE", "prefix", limits().maxKeyBytes());
   }
 
   /**
    * Returns a bound of a range after checking its size. It may be one byte longer than a key: the
    * next key after another one ends with a zero byte.
    */
-  Bytes bound(String key, String field) {
-    return sized(utf8(key), "KEY_TOO_LARGE", field, limits().maxKeyBytes() + 1);
+  Bytes bound(ByteString key, String field) {
+    return sized(key.toByteArray(), "KEY_TOO_LARGE", field, limits().maxKeyBytes() + 1);
   }
 
   /** Returns the number of entries of a page, which has a default and a limit. */

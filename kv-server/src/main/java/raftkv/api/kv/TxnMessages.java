@@ -83,11 +83,12 @@ final class TxnMessages {
 
   private Compare compare(Condition condition) {
     KeyRange keys =
-        new KeySelection(
+        KeySelection.of(
                 condition.getKeysCase() == Condition.KeysCase.KEY ? condition.getKey() : null,
                 condition.getKeysCase() == Condition.KeysCase.PREFIX ? condition.getPrefix() : null,
                 condition.getFrom(),
                 condition.getTo())
+            .or(condition.hasBinaryKeys(), condition.getBinaryKeys())
             .required(fields);
     Relation relation = relation(condition);
     return switch (condition.getExpectedCase()) {
@@ -141,7 +142,7 @@ final class TxnMessages {
   }
 
   private TxnStep store(PutOperation put) {
-    Bytes key = fields.key(put.getKey());
+    Bytes key = fields.key(put.getKey(), put.getBytesKey());
     boolean hasValue = put.getDataCase() != PutOperation.DataCase.DATA_NOT_SET;
     InvalidRequest.unless(
         !put.getKeepValue() || !hasValue,
@@ -172,24 +173,27 @@ final class TxnMessages {
 
   private TxnStep remove(DeleteOperation delete) {
     KeySelection keys =
-        new KeySelection(
-            delete.getKeysCase() == DeleteOperation.KeysCase.KEY ? delete.getKey() : null,
-            delete.getKeysCase() == DeleteOperation.KeysCase.PREFIX ? delete.getPrefix() : null,
-            delete.getFrom(),
-            delete.getTo());
+        KeySelection.of(
+                delete.getKeysCase() == DeleteOperation.KeysCase.KEY ? delete.getKey() : null,
+                delete.getKeysCase() == DeleteOperation.KeysCase.PREFIX ? delete.getPrefix() : null,
+                delete.getFrom(),
+                delete.getTo())
+            .or(delete.hasBinaryKeys(), delete.getBinaryKeys());
     return new TxnStep.Remove(keys.required(fields), delete.getWithPrevious());
   }
 
   private TxnStep read(GetOperation get) {
     InvalidRequest.unlessNumber(get.getAtIndex(), "at_index");
-    KeyRange key = KeyRange.only(fields.key(get.getKey()));
+    KeyRange key = KeyRange.only(fields.key(get.getKey(), get.getBytesKey()));
     return new TxnStep.Read(RangeQuery.all(key), get.getAtIndex());
   }
 
   private TxnStep read(ListOperation list) {
     InvalidRequest.unlessNumber(list.getAtIndex(), "at_index");
     KeyRange keys =
-        KeySelection.ofPrefix(list.getPrefix(), list.getFrom(), list.getTo()).orAll(fields);
+        KeySelection.ofPrefix(list.getPrefix(), list.getFrom(), list.getTo())
+            .or(list.hasBinaryKeys(), list.getBinaryKeys())
+            .orAll(fields);
     Content content =
         list.getCountOnly() ? Content.COUNT : list.getKeysOnly() ? Content.KEYS : Content.ENTRIES;
     if (list.getOldest() || list.hasNewestBefore()) {

@@ -57,11 +57,12 @@ final class WatchStreams {
 
   private ClientWatch.Request parse(WatchRequest request) {
     KeyRange keys =
-        new KeySelection(
+        KeySelection.of(
                 request.getKeysCase() == WatchRequest.KeysCase.KEY ? request.getKey() : null,
                 request.getKeysCase() == WatchRequest.KeysCase.PREFIX ? request.getPrefix() : null,
                 request.getFrom(),
                 request.getTo())
+            .or(request.hasBinaryKeys(), request.getBinaryKeys())
             .orAll(data.fields());
     InvalidRequest.unlessNumber(request.getFromIndex(), "from_index");
     Selection selection = new Selection(keys, true, true, request.getWithPrevious(), true);

@@ -8,6 +8,7 @@ import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.proto.kv.v1.Routing;
+import raftkv.service.KvService;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 
@@ -42,7 +43,23 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
 
   @Override
   void begin(Q request, DataRequests data, long answerBy, Caller<A> caller) {
-    write(command(request, data.fields()), request, data, answerBy, caller);
+    KvCommand command = command(request, data.fields());
+    if (storesBinaryKey(request)) {
+      // Level 1 can have nodes of the first release, which fail to list such a key.
+      data.fields().checkSize(request);
+      data.whenAtLevel(
+          KvService.HISTORY_LEVEL,
+          answerBy,
+          caller,
+          () -> write(command, request, data, answerBy, caller));
+    } else {
+      write(command, request, data, answerBy, caller);
+    }
+  }
+
+  /** Whether the request can create a key that is not UTF-8, with a command of level 1. */
+  boolean storesBinaryKey(Q request) {
+    return false;
   }
 
   final void write(
