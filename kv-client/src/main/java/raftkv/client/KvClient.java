@@ -20,6 +20,8 @@ import raftkv.client.session.RequestId;
  * }
  * }</pre>
  *
+ * <p>Keys are strings. For keys that are not UTF-8, see {@link Keys}.
+ *
  * <p>The client finds the leader, and retries each request, at other nodes too, until it succeeds,
  * is permanently rejected, or times out. A write takes effect at most once, however often it is
  * retried.

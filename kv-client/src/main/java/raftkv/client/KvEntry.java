@@ -7,7 +7,7 @@ import raftkv.proto.kv.v1.Entry;
 /**
  * A key with its value and metadata.
  *
- * @param key empty if it is not UTF-8: clients of the etcd API can store such keys
+ * @param key the key, which may be binary; see {@link Keys}
  * @param createIndex log index of the write that created the key
  * @param modIndex log index of the last write to the key: {@link Condition.ModIndexIs} and {@link
  *     KvClient#deleteIf} compare with it
@@ -27,7 +27,7 @@ public record KvEntry(
             ? new KvValue.Raw(entry.getBytesValue())
             : new KvValue.Text(entry.getValue());
     return new KvEntry(
-        entry.getKey(),
+        KeyFields.keyOf(entry),
         value,
         entry.getCreateIndex(),
         entry.getModIndex(),

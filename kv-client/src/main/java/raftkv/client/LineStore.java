@@ -48,7 +48,7 @@ final class LineStore implements WaitingLine.Store {
   /** Reads the oldest entry of a line. */
   static CompletableFuture<@Nullable KvEntry> holder(Engine engine, String name) {
     TxnRequest.Builder request = TxnRequest.newBuilder();
-    addList(request, name).setOldest(true);
+    addList(request, prefix(name)).setOldest(true);
     return submit(engine, request.build()).thenApply(result -> oldest(entries(result)));
   }
 
@@ -78,14 +78,17 @@ final class LineStore implements WaitingLine.Store {
    */
   private TxnRequest neighbors(Place own) {
     TxnRequest.Builder request = TxnRequest.newBuilder();
-    addList(request, name).setKeysOnly(true).setOldest(true);
-    addList(request, name).setKeysOnly(true).setNewestBefore(own.createIndex());
-    request.addThenBuilder().getListBuilder().setKeysOnly(true).setPrefix(own.key()).setLimit(1);
+    addList(request, prefix(name)).setKeysOnly(true).setOldest(true);
+    addList(request, prefix(name)).setKeysOnly(true).setNewestBefore(own.createIndex());
+    addList(request, own.key()).setKeysOnly(true).setLimit(1);
     return request.build();
   }
 
-  private static ListOperation.Builder addList(TxnRequest.Builder request, String name) {
-    return request.addThenBuilder().getListBuilder().setPrefix(prefix(name));
+  private static ListOperation.Builder addList(TxnRequest.Builder request, String prefix) {
+    ListOperation.Builder list = request.addThenBuilder().getListBuilder();
+    KeyFields.setRange(
+        KeyRange.prefix(prefix), list::setPrefix, list::setFrom, list::setTo, list::setBinaryKeys);
+    return list;
   }
 
   private static CompletableFuture<TxnResult> submit(Engine engine, TxnRequest request) {
@@ -123,8 +126,8 @@ final class LineStore implements WaitingLine.Store {
 
   @Override
   public Runnable watch(String key, long fromIndex, Runnable deleted, Runnable interrupted) {
-    // A key that is not UTF-8 arrives empty, and can be watched only through the prefix.
-    boolean exact = !key.isEmpty();
+    // Earlier releases can watch a binary key only through the prefix.
+    boolean exact = !Keys.isBinary(key);
     KeyRange keys = exact ? KeyRange.key(key) : KeyRange.prefix(prefix(name));
     Deletions receiver = new Deletions(exact ? deleted : interrupted, interrupted);
     ResumingWatch watch = new ResumingWatch(engine, keys, WatchOptions.from(fromIndex), receiver);

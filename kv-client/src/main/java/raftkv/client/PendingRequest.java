@@ -166,7 +166,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     if (engine.isTraced()) {
       engine.trace(operation.name() + " copy " + copy + " to " + node);
     }
-    CopyCallback callback = new CopyCallback(copy, endpoint, token);
+    CopyCallback callback = new CopyCallback(copy, endpoint, token, message);
     Operation.PipelineForm<Q, A> form = operation.form();
     if (style == CallStyle.PIPELINE && form != null) {
       node.pipeline()
@@ -197,11 +197,13 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     private final int copy;
     private final int endpoint;
     private final Token token;
+    private final Q message;
 
-    CopyCallback(int copy, int endpoint, Token token) {
+    CopyCallback(int copy, int endpoint, Token token, Q message) {
       this.copy = copy;
       this.endpoint = endpoint;
       this.token = token;
+      this.message = message;
     }
 
     @Override
@@ -215,8 +217,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
 
     @Override
     public void onFailure(ErrorReader.ParsedError error) {
+      ErrorReader.ParsedError explained = KeyFields.explain(error, message);
       // Never directly: a call may fail while it is being sent, in the middle of a step.
-      engine.loop().executeIfOpen(() -> failed(copy, endpoint, retryingAfterLogin(error)));
+      engine.loop().executeIfOpen(() -> failed(copy, endpoint, retryingAfterLogin(explained)));
     }
 
     /** The retry keeps the write's identity, so it still takes effect at most once. */

@@ -23,7 +23,7 @@ public record Permission(Access access, ByteString key, ByteString rangeEnd) {
   /** Returns the permission for these keys. */
   public static Permission of(Access access, KeyRange keys) {
     if (keys instanceof KeyRange.Key one) {
-      return new Permission(access, ByteString.copyFromUtf8(one.key()), ByteString.EMPTY);
+      return new Permission(access, KeyFields.bytes(one.key()), ByteString.EMPTY);
     }
     if (keys instanceof KeyRange.Prefix all) {
       ByteString start = bound(all.prefix());
@@ -54,7 +54,7 @@ public record Permission(Access access, ByteString key, ByteString rangeEnd) {
   }
 
   private static ByteString bound(String text) {
-    return text.isEmpty() ? UNBOUNDED : ByteString.copyFromUtf8(text);
+    return text.isEmpty() ? UNBOUNDED : KeyFields.bytes(text);
   }
 
   /** The first key after all those with the prefix. */

@@ -27,15 +27,13 @@ final class Reads {
   private Reads() {}
 
   static Operation<GetRequest, GetResponse, GetResult> get(String key, ReadMode mode) {
+    GetRequest.Builder request = GetRequest.newBuilder();
+    KeyFields.setKey(key, request::setKey, request::setBytesKey);
     return new Operation<>(
         KvServiceGrpc.getGetMethod(),
         RequestKind.READ,
         new Operation.PipelineForm<>(PipelineCall.Builder::setGet, PipelineAnswer::getGet),
-        GetRequest.newBuilder()
-            .setKey(key)
-            .setRead(options(mode))
-            .setAtIndex(mode.atIndex())
-            .build(),
+        request.setRead(options(mode)).setAtIndex(mode.atIndex()).build(),
         GetResponse::getHeader,
         response -> {
           checkUnderstood(response.getAtIndex() == mode.atIndex());
@@ -44,24 +42,37 @@ final class Reads {
   }
 
   static Operation<ListRequest, ListResponse, ListPage> list(PageRequest page, ReadMode mode) {
-    ListRequest request =
+    ListRequest.Builder request =
         ListRequest.newBuilder()
-            .setPrefix(page.prefix())
             .setPageSize(page.size())
             .setPageToken(page.token())
             .setKeysOnly(page.part() == PageRequest.Part.KEYS)
             .setRead(options(mode))
-            .setFrom(page.from())
-            .setTo(page.to())
             .setReverse(page.order() == PageRequest.Order.DESCENDING)
-            .setAtIndex(mode.atIndex())
-            .build();
-    boolean isNew = page.needsLevel2() || mode.atIndex() != 0;
+            .setAtIndex(mode.atIndex());
+    if (page.from().isEmpty() && page.to().isEmpty()) {
+      KeyFields.setRange(
+          KeyRange.prefix(page.prefix()),
+          request::setPrefix,
+          request::setFrom,
+          request::setTo,
+          request::setBinaryKeys);
+    } else {
+      // The node rejects a prefix together with bounds.
+      request.setPrefix(page.prefix());
+      KeyFields.setRange(
+          KeyRange.between(page.from(), page.to()),
+          request::setPrefix,
+          request::setFrom,
+          request::setTo,
+          request::setBinaryKeys);
+    }
+    boolean isNew = page.needsLevel2() || request.hasBinaryKeys() || mode.atIndex() != 0;
     return new Operation<>(
         KvServiceGrpc.getListMethod(),
         RequestKind.READ,
         new Operation.PipelineForm<>(PipelineCall.Builder::setList, PipelineAnswer::getList),
-        request,
+        request.build(),
         ListResponse::getHeader,
         response -> {
           checkUnderstood(!isNew || response.getIndex() != 0);
@@ -72,13 +83,10 @@ final class Reads {
   static Operation<CountRequest, CountResponse, CountResult> count(KeyRange keys, ReadMode mode) {
     CountRequest.Builder request =
         CountRequest.newBuilder().setRead(options(mode)).setAtIndex(mode.atIndex());
-    if (keys instanceof KeyRange.Prefix all) {
-      request.setPrefix(all.prefix());
-    } else {
-      KeyRange.Between bounds = KeyRanges.between(keys);
-      request.setFrom(bounds.from()).setTo(bounds.to());
-    }
-    boolean isNew = !(keys instanceof KeyRange.Prefix) || mode.atIndex() != 0;
+    KeyFields.setRange(
+        keys, request::setPrefix, request::setFrom, request::setTo, request::setBinaryKeys);
+    boolean isNew =
+        !(keys instanceof KeyRange.Prefix) || request.hasBinaryKeys() || mode.atIndex() != 0;
     return new Operation<>(
         KvServiceGrpc.getCountMethod(),
         RequestKind.READ,

@@ -161,14 +161,14 @@ final class ResumingWatch {
             .setFromIndex(cursor.nextIndex())
             .setWithPrevious(options.previous() == Previous.RETURNED)
             .setClusterId(cursor.clusterId());
-    if (keys instanceof KeyRange.Key one) {
-      return request.setKey(one.key()).build();
-    }
-    if (keys instanceof KeyRange.Prefix all) {
-      return request.setPrefix(all.prefix()).build();
-    }
-    KeyRange.Between bounds = KeyRanges.between(keys);
-    return request.setFrom(bounds.from()).setTo(bounds.to()).build();
+    KeyFields.setKeys(
+        keys,
+        request::setKey,
+        request::setPrefix,
+        request::setFrom,
+        request::setTo,
+        request::setBinaryKeys);
+    return request.build();
   }
 
   private void take(WatchResponse message) {
@@ -327,7 +327,7 @@ final class ResumingWatch {
           .executeIfOpen(
               () -> {
                 if (stream == this) {
-                  onError(node.errorOf(status, trailers, tracer));
+                  onError(KeyFields.explain(node.errorOf(status, trailers, tracer), message()));
                 }
               });
     }

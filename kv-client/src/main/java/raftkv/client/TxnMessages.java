@@ -35,13 +35,13 @@ final class TxnMessages {
 
   private static Condition condition(Compare compare) {
     Condition.Builder condition = Condition.newBuilder().setRelation(relation(compare.relation()));
-    if (compare.keys() instanceof KeyRange.Key one) {
-      condition.setKey(one.key());
-    } else if (compare.keys() instanceof KeyRange.Prefix all) {
-      condition.setPrefix(all.prefix());
-    } else if (compare.keys() instanceof KeyRange.Between bounds) {
-      condition.setFrom(bounds.from()).setTo(bounds.to());
-    }
+    KeyFields.setKeys(
+        compare.keys(),
+        condition::setKey,
+        condition::setPrefix,
+        condition::setFrom,
+        condition::setTo,
+        condition::setBinaryKeys);
     KvValue value = compare.value();
     if (value instanceof KvValue.Raw raw) {
       return condition.setBytesValue(raw.bytes()).build();
@@ -80,7 +80,9 @@ final class TxnMessages {
     } else if (operation instanceof TxnOperation.Read read) {
       if (isGet(read)) {
         String key = ((KeyRange.Key) read.keys()).key();
-        message.setGet(GetOperation.newBuilder().setKey(key).setAtIndex(read.atIndex()));
+        GetOperation.Builder get = GetOperation.newBuilder().setAtIndex(read.atIndex());
+        KeyFields.setKey(key, get::setKey, get::setBytesKey);
+        message.setGet(get);
       } else {
         message.setList(list(read));
       }
@@ -92,9 +94,9 @@ final class TxnMessages {
 
   private static PutOperation.Builder put(TxnOperation.Put put) {
     PutOperation.Builder message =
-        PutOperation.newBuilder()
-            .setKey(put.key())
-            .setWithPrevious(put.previous() == Previous.RETURNED);
+        PutOperation.newBuilder().setWithPrevious(put.previous() == Previous.RETURNED);
+
+    KeyFields.setKey(put.key(), message::setKey, message::setBytesKey);
     KvValue value = put.value();
     if (value instanceof KvValue.Raw raw) {
       message.setBytesValue(raw.bytes());
@@ -122,14 +124,14 @@ final class TxnMessages {
   private static DeleteOperation.Builder delete(TxnOperation.Delete delete) {
     DeleteOperation.Builder message =
         DeleteOperation.newBuilder().setWithPrevious(delete.previous() == Previous.RETURNED);
-    if (delete.keys() instanceof KeyRange.Key one) {
-      return message.setKey(one.key());
-    }
-    if (delete.keys() instanceof KeyRange.Prefix all) {
-      return message.setPrefix(all.prefix());
-    }
-    KeyRange.Between bounds = KeyRanges.between(delete.keys());
-    return message.setFrom(bounds.from()).setTo(bounds.to());
+    KeyFields.setKeys(
+        delete.keys(),
+        message::setKey,
+        message::setPrefix,
+        message::setFrom,
+        message::setTo,
+        message::setBinaryKeys);
+    return message;
   }
 
   private static boolean isGet(TxnOperation.Read read) {
@@ -144,11 +146,9 @@ final class TxnMessages {
             .setKeysOnly(read.content() == TxnOperation.Content.KEYS)
             .setCountOnly(read.content() == TxnOperation.Content.COUNT)
             .setAtIndex(read.atIndex());
-    if (read.keys() instanceof KeyRange.Prefix all) {
-      return message.setPrefix(all.prefix());
-    }
-    KeyRange.Between bounds = KeyRanges.between(read.keys());
-    return message.setFrom(bounds.from()).setTo(bounds.to());
+    KeyFields.setRange(
+        read.keys(), message::setPrefix, message::setFrom, message::setTo, message::setBinaryKeys);
+    return message;
   }
 
   private static raftkv.proto.kv.v1.TxnOperation.Builder nested(Txn txn) {

@@ -14,7 +14,7 @@ public record WatchEvent(
     String key, long index, @Nullable KvEntry entry, @Nullable KvEntry previous) {
   static WatchEvent of(raftkv.proto.kv.v1.WatchEvent event) {
     return new WatchEvent(
-        event.getEntry().getKey(),
+        KeyFields.keyOf(event.getEntry()),
         event.getEntry().getModIndex(),
         KvEntry.of(!event.getDeleted(), event.getEntry()),
         KvEntry.of(event.hasPrevious(), event.getPrevious()));

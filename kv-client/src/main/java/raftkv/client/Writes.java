@@ -25,7 +25,8 @@ final class Writes {
       String key, KvValue value, WriteOptions options) {
     Function<SessionFields, PutRequest> encode =
         session -> {
-          PutRequest.Builder request = PutRequest.newBuilder().setKey(key);
+          PutRequest.Builder request = PutRequest.newBuilder();
+          KeyFields.setKey(key, request::setKey, request::setBytesKey);
           if (value instanceof KvValue.Raw raw) {
             request.setBytesValue(raw.bytes());
           } else {
@@ -50,20 +51,20 @@ final class Writes {
 
   static Operation<DeleteRequest, DeleteResponse, DeleteResult> delete(
       String key, WriteOptions options) {
-    return delete(DeleteRequest.newBuilder().setKey(key).build(), options);
+    return delete(key, DeleteRequest.newBuilder(), options);
   }
 
   static Operation<DeleteRequest, DeleteResponse, DeleteResult> deleteIf(
       String key, long modIndex, WriteOptions options) {
-    return delete(
-        DeleteRequest.newBuilder().setKey(key).setExpectedModIndex(modIndex).build(), options);
+    return delete(key, DeleteRequest.newBuilder().setExpectedModIndex(modIndex), options);
   }
 
   private static Operation<DeleteRequest, DeleteResponse, DeleteResult> delete(
-      DeleteRequest plain, WriteOptions options) {
+      String key, DeleteRequest.Builder plain, WriteOptions options) {
+    KeyFields.setKey(key, plain::setKey, plain::setBytesKey);
     Function<SessionFields, DeleteRequest> encode =
         session -> {
-          DeleteRequest.Builder request = plain.toBuilder();
+          DeleteRequest.Builder request = plain.clone();
           session.copyTo(
               request::setClientId,
               request::setSeqNum,
@@ -145,12 +146,7 @@ final class Writes {
   static Operation<DeleteRangeRequest, DeleteRangeResponse, DeletedKeys> deleteRange(
       KeyRange keys, WriteOptions options) {
     DeleteRangeRequest.Builder plain = DeleteRangeRequest.newBuilder();
-    if (keys instanceof KeyRange.Prefix all) {
-      plain.setPrefix(all.prefix());
-    } else {
-      KeyRange.Between bounds = KeyRanges.between(keys);
-      plain.setFrom(bounds.from()).setTo(bounds.to());
-    }
+    KeyFields.setRange(keys, plain::setPrefix, plain::setFrom, plain::setTo, plain::setBinaryKeys);
     Function<SessionFields, DeleteRangeRequest> encode =
         session -> {
           DeleteRangeRequest.Builder request = plain.clone();
@@ -174,7 +170,8 @@ final class Writes {
 
   private static CompareAndSetRequest withoutSession(
       String key, Condition condition, KvValue value) {
-    CompareAndSetRequest.Builder request = CompareAndSetRequest.newBuilder().setKey(key);
+    CompareAndSetRequest.Builder request = CompareAndSetRequest.newBuilder();
+    KeyFields.setKey(key, request::setKey, request::setBytesKey);
     if (value instanceof KvValue.Raw raw) {
       request.setBytesValue(raw.bytes());
     } else {
