@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
 
@@ -9,17 +10,20 @@ import raftkv.client.KvValue;
  */
 final class AmbiguousEntries {
   private final boolean keysOnly;
+  private final boolean keysAreEscaped;
   private long withLineEnds;
   private long others;
 
-  AmbiguousEntries(boolean keysOnly) {
+  AmbiguousEntries(boolean keysOnly, boolean keysAreEscaped) {
+    this.keysAreEscaped = keysAreEscaped;
     this.keysOnly = keysOnly;
   }
 
   void add(KvEntry entry) {
-    if (hasLineEnd(entry.key()) || (!keysOnly && hasLineEnd(entry.value().toText()))) {
+    String rawKey = keysAreEscaped ? "" : entry.key();
+    if (hasLineEnd(rawKey) || (!keysOnly && hasLineEnd(entry.value().toText()))) {
       withLineEnds++;
-    } else if (!keysOnly && isReadDifferently(entry)) {
+    } else if (!keysOnly && isReadDifferently(rawKey, entry.value())) {
       others++;
     }
   }
@@ -28,13 +32,13 @@ final class AmbiguousEntries {
     return text.indexOf('\n') >= 0 || text.endsWith("\r");
   }
 
-  private static boolean isReadDifferently(KvEntry entry) {
-    String key = entry.key();
-    return key.indexOf(' ') >= 0
+  private static boolean isReadDifferently(String key, KvValue value) {
+    return Keys.isBinary(key)
+        || key.indexOf(' ') >= 0
         || key.indexOf('\t') >= 0
         || key.indexOf('\\') >= 0
-        || entry.value() instanceof KvValue.Raw
-        || entry.value().toText().indexOf('\\') >= 0;
+        || value instanceof KvValue.Raw
+        || value.toText().indexOf('\\') >= 0;
   }
 
   boolean isEmpty() {

@@ -54,6 +54,7 @@ final class CasCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     RootCommand shared = Objects.requireNonNull(root);
+    key = shared.key(key);
     KvValue wanted = shared.terminal().value(value);
     try {
       CompareAndSetResult result =
@@ -86,7 +87,7 @@ final class CasCommand implements Callable<Integer> {
   private int print(ResultPrinter printer, CompareAndSetResult result) {
     Json json =
         new Json()
-            .with("key", key)
+            .withKey("key", key)
             .with("succeeded", result.succeeded())
             .with("index", result.index())
             .with("deduplicated", result.by().deduplicated());

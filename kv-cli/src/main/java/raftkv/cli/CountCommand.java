@@ -23,10 +23,11 @@ final class CountCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
+    prefix = shared.key(prefix);
     CountResult result = shared.client().count(prefix, flags.mode());
     Json json =
         new Json()
-            .with("prefix", prefix)
+            .withKey("prefix", prefix)
             .with("count", result.count())
             .with("node", result.by().nodeId());
     new ResultPrinter(shared).print(Long.toString(result.count()), json);

@@ -60,13 +60,14 @@ final class DelCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     RootCommand shared = Objects.requireNonNull(root);
+    keys = keys.stream().map(shared::key).toList();
     WriteOptions options = flags.options();
     String begin = prefix;
     if (begin != null) {
       if (!keys.isEmpty() || ifIndex != null) {
         throw new UsageError("--prefix cannot be combined with keys or --if-index");
       }
-      return deletePrefix(shared, begin, options);
+      return deletePrefix(shared, shared.key(begin), options);
     }
     if (keys.isEmpty()) {
       throw new UsageError("del requires a key or --prefix PREFIX");
@@ -113,7 +114,7 @@ final class DelCommand implements Callable<Integer> {
     DeletedKeys last = deletion.last();
     Json json =
         new Json()
-            .with("prefix", begin)
+            .withKey("prefix", begin)
             .with("deleted", deletion.count())
             .with("steps", deletion.steps())
             .with("index", last.index())
@@ -138,7 +139,9 @@ final class DelCommand implements Callable<Integer> {
 
   private static String question(String begin, long count) {
     String which =
-        begin.isEmpty() ? "all " + count + " keys" : count + " keys with prefix '" + begin + "'";
+        begin.isEmpty()
+            ? "all " + count + " keys"
+            : count + " keys with prefix '" + Escapes.printable(begin) + "'";
     return "delete " + which + "? [y/N] ";
   }
 
@@ -168,7 +171,7 @@ final class DelCommand implements Callable<Integer> {
   private int print(ResultPrinter printer, String key, DeleteResult result) {
     Json json =
         new Json()
-            .with("key", key)
+            .withKey("key", key)
             .with("found", result.found())
             .with("succeeded", result.succeeded())
             .with("index", result.index())

@@ -16,6 +16,7 @@ import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Futures;
+import raftkv.client.Keys;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
@@ -87,7 +88,10 @@ final class EditedInput implements ShellInput, AutoCloseable {
     PageRequest keys = PageRequest.of(words.word()).withSize(MAX_KEYS).with(PageRequest.Part.KEYS);
     try {
       ListPage page = Futures.on(root.client().async().list(keys, ReadMode.STALE, PATIENCE));
-      page.entries().forEach(entry -> candidates.add(new Candidate(entry.key())));
+      page.entries().stream()
+          .map(entry -> root.escapesKeys() ? Escapes.ofKey(entry.key()) : entry.key())
+          .filter(key -> !Keys.isBinary(key))
+          .forEach(key -> candidates.add(new Candidate(key)));
     } catch (KvException noAnswer) {
       // Then there is nothing to offer.
     }

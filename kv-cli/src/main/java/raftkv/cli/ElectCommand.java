@@ -52,6 +52,7 @@ final class ElectCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     RootCommand shared = Objects.requireNonNull(root);
+    name = shared.key(name);
     if (command.isEmpty()) {
       return printLeader(shared);
     }
@@ -62,7 +63,7 @@ final class ElectCommand implements Callable<Integer> {
     OptionalInt code =
         new GuardedCommand(shared, command, flags.options().ttl()).run(turn, Holding::of);
     if (code.isEmpty()) {
-      Json json = new Json().with("name", name).with("elected", false);
+      Json json = new Json().withKey("name", name).with("elected", false);
       new ResultPrinter(shared)
           .printBlocked("another candidate leads '" + name + "'", json, turn.blocker());
     }
@@ -73,11 +74,11 @@ final class ElectCommand implements Callable<Integer> {
     ResultPrinter printer = new ResultPrinter(shared);
     KvEntry leader = shared.client().leaderOf(name);
     if (leader == null) {
-      Json json = new Json().with("name", name).with("found", false);
+      Json json = new Json().withKey("name", name).with("found", false);
       printer.printNegative("election '" + name + "' has no leader", json);
       return ExitCode.NOT_MET;
     }
-    Json json = ResultPrinter.entry(leader).with("name", name).with("found", true);
+    Json json = ResultPrinter.entry(leader).withKey("name", name).with("found", true);
     printer.print(leader.value().toText(), json);
     return ExitCode.DONE;
   }

@@ -1,8 +1,8 @@
 package raftkv.cli;
 
 import java.io.ByteArrayOutputStream;
-import java.nio.charset.StandardCharsets;
 import raftkv.cli.common.UsageError;
+import raftkv.client.Keys;
 
 /**
  * Escapes characters that would break a line or control a terminal: {@code \t \n \r \s} (space)
@@ -15,13 +15,46 @@ final class Escapes {
 
   /**
    * Whether the character is a control character, another line end, a mark without a width, or
-   * reorders text.
+   * reorders text, or stands for a byte of a binary key.
    */
   static boolean isHidden(int character) {
     return Character.isISOControl(character)
         || character == BYTE_ORDER_MARK
+        || isByte(character)
         || (character >= 0x2028 && character <= 0x202e)
         || (character >= 0x2066 && character <= 0x2069);
+  }
+
+  private static boolean isByte(int character) {
+    return Character.isBmpCodePoint(character) && Character.isLowSurrogate((char) character);
+  }
+
+  /** Escapes only the bytes of binary keys in a message, which would be printed as '?'. */
+  static String printable(String text) {
+    if (!Keys.isBinary(text)) {
+      return text;
+    }
+    StringBuilder printable = new StringBuilder();
+    text.codePoints()
+        .forEach(
+            character -> {
+              if (isByte(character)) {
+                append(printable, character);
+              } else {
+                printable.appendCodePoint(character);
+              }
+            });
+    return printable.toString();
+  }
+
+  /** Escapes text so that {@link #undone} restores it. */
+  static String ofText(String text) {
+    return visible(text.replace("\\", "\\\\"));
+  }
+
+  /** Escapes a key so that it is one word, and {@link #undone} restores it. */
+  static String ofKey(String key) {
+    return ofText(key).replace(" ", "\\s");
   }
 
   /** Escapes only the hidden characters, for output to people. */
@@ -66,7 +99,7 @@ final class Escapes {
       case ' ' -> to.append("\\s");
       case '\\' -> to.append("\\\\");
       default -> {
-        for (byte one : Character.toString(character).getBytes(StandardCharsets.UTF_8)) {
+        for (byte one : Keys.toBytes(Character.toString(character))) {
           appendByte(to, one);
         }
       }

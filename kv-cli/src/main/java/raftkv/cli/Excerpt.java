@@ -9,7 +9,8 @@ final class Excerpt {
   private Excerpt() {}
 
   /** Returns the text, or its beginning and end if it is long. */
-  static String of(String text) {
+  static String of(String whole) {
+    String text = Escapes.printable(whole);
     if (text.length() <= MAX_LENGTH) {
       return text;
     }

@@ -51,6 +51,7 @@ final class ExportCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
+    prefix = shared.key(prefix);
     PrintStream out = shared.terminal().out();
     PageRequest all = new PageRequest(prefix, Pages.MAX_ENTRIES, "", PageRequest.Part.ENTRIES);
     Pages pages = new Pages(shared, flags.mode(), all);

@@ -29,6 +29,7 @@ final class GetCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
+    keys = keys.stream().map(shared::key).toList();
     List<CompletableFuture<GetResult>> gets = new ArrayList<>();
     for (String key : keys) {
       gets.add(shared.client().async().get(key, flags.mode()));
@@ -49,7 +50,7 @@ final class GetCommand implements Callable<Integer> {
         printer.value(entry, result.by());
         return ExitCode.DONE;
       }
-      Json json = new Json().with("key", key).with("found", false);
+      Json json = new Json().withKey("key", key).with("found", false);
       printer.printNegative("key '" + key + "' not found", json.with("node", result.by().nodeId()));
       return ExitCode.NOT_MET;
     } catch (KvException failure) {

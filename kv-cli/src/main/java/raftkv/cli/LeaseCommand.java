@@ -110,21 +110,25 @@ final class LeaseCommand implements Callable<Integer> {
   }
 
   private static void print(ResultPrinter printer, long id, LeaseInfo lease) {
-    StringBuilder text =
-        new StringBuilder("lease " + id + ": ")
-            .append(seconds(lease.remaining()))
-            .append(" left of ")
-            .append(seconds(lease.ttl()))
-            .append(", keys: ")
-            .append(lease.keyCount());
-    lease.keys().forEach(entry -> text.append('\n').append(entry.key()));
+    String text =
+        "lease "
+            + id
+            + ": "
+            + seconds(lease.remaining())
+            + " left of "
+            + seconds(lease.ttl())
+            + ", keys: "
+            + lease.keyCount();
     Json json =
         ResultPrinter.withLease(new Json(), id)
             .with("ttl_ms", lease.ttl().toMillis())
             .with("remaining_ms", lease.remaining().toMillis())
             .with("key_count", lease.keyCount())
             .with("keys", lease.keys().stream().map(ResultPrinter::metadata).toList());
-    printer.print(text.toString(), json);
+    printer.print(text, json);
+    if (!printer.isJson()) {
+      lease.keys().forEach(entry -> printer.listed(entry, false));
+    }
   }
 
   private static void print(ResultPrinter printer, long id, DeletedKeys deleted) {

@@ -49,12 +49,15 @@ final class ListCommand implements Callable<Integer> {
   @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
   private String prefix = "";
 
-  private PageRequest first() {
+  private PageRequest first(RootCommand shared) {
     boolean isRange = !from.isEmpty() || !to.isEmpty();
     if (isRange && !prefix.isEmpty()) {
       throw new UsageError("--from and --to cannot be combined with a prefix");
     }
-    KeyRange keys = isRange ? KeyRange.between(from, to) : KeyRange.prefix(prefix);
+    KeyRange keys =
+        isRange
+            ? KeyRange.between(shared.key(from), shared.key(to))
+            : KeyRange.prefix(shared.key(prefix));
     return PageRequest.of(keys)
         .in(reverse ? PageRequest.Order.DESCENDING : PageRequest.Order.ASCENDING);
   }
@@ -70,8 +73,8 @@ final class ListCommand implements Callable<Integer> {
     // A page size given by the user is sent unchanged, so that the user sees a refusal by the
     // server.
     int size = pageSize != 0 ? pageSize : (int) Math.min(limit, Pages.MAX_ENTRIES);
-    Pages pages = new Pages(shared, flags.mode(), first().withSize(size).with(part));
-    AmbiguousEntries unlisted = new AmbiguousEntries(keysOnly);
+    Pages pages = new Pages(shared, flags.mode(), first(shared).withSize(size).with(part));
+    AmbiguousEntries unlisted = new AmbiguousEntries(keysOnly, shared.escapesKeys());
     long left = limit;
     // Stops when the reader has closed the output.
     while (left > 0 && !shared.terminal().out().checkError()) {

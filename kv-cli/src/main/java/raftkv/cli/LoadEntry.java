@@ -4,13 +4,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.UsageError;
+import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
 
 /**
  * One line of a file to load: a key, one space or tab, and the value, which is the rest of the
- * line. {@link Escapes} are decoded in both. The key has to be UTF-8. The value is text, unless it
- * is not UTF-8 or is marked as bytes.
+ * line. {@link Escapes} are decoded in both. The key as written has to be UTF-8, so other bytes
+ * need escapes. The value is text, unless it is not UTF-8 or is marked as bytes.
  *
  * @param bytes the size of key and value after decoding
  */
@@ -63,12 +64,12 @@ record LoadEntry(String key, KvValue value, int bytes) {
     }
     checkSize("key", key.length, limits.maxKeyBytes());
     checkSize("value", value.length, limits.maxValueBytes());
-    String name = Utf8.text(key, 0, key.length);
-    if (name == null) {
-      throw new UsageError("the key is not UTF-8: convert the file, for example with iconv");
+    if (Utf8.text(line, 0, blank) == null) {
+      throw new UsageError(
+          "the key is not UTF-8: convert the file, for example with iconv, or write a binary key with \\xHH escapes");
     }
     return new LoadEntry(
-        name, marked ? KvValue.of(value) : Utf8.value(value), key.length + value.length);
+        Keys.of(key), marked ? KvValue.of(value) : Utf8.value(value), key.length + value.length);
   }
 
   private static boolean isMarked(byte[] line, int from, int length) {
@@ -93,10 +94,10 @@ record LoadEntry(String key, KvValue value, int bytes) {
    * format, key and value start with an escape, so that load prints no warning.
    */
   static String line(KvEntry entry) {
-    String key = written(entry.key()).replace(" ", "\\s");
+    String key = Escapes.ofKey(entry.key());
     String value =
         entry.value() instanceof KvValue.Text text
-            ? written(text.text())
+            ? Escapes.ofText(text.text())
             : BYTES + written(entry.value().toBytes());
     value = withEscapedEnds(value);
     String line = key + '\t' + value;
@@ -105,13 +106,9 @@ record LoadEntry(String key, KvValue value, int bytes) {
         : withEscapedBeginning(key) + '\t' + withEscapedBeginning(value);
   }
 
-  private static String written(String text) {
-    return Escapes.visible(text.replace("\\", "\\\\"));
-  }
-
   private static String written(byte[] bytes) {
     String text = Utf8.text(bytes, 0, bytes.length);
-    return text == null ? Escapes.ofBytes(bytes) : written(text);
+    return text == null ? Escapes.ofBytes(bytes) : Escapes.ofText(text);
   }
 
   /**

@@ -44,11 +44,12 @@ final class LockCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     RootCommand shared = Objects.requireNonNull(root);
+    name = shared.key(name);
     Turn<Lock> turn = shared.client().async().lock(name, flags.options());
     OptionalInt code =
         new GuardedCommand(shared, command, flags.options().ttl()).run(turn, Holding::of);
     if (code.isEmpty()) {
-      Json json = new Json().with("name", name).with("locked", false);
+      Json json = new Json().withKey("name", name).with("locked", false);
       new ResultPrinter(shared)
           .printBlocked("'" + name + "' is held by another client", json, turn.blocker());
     }

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Futures;
 import raftkv.client.DeletedKeys;
 import raftkv.client.KeyRange;
+import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;
@@ -75,14 +76,16 @@ final class PrefixDeletion {
         PageRequest.of(prefix).with(PageRequest.Part.KEYS).withSize(Pages.MAX_ENTRIES);
     Pages pages = new Pages(root, ReadMode.LINEARIZABLE, first);
     String lastKey = null;
-    for (int i = 0; i < PAGES_A_STEP || lastKey == null; i++) {
+    for (int i = 0; i < PAGES_A_STEP; i++) {
       ListPage page = pages.next();
       if (page == null) {
         return null;
       }
       for (KvEntry entry : page.entries()) {
-        // A key that is no text has an empty one here, and cannot be named as a bound.
-        lastKey = entry.key().isEmpty() ? lastKey : entry.key();
+        // Prefers text, because earlier releases reject a binary bound.
+        boolean keepsText =
+            Keys.isBinary(entry.key()) && lastKey != null && !Keys.isBinary(lastKey);
+        lastKey = keepsText ? lastKey : entry.key();
       }
     }
     return lastKey + '\0';

@@ -99,7 +99,7 @@ final class PutCommand implements Callable<Integer> {
       throw new UsageError("put requires a key and a value, or --from FILE");
     }
     KvValue value = shared.terminal().value(words.get(1));
-    String key = words.get(0);
+    String key = shared.key(words.get(0));
     return end(shared, key, () -> shared.client().put(key, value, lifetime(), options));
   }
 
@@ -195,7 +195,7 @@ final class PutCommand implements Callable<Integer> {
             + flags.duplicateMark(result.by());
     Json json =
         new Json()
-            .with("key", key)
+            .withKey("key", key)
             .with("mod_index", result.modIndex())
             .with("create_index", result.createIndex())
             .with("version", result.version())

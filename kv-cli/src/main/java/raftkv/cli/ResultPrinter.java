@@ -5,6 +5,7 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Json;
 import raftkv.client.AnsweredBy;
+import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
 import raftkv.client.WatchEvent;
@@ -18,11 +19,14 @@ final class ResultPrinter {
   /** Whether stdout is a terminal. If so, lists escape line ends and control characters. */
   private final boolean watched;
 
+  private final boolean escapesKeys;
+
   ResultPrinter(RootCommand root) {
     this.format = root.format();
     this.out = root.terminal().out();
     this.err = root.terminal().err();
     this.watched = root.terminal().isOutTerminal();
+    this.escapesKeys = root.escapesKeys();
   }
 
   boolean isJson() {
@@ -31,7 +35,7 @@ final class ResultPrinter {
 
   /** Prints a sentence in text and raw format, or an object in JSON. */
   void print(String sentence, Json json) {
-    out.println(isJson() ? json.toString() : sentence);
+    out.println(isJson() ? json.toString() : Escapes.printable(sentence));
   }
 
   /**
@@ -58,7 +62,7 @@ final class ResultPrinter {
       printNegative(sentence, json);
     } else {
       String key = blocker.key();
-      printNegative(sentence + ": blocked by key '" + key + "'", json.with("blocked_by", key));
+      printNegative(sentence + ": blocked by key '" + key + "'", json.withKey("blocked_by", key));
     }
   }
 
@@ -80,7 +84,7 @@ final class ResultPrinter {
       out.println(withValue ? entry(entry) : metadata(entry));
       return;
     }
-    out.print(watched ? Escapes.visible(entry.key()) : entry.key());
+    key(entry.key());
     if (withValue) {
       out.print('\t');
       if (watched) {
@@ -98,15 +102,26 @@ final class ResultPrinter {
     String name = entry == null ? "del" : "put";
     if (isJson()) {
       Json json = new Json().with("event", name);
-      json.with("key", event.key()).with("index", event.index());
+      json.withKey("key", event.key()).with("index", event.index());
       out.println(entry == null ? json : json.with("entry", entry(entry)));
       return;
     }
     out.print(name + '\t');
     if (entry == null) {
-      out.println(watched ? Escapes.visible(event.key()) : event.key());
+      key(event.key());
+      out.println();
     } else {
       listed(entry, true);
+    }
+  }
+
+  private void key(String key) {
+    if (escapesKeys) {
+      out.print(Escapes.ofKey(key));
+    } else if (watched) {
+      out.print(Escapes.visible(key));
+    } else {
+      out.writeBytes(Keys.toBytes(key));
     }
   }
 
@@ -129,7 +144,7 @@ final class ResultPrinter {
    * Returns an entry as JSON. Values of bytes are base64 in a separate field, as in the gRPC API.
    */
   static Json entry(KvEntry entry) {
-    Json json = new Json().with("key", entry.key());
+    Json json = new Json().withKey("key", entry.key());
     if (entry.value() instanceof KvValue.Text text) {
       json.with("value", text.text());
     } else {
@@ -139,7 +154,7 @@ final class ResultPrinter {
   }
 
   static Json metadata(KvEntry entry) {
-    return withVersions(new Json().with("key", entry.key()), entry);
+    return withVersions(new Json().withKey("key", entry.key()), entry);
   }
 
   private static Json withVersions(Json json, KvEntry entry) {

@@ -1,6 +1,7 @@
 package raftkv.cli;
 
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -21,6 +22,7 @@ import raftkv.cli.common.UsageError;
 import raftkv.client.CallStyle;
 import raftkv.client.ClientConfig;
 import raftkv.client.ClusterCalls;
+import raftkv.client.Keys;
 import raftkv.client.KvClient;
 
 /** The root command: it has the options that all commands share, and creates the client. */
@@ -86,6 +88,14 @@ final class RootCommand implements Callable<Integer>, CommandContext {
               + " KV_TIMEOUT, else 5s unless the command's help says otherwise.")
   private @Nullable Duration timeout;
 
+  @Option(
+      names = "--escape-keys",
+      scope = ScopeType.INHERIT,
+      description =
+          "Read and print keys with the escapes of 'export', such as \\xff for a byte that is not"
+              + " UTF-8. Default: KV_ESCAPE_KEYS.")
+  private boolean escapeKeys;
+
   @Mixin private AccessOptions access = new AccessOptions();
 
   @Option(
@@ -134,6 +144,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     environment.put("KV_ENDPOINTS", String.join(",", chosenEndpoints()));
     environment.put("KV_OUTPUT", format().name());
     environment.put("KV_DISCOVER", Boolean.toString(discover));
+    environment.put("KV_ESCAPE_KEYS", Boolean.toString(escapeKeys));
     if (timeout != null) {
       environment.put("KV_TIMEOUT", timeout.toMillis() + "ms");
     }
@@ -158,6 +169,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     timeout = timeout == null ? timeoutOf(variable("KV_TIMEOUT")) : timeout;
     access.read(terminal.environment());
     discover |= port == null && isTrue("KV_DISCOVER");
+    escapeKeys |= isTrue("KV_ESCAPE_KEYS");
     if (endpoints == null && port == null && !variable("KV_ENDPOINTS").isEmpty()) {
       endpoints = List.of(variable("KV_ENDPOINTS"));
       try {
@@ -204,6 +216,26 @@ final class RootCommand implements Callable<Integer>, CommandContext {
   Progress progress(long total) {
     boolean shown = !verbose && terminal.isErrTerminal();
     return new Progress(plain.err(), shown, total, System.nanoTime());
+  }
+
+  boolean escapesKeys() {
+    return escapeKeys;
+  }
+
+  @Override
+  public String key(String argument) {
+    if (!escapeKeys) {
+      return argument;
+    }
+    byte[] typed = argument.getBytes(StandardCharsets.UTF_8);
+    try {
+      return Keys.of(Escapes.undone(typed, 0, typed.length));
+    } catch (UsageError invalid) {
+      throw new UsageError(
+          "invalid escape in '"
+              + argument
+              + "': use \\t \\n \\r \\s \\xHH or \\\\, or omit --escape-keys");
+    }
   }
 
   boolean discovers() {

@@ -62,7 +62,7 @@ final class TxnCommand implements Callable<Integer> {
     if (text == null) {
       throw new UsageError("the transaction is not UTF-8");
     }
-    Txn txn = TxnScript.parse(text);
+    Txn txn = TxnScript.parse(text, shared::key);
     try {
       return print(new ResultPrinter(shared), txn, shared.client().txn(txn, flags.options()));
     } catch (KvException failure) {

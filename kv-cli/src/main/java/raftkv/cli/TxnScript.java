@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import raftkv.cli.common.UsageError;
 import raftkv.client.Compare;
 import raftkv.client.Compare.Property;
@@ -46,17 +47,21 @@ final class TxnScript {
   private final List<Compare> conditions = new ArrayList<>();
   private final List<TxnOperation> then = new ArrayList<>();
   private final List<TxnOperation> otherwise = new ArrayList<>();
+  private final UnaryOperator<String> keyOf;
   private boolean afterElse;
 
-  private TxnScript() {}
+  private TxnScript(UnaryOperator<String> keyOf) {
+    this.keyOf = keyOf;
+  }
 
   /**
    * Returns the transaction.
    *
+   * @param keyOf converts a word to the key that it names
    * @throws UsageError if a line is malformed; it names the line
    */
-  static Txn parse(String text) {
-    TxnScript script = new TxnScript();
+  static Txn parse(String text, UnaryOperator<String> keyOf) {
+    TxnScript script = new TxnScript(keyOf);
     int number = 0;
     for (String line : text.lines().toList()) {
       number++;
@@ -93,13 +98,13 @@ final class TxnScript {
     }
   }
 
-  private static Compare condition(List<Word> words) {
+  private Compare condition(List<Word> words) {
     String form = "expected 'if KEY = VALUE', 'if KEY index = N' or 'if KEY absent'";
     int count = words.size();
     if (count < 2 || count > 4) {
       throw new UsageError(form);
     }
-    String key = operand(words.get(0));
+    String key = keyOf.apply(operand(words.get(0)));
     if (count == 2) {
       if (words.get(1).is("absent")) {
         return Compare.absent(key);
@@ -125,7 +130,7 @@ final class TxnScript {
     return Compare.number(KeyRange.key(key), property, relation, number(expected));
   }
 
-  private static TxnOperation operation(Word name, List<Word> words) {
+  private TxnOperation operation(Word name, List<Word> words) {
     return switch (name.isQuoted() ? "" : name.text()) {
       case "put" -> put(words);
       case "del" -> {
@@ -147,11 +152,12 @@ final class TxnScript {
     };
   }
 
-  private static TxnOperation.Put put(List<Word> words) {
+  private TxnOperation.Put put(List<Word> words) {
     if (words.size() != 2 && words.size() != 4) {
       throw new UsageError("put requires a key and a value; quote arguments that contain spaces");
     }
-    TxnOperation.Put put = TxnOperation.put(operand(words.get(0)), operand(words.get(1)));
+    TxnOperation.Put put =
+        TxnOperation.put(keyOf.apply(operand(words.get(0))), operand(words.get(1)));
     if (words.size() == 2) {
       return put;
     }
@@ -165,12 +171,12 @@ final class TxnScript {
     return put.withTtl(DurationText.parse(value));
   }
 
-  private static String only(List<Word> words, String operation, String what) {
+  private String only(List<Word> words, String operation, String what) {
     if (words.size() != 1) {
       throw new UsageError(
           operation + " requires " + what + "; quote arguments that contain spaces");
     }
-    return operand(words.get(0));
+    return keyOf.apply(operand(words.get(0)));
   }
 
   /** Returns a key or value. An option in its place is a mistake, as on the command line. */

@@ -12,6 +12,7 @@ import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.UsageError;
 import raftkv.client.KeyRange;
+import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.Watch;
@@ -53,6 +54,7 @@ final class WatchCommand implements Callable<Integer> {
       throw new UsageError("--limit must be at least 1, and --from at least 0");
     }
     RootCommand shared = Objects.requireNonNull(root);
+    prefix = shared.key(prefix);
     ResultPrinter printer = new ResultPrinter(shared);
     WatchOptions options = WatchOptions.from(fromIndex);
     long left = limit;
@@ -78,11 +80,13 @@ final class WatchCommand implements Callable<Integer> {
       printer.changed(event);
       return;
     }
-    if (event.key().isEmpty() || event.key().indexOf('\0') >= 0) {
+    String key =
+        Objects.requireNonNull(root).escapesKeys() ? Escapes.ofKey(event.key()) : event.key();
+    if (Keys.isBinary(key) || key.indexOf('\0') >= 0) {
       printer.note(
           "skipped the change at index "
               + event.index()
-              + ": KV_KEY cannot hold a key that has a zero byte or is not UTF-8");
+              + ": KV_KEY cannot hold a key that has a zero byte or is not UTF-8; use --escape-keys");
       return;
     }
     ProcessBuilder shell =
@@ -91,7 +95,7 @@ final class WatchCommand implements Callable<Integer> {
             .redirectError(ProcessBuilder.Redirect.INHERIT);
     CallerEnvironment.restore(shell.environment());
     shell.environment().put("KV_EVENT", event.isDelete() ? "del" : "put");
-    shell.environment().put("KV_KEY", event.key());
+    shell.environment().put("KV_KEY", key);
     shell.environment().put("KV_INDEX", Long.toString(event.index()));
     Process process = shell.start();
     KvEntry entry = event.entry();

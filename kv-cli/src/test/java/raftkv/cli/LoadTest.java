@@ -96,7 +96,7 @@ class LoadTest {
         "k \\",
         "k \\x4",
         "k \\xgg",
-        "\\xff v",
+        "\\xf v",
         "LONGKEY v",
         "k LONGVALUE",
       })

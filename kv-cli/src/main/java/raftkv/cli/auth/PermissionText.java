@@ -1,11 +1,11 @@
 package raftkv.cli.auth;
 
 import com.google.protobuf.ByteString;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Locale;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.UsageError;
+import raftkv.client.Keys;
 import raftkv.client.Permission;
 
 /** Permissions as the user types and reads them. */
@@ -66,8 +66,6 @@ final class PermissionText {
   }
 
   private static Json with(Json json, String name, ByteString key) {
-    return key.isValidUtf8()
-        ? json.with(name, key.toStringUtf8())
-        : json.with(name + "_bytes", Base64.getEncoder().encodeToString(key.toByteArray()));
+    return json.withKey(name, Keys.of(key.toByteArray()));
   }
 }

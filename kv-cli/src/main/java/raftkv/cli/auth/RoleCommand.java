@@ -83,7 +83,7 @@ public final class RoleCommand implements Callable<Integer> {
     call.expect("ROLE", "read|write|readwrite", "KEY");
     String role = call.argument(0);
     Permission permission =
-        Permission.of(PermissionText.parseAccess(call.argument(1)), keys(call.argument(2)));
+        Permission.of(PermissionText.parseAccess(call.argument(1)), keys(call, 2));
     return call.confirm(
         call.calls().grantPermission(role, permission),
         "granted %s on %s to role %s"
@@ -94,20 +94,21 @@ public final class RoleCommand implements Callable<Integer> {
   private int revoke(Invocation call) {
     call.expect("ROLE", "KEY");
     String role = call.argument(0);
-    Permission anyAccess = Permission.of(Permission.Access.READ, keys(call.argument(1)));
+    Permission anyAccess = Permission.of(Permission.Access.READ, keys(call, 1));
     return call.confirm(
         call.calls().revokePermission(role, anyAccess),
         "revoked the permission on " + PermissionText.keys(anyAccess) + " from role " + role,
         json(role).with("permission", PermissionText.keysAsJson(anyAccess)));
   }
 
-  private KeyRange keys(String key) {
+  private KeyRange keys(Invocation call, int position) {
+    String key = call.context().key(call.argument(position));
     String end = to;
     if (end != null && prefix) {
       throw new UsageError("--prefix and --to cannot be combined");
     }
     if (end != null) {
-      return KeyRange.between(key, end);
+      return KeyRange.between(key, call.context().key(end));
     }
     if (key.isEmpty() && !prefix) {
       throw new UsageError("the key is empty: add --prefix to name every key");

@@ -14,6 +14,9 @@ public interface CommandContext {
   /** Returns the timeout that the user gave, or else the command's default. */
   Duration timeoutOr(Duration other);
 
+  /** Returns the key, prefix or bound that an argument names, decoded if --escape-keys is set. */
+  String key(String argument);
+
   /** Prints the result on stdout, in the chosen format. An empty text prints no line. */
   void print(String text, Json json);
 

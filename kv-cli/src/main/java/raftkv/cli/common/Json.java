@@ -1,7 +1,9 @@
 package raftkv.cli.common;
 
+import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.client.Keys;
 
 /**
  * Builds a JSON object on one line. Members keep their order. Unlike Gson's writer, it escapes DEL
@@ -48,6 +50,13 @@ public final class Json {
     name(name);
     text.append(value);
     return this;
+  }
+
+  /** Adds a key or prefix. A binary one is base64 in the field NAME_bytes, as in the gRPC API. */
+  public Json withKey(String name, String key) {
+    return Keys.isBinary(key)
+        ? with(name + "_bytes", Base64.getEncoder().encodeToString(Keys.toBytes(key)))
+        : with(name, key);
   }
 
   public Json withStrings(String name, List<String> values) {
