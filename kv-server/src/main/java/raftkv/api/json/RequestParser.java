@@ -12,6 +12,7 @@ import com.google.protobuf.WireFormat;
 import java.io.ByteArrayOutputStream;
 import java.io.CharArrayReader;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -32,7 +33,10 @@ final class RequestParser {
   static final int MAX_NESTING = 128;
   static final int MAX_REQUESTS = 1_024;
 
-  private static final Pattern INTEGER = Pattern.compile("-?[0-9]{1,20}");
+  /** The lengths are bounded, because converting 1e999999999 would take minutes. */
+  private static final Pattern NUMBER =
+      Pattern.compile("-?[0-9]{1,64}(\\.[0-9]{1,64})?([eE][+-]?[0-9]{1,3})?");
+
   private static final String GSON_ADVICE =
       "Use JsonReader.setStrictness(Strictness.LENIENT) to accept malformed JSON";
 
@@ -172,15 +176,15 @@ final class RequestParser {
         case BYTES -> writeBytes(wire, field, base64(string(json)));
         case BOOL -> writeNumber(wire, field, json.nextBoolean() ? 1 : 0);
         case ENUM -> writeNumber(wire, field, enumNumber(json.nextString(), field));
-        case INT32 -> writeNumber(wire, field, Integer.parseInt(digits(json)));
+        case INT32 -> writeNumber(wire, field, Integer.parseInt(digits(json.nextString())));
         case UINT32 ->
             writeNumber(
-                wire, field, Integer.toUnsignedLong(Integer.parseUnsignedInt(digits(json))));
-        case INT64 -> writeNumber(wire, field, Long.parseLong(digits(json)));
-        case UINT64 -> writeNumber(wire, field, Long.parseUnsignedLong(digits(json)));
+                wire, field, Integer.toUnsignedLong(Integer.parseUnsignedInt(digits(json.nextString()))));
+        case INT64 -> writeNumber(wire, field, Long.parseLong(digits(json.nextString())));
+        case UINT64 -> writeNumber(wire, field, Long.parseUnsignedLong(digits(json.nextString())));
         default -> throw new UnsupportedOperationException("no JSON for " + field.getFullName());
       }
-    } catch (IllegalArgumentException | CharacterCodingException invalid) {
+    } catch (IllegalArgumentException | ArithmeticException | CharacterCodingException invalid) {
       throw new MalformedRequest("'" + field.getName() + "' must be " + expected(field));
     }
   }
@@ -202,18 +206,20 @@ final class RequestParser {
     return json.nextString();
   }
 
-  /** Read as text, whether quoted or not: a double would lose bits of a lease id. */
-  private static String digits(JsonReader json) throws IOException {
-    String text = json.nextString();
-    if (!INTEGER.matcher(text).matches()) {
-      throw new IllegalArgumentException("not an integer");
+  /**
+   * The plain digits of an integer, which may be written as 30.0 or 3e1, quoted or not. A double
+   * would lose bits of a lease id.
+   */
+  private static String digits(String text) {
+    if (!NUMBER.matcher(text).matches()) {
+      throw new IllegalArgumentException("not a number");
     }
-    return text;
+    return new BigDecimal(text).toBigIntegerExact().toString();
   }
 
   private static int enumNumber(String text, FieldDescriptor field) {
     EnumValueDescriptor named = field.getEnumType().findValueByName(text);
-    return named == null ? Integer.parseInt(text) : named.getNumber();
+    return named == null ? Integer.parseInt(digits(text)) : named.getNumber();
   }
 
   /** {@link String#getBytes} would replace an unpaired surrogate, and so change a key. */
@@ -226,9 +232,11 @@ final class RequestParser {
     return copy;
   }
 
+  /** Ignores line breaks, which base64(1) and Ruby's and Perl's encoders add. */
   private static byte[] base64(String text) {
     boolean urlSafe = text.indexOf('-') >= 0 || text.indexOf('_') >= 0;
-    return (urlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(text);
+    String joined = text.replace("\n", "").replace("\r", "");
+    return (urlSafe ? Base64.getUrlDecoder() : Base64.getDecoder()).decode(joined);
   }
 
   private static void writeNumber(ByteArrayOutputStream wire, FieldDescriptor field, long value) {

@@ -24,9 +24,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.fuzz.Fuzzer;
 import raftkv.proto.etcd.AuthGrpc;
@@ -94,6 +96,8 @@ class JsonMappingTest {
           "\\ud800",
           "\"x\":[{}],",
           "18446744073709551616");
+
+  private static final Pattern BROKEN_BASE64 = Pattern.compile(":\"[\\w+/=-]*+\\\\[nr]");
 
   private final Random random = new Random(30);
 
@@ -168,6 +172,10 @@ class JsonMappingTest {
     DynamicMessage.Builder expected = DynamicMessage.newBuilder(type);
     if (!text.isBlank()) {
       strictly(text);
+      // Unlike Go's, Java's mapping rejects line breaks in a string that is otherwise base64.
+      if (BROKEN_BASE64.matcher(text).find()) {
+        return "accepted";
+      }
       JsonFormat.parser().ignoringUnknownFields().merge(text, expected);
     }
     assertThat(DynamicMessage.parseFrom(type, wire)).isEqualTo(expected.build());
@@ -196,7 +204,16 @@ class JsonMappingTest {
         "{\"compare\":[{\"target\":\"MODD\"}]}",
         "{\"compare\":[{\"key\":\"*\"}]}",
         "{\"compare\":[{\"key\":1234}]}",
+        "{\"compare\":[{\"key\":\"YQ== \"}]}",
+        "{\"compare\":[{\"target\":1.5}]}",
         "{\"compare\":[{\"version\":1.5}]}",
+        "{\"compare\":[{\"version\":1e-1}]}",
+        "{\"compare\":[{\"version\":1e19}]}",
+        "{\"compare\":[{\"version\":1e999}]}",
+        "{\"compare\":[{\"version\":1e999999999}]}",
+        "{\"compare\":[{\"version\":1e-999999999}]}",
+        "{\"compare\":[{\"version\":\"1.\"}]}",
+        "{\"compare\":[{\"version\":\"+1\"}]}",
         "{\"compare\":[{\"version\":\"\"}]}",
         "{\"compare\":[{\"version\":9223372036854775808}]}",
         "{\"success\":[{\"request_put\":{\"prev_kv\":\"true\"}}]}"
@@ -205,6 +222,39 @@ class JsonMappingTest {
     assertThatThrownBy(() -> parse(TXN, body))
         .isInstanceOf(MalformedRequest.class)
         .hasMessageNotContainingAny("setStrictness", "http");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          "version":30.0                    | "version":30
+          "version":3E+1                    | "version":30
+          "version":300e-1                  | "version":30
+          "version":"3.0e1"                 | "version":30
+          "version":-0.0                    | "version":0
+          "version":9223372036854775807.0   | "version":9223372036854775807
+          "version":-9.007199254740993e15   | "version":-9007199254740993
+          "target":2.0                      | "target":"MOD"
+          "key":"YQ==\\n"                   | "key":"YQ=="
+          "key":"YWJj\\r\\nZA\\r\\n"        | "key":"YWJjZA=="
+          "key":"-_8\\n"                    | "key":"+/8="
+          """)
+  void acceptsOtherSpellings(String field, String canonical) throws Exception {
+    String body = "{\"compare\":[{%s}]}";
+
+    assertThat(parse(TXN, body.formatted(field)).get(0))
+        .isEqualTo(parse(TXN, body.formatted(canonical)).get(0));
+  }
+
+  @Test
+  void digitsAreBounded() throws Exception {
+    String body = "{\"compare\":[{\"version\":\"1.%s\"}]}";
+
+    assertThat(parse(TXN, body.formatted("0".repeat(64)))).hasSize(1);
+    assertThatThrownBy(() -> parse(TXN, body.formatted("0".repeat(65))))
+        .hasMessage("'version' must be an integer of type int64");
   }
 
   @Test
