@@ -121,7 +121,9 @@ class ProtocolDetectorTest {
 
   private void request() throws IOException {
     connect();
-    client.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+    client
+        .getOutputStream()
+        .write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
   }
 
   private static ChannelInitializer<Channel> initializer(ChannelInboundHandlerAdapter... handlers) {

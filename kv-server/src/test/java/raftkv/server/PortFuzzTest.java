@@ -25,7 +25,8 @@ class PortFuzzTest {
   private static final String TLS_HELLO = "\26\3\1\0\5\1\0\0\1\0";
 
   private static final List<String> OPENINGS =
-      List.of(PREFACE + SETTINGS, TLS_HELLO, "GET /version HTTP/1.1\r\n\r\n", "PRI", "PUT ");
+      List.of(
+          PREFACE + SETTINGS, TLS_HELLO, "GET /version HTTP/1.1\r\nHost: a\r\n\r\n", "PRI", "PUT ");
 
   private record Request(String methodAndPath, String header, String body) {}
 

@@ -12,6 +12,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** An HTTP/1.1 client that sends any header, shows chunks, and reads only when asked to. */
 final class RawHttp implements AutoCloseable {
@@ -46,6 +47,9 @@ final class RawHttp implements AutoCloseable {
 
   RawHttp send(String methodAndPath, String body, String... headers) throws IOException {
     StringBuilder request = new StringBuilder(methodAndPath).append(" HTTP/1.1\r\n");
+    if (Stream.of(headers).noneMatch(header -> header.startsWith("Host:"))) {
+      request.append("Host: localhost\r\n");
+    }
     for (String header : headers) {
       request.append(header).append("\r\n");
     }

@@ -46,10 +46,10 @@ class HttpLimitsIT {
   @Test
   void requestLineAndHeadersAtAndBeyondTheLimit() throws IOException {
     String line = "GET /version?" + "a".repeat(MAX_HEADER_BYTES - 22);
-    String header = "GET /version HTTP/1.1\r\nA: " + "a".repeat(MAX_HEADER_BYTES - 3);
+    String header = "GET /version HTTP/1.1\r\nHost: " + "a".repeat(MAX_HEADER_BYTES - 6);
 
-    assertThat(statusOf(line + " HTTP/1.1\r\n\r\n")).isEqualTo(200);
-    assertThat(statusOf(line + "a HTTP/1.1\r\n\r\n")).isEqualTo(431);
+    assertThat(statusOf(line + " HTTP/1.1\r\nHost: a\r\n\r\n")).isEqualTo(200);
+    assertThat(statusOf(line + "a HTTP/1.1\r\nHost: a\r\n\r\n")).isEqualTo(431);
     assertThat(statusOf(header + "\r\n\r\n")).isEqualTo(200);
     assertThat(statusOf(header + "a\r\n\r\n")).isEqualTo(431);
   }
@@ -191,7 +191,7 @@ class HttpLimitsIT {
   }
 
   private static String chunked(String body) {
-    return "POST %s HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n0\r\n\r\n"
+    return "POST %s HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n0\r\n\r\n"
         .formatted(RANGE, body.length(), body);
   }
 

@@ -10,7 +10,8 @@ import raftkv.net.http.Request;
 /**
  * Refuses what a web page in somebody's browser could send. Such a page reaches a port of its
  * visitor's machine, and can give its own host name the address of that port. So the {@code Host}
- * has to be an address or a known name, and the {@code Origin} has to be this port.
+ * has to be an address or a known name, and the {@code Origin} has to be this port. Only HTTP/1.0
+ * clients, which browsers are not, can omit the {@code Host}.
  */
 final class RequestCheck {
   private static final Pattern ADDRESS =
@@ -36,11 +37,11 @@ final class RequestCheck {
     if (!request.isRead()) {
       return Answer.plain(405, "this port only takes GET");
     }
-    if (host == null || !isOurs(host.toLowerCase(Locale.ROOT))) {
+    if (host != null && !isOurs(host.toLowerCase(Locale.ROOT))) {
       return Answer.plain(
           421, "this is not the host that was asked for; --http-host adds a name to this port");
     }
-    if (origin != null && !origin.endsWith("://" + host)) {
+    if (origin != null && (host == null || !origin.endsWith("://" + host))) {
       return Answer.plain(403, "requests of other web pages are refused");
     }
     return null;

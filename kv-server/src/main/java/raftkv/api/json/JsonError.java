@@ -8,6 +8,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
 import io.grpc.protobuf.StatusProto;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +88,16 @@ record JsonError(int httpStatus, Status.Code code, String text, @Nullable ErrorI
   void send(Exchange exchange, String... headers) {
     JsonObject error = new JsonObject();
     error.addProperty("error", text);
-    exchange.respond(new Head(httpStatus, JSON, List.of(headers)), Content.of(fill(error) + "\n"));
+    exchange.respond(head(headers), Content.of(fill(error) + "\n"));
+  }
+
+  /** The head of the response. HTTP requires a 401 to name an authentication scheme. */
+  Head head(String... headers) {
+    List<String> lines = new ArrayList<>(List.of(headers));
+    if (httpStatus == 401) {
+      lines.add("WWW-Authenticate: Bearer");
+    }
+    return new Head(httpStatus, JSON, lines);
   }
 
   /** The last line of a stream. Patroni reads {@code grpc_code}, APISIX the two HTTP fields. */

@@ -121,7 +121,7 @@ final class JsonResponse {
   }
 
   private void finishStream(@Nullable JsonError error) {
-    begin(error == null ? OK : new Head(error.httpStatus(), JsonError.JSON));
+    begin(error == null ? OK : error.head());
     if (error != null) {
       exchange.sendChunk(error.asLine());
     }

@@ -179,7 +179,9 @@ final class RequestParser {
         case INT32 -> writeNumber(wire, field, Integer.parseInt(digits(json.nextString())));
         case UINT32 ->
             writeNumber(
-                wire, field, Integer.toUnsignedLong(Integer.parseUnsignedInt(digits(json.nextString()))));
+                wire,
+                field,
+                Integer.toUnsignedLong(Integer.parseUnsignedInt(digits(json.nextString()))));
         case INT64 -> writeNumber(wire, field, Long.parseLong(digits(json.nextString())));
         case UINT64 -> writeNumber(wire, field, Long.parseUnsignedLong(digits(json.nextString())));
         default -> throw new UnsupportedOperationException("no JSON for " + field.getFullName());

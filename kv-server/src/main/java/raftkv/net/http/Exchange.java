@@ -36,7 +36,7 @@ public final class Exchange {
     void onEnd(boolean complete);
   }
 
-  /** Creates the exchange; {@code request} and {@code body} are null for a rejected request. */
+  /** Creates the exchange; a rejected request has no {@code body}, and may have no head either. */
   Exchange(
       Channel channel,
       ResponseWriter writer,

@@ -16,10 +16,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
-import java.net.URI;
-import java.net.URISyntaxException;
 import java.time.Duration;
-import java.util.Objects;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
@@ -55,13 +52,16 @@ final class HttpConnection extends ChannelDuplexHandler {
   private boolean keepAlive;
   private boolean paused;
 
+  /** The head of the request being received. It shapes the response, even a rejection. */
+  private @Nullable HttpRequest unanswered;
+
   /** Handles a request whose last bytes had already been read when it paused. */
   private @Nullable Runnable deferred;
 
   /** The start of the current state, or the last progress of the response. */
   private long sinceNanos;
 
-  private record Incoming(HttpRequest head, URI target, RequestBody body) {}
+  private record Incoming(Request head, RequestBody body) {}
 
   HttpConnection(
       Channel channel, HttpLimits limits, HttpHandler handler, RequestBody.Budget budget) {
@@ -108,6 +108,9 @@ final class HttpConnection extends ChannelDuplexHandler {
   }
 
   private void read(HttpObject part) {
+    if (part instanceof HttpRequest head) {
+      unanswered = head;
+    }
     if (part.decoderResult().cause() instanceof TooLongFrameException) {
       reject(431, "the request line or the headers exceed " + limits.headerBytes() + " bytes");
     } else if (part.decoderResult().isFailure()) {
@@ -120,15 +123,26 @@ final class HttpConnection extends ChannelDuplexHandler {
   }
 
   private void readHead(HttpRequest head) {
-    URI target = targetOf(head);
+    if (head.protocolVersion().majorVersion() != 1) {
+      reject(505, "only HTTP/1.0 and HTTP/1.1 are supported");
+      return;
+    }
+    if (head.protocolVersion().minorVersion() > 1) {
+      head.setProtocolVersion(HttpVersion.HTTP_1_1);
+    }
+    if (!RequestDecoder.hasValidHost(head)) {
+      reject(400, "the Host header is missing, repeated or malformed");
+      return;
+    }
+    Request request = RequestDecoder.requestOf(head);
     long length = HttpUtil.getContentLength(head, -1L);
-    if (target == null || !RequestDecoder.hasClearFraming(head)) {
+    if (request == null || !RequestDecoder.hasClearFraming(head)) {
       reject(400, "malformed HTTP request");
     } else if (length > limits.bodyBytes()) {
       rejectAsTooLarge();
     } else {
       int maxBytes = length < 0 ? limits.bodyBytes() : (int) length;
-      incoming = new Incoming(head, target, new RequestBody(budget, maxBytes));
+      incoming = new Incoming(request, new RequestBody(budget, maxBytes));
       pauseUntilGranted(incoming.body().reserveIfLarge(length));
       keepAlive &=
           head.protocolVersion().equals(HttpVersion.HTTP_1_1) && HttpUtil.isKeepAlive(head);
@@ -138,26 +152,13 @@ final class HttpConnection extends ChannelDuplexHandler {
     }
   }
 
-  private static @Nullable URI targetOf(HttpRequest head) {
-    try {
-      URI target = new URI(head.uri());
-      return target.isOpaque() ? null : target;
-    } catch (URISyntaxException malformed) {
-      return null;
-    }
-  }
-
   private void readBody(Incoming request, HttpContent part) {
     if (request.body().size() + part.content().readableBytes() > limits.bodyBytes()) {
       rejectAsTooLarge();
     } else if (!request.body().tryAppend(part.content())) {
       reject(429, "too many large requests are being received; try again");
     } else if (part instanceof LastHttpContent) {
-      HttpRequest head = request.head();
-      String query = Objects.requireNonNullElse(request.target().getRawQuery(), "");
-      handle(
-          new Request(head.method().name(), request.target().getPath(), query, head.headers()),
-          beginResponse(head, request.body()));
+      handle(request.head(), beginResponse(request.body()));
     } else {
       pauseUntilGranted(request.body().reserveIfLarge(request.body().size()));
     }
@@ -193,8 +194,9 @@ final class HttpConnection extends ChannelDuplexHandler {
     }
   }
 
-  private Exchange beginResponse(@Nullable HttpRequest head, @Nullable RequestBody body) {
-    Exchange begun = new Exchange(channel, writer(), () -> keepAlive, head, body);
+  private Exchange beginResponse(@Nullable RequestBody body) {
+    Exchange begun = new Exchange(channel, writer(), () -> keepAlive, unanswered, body);
+    unanswered = null;
     exchange = begun;
     incoming = null;
     receiving = false;
@@ -209,7 +211,7 @@ final class HttpConnection extends ChannelDuplexHandler {
   private void reject(int status, String reason) {
     discardInput();
     resume();
-    handler.reject(status, reason, beginResponse(null, null));
+    handler.reject(status, reason, beginResponse(null));
   }
 
   private void discardInput() {

@@ -20,10 +20,12 @@ public record Request(String method, String path, String query, HttpHeaders head
 
   /** Whether the query has a parameter with this value. */
   public boolean hasParameter(String name, String value) {
-    return new QueryStringDecoder(query, false)
-        .parameters()
-        .getOrDefault(name, List.of())
-        .contains(value);
+    return parameter(name).contains(value);
+  }
+
+  /** The values of a query parameter. Without "=", its value is the empty string. */
+  public List<String> parameter(String name) {
+    return new QueryStringDecoder(query, false).parameters().getOrDefault(name, List.of());
   }
 
   /** Whether the method is GET or HEAD. */

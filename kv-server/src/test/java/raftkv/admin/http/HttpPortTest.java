@@ -55,6 +55,7 @@ class HttpPortTest {
     "GET,  /keys,    Host: localhost,                                   404",
     "GET,  /%zz,     Host: localhost,                                   400",
     "GET,  /livez?a, Host: localhost,                                   200",
+    "GET,  http://attacker.example/livez, Host: localhost,              421",
     "POST, /livez,   Host: localhost,                                   405",
     "PUT,  /livez,   Host: localhost,                                   405",
     "GET,  /livez,   Host: attacker.example,                            421",
@@ -71,6 +72,13 @@ class HttpPortTest {
     assertThat(answer)
         .contains("X-Content-Type-Options: nosniff", "Cache-Control: no-store")
         .noneMatch(line -> line.toLowerCase(Locale.ROOT).startsWith("access-control"));
+  }
+
+  /** As load balancers and shell scripts send it. A browser always names a host. */
+  @Test
+  void http10NeedsNoHost() throws IOException {
+    assertThat(send("GET /livez HTTP/1.0\r\n\r\n")).last().isEqualTo("ok");
+    assertThat(send("GET /livez HTTP/1.0\r\nOrigin: http://null\r\n\r\n").get(0)).contains("403");
   }
 
   @Test
@@ -95,7 +103,11 @@ class HttpPortTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"", "GET /livez HTTP/1.1\r\n", "GET /livez HTTP/1.1\r\nContent-Length: 9\r\n\r\n"})
+      strings = {
+        "",
+        "GET /livez HTTP/1.1\r\n",
+        "GET /livez HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n"
+      })
   void unfinishedRequestsDoNotKeepOthersOut(String sent) throws IOException {
     List<Socket> silent = new ArrayList<>();
     try {
@@ -112,10 +124,13 @@ class HttpPortTest {
   }
 
   private List<String> ask(String method, String path, String... headers) throws IOException {
+    String head = method + " " + path + " HTTP/1.1\r\nConnection: close\r\n";
+    return send(head + String.join("\r\n", headers) + "\r\n\r\n");
+  }
+
+  private List<String> send(String request) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.number())) {
       socket.setSoTimeout(10_000);
-      String head = method + " " + path + " HTTP/1.1\r\nConnection: close\r\n";
-      String request = head + String.join("\r\n", headers) + "\r\n\r\n";
       socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
       return new BufferedReader(
               new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))

@@ -14,6 +14,8 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
+import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
@@ -246,6 +248,14 @@ class JsonMappingTest {
 
     assertThat(parse(TXN, body.formatted(field)).get(0))
         .isEqualTo(parse(TXN, body.formatted(canonical)).get(0));
+  }
+
+  @Test
+  void only401NamesAnAuthenticationScheme() {
+    JsonError anonymous = JsonError.of(Status.UNAUTHENTICATED, new Metadata(), false);
+
+    assertThat(anonymous.head().headers()).containsExactly("WWW-Authenticate: Bearer");
+    assertThat(JsonError.rejection(403, "refused").head().headers()).isEmpty();
   }
 
   @Test

@@ -19,11 +19,11 @@ class HttpFuzzTest {
   private static final List<String> REQUESTS =
       List.of(
           "GET /health?serializable=true&a=%41 HTTP/1.1\r\nHost: kv1\r\n\r\n",
-          "POST /v1/put HTTP/1.1\r\nContent-Length: 11\r\n\r\nhello world",
-          "POST / HTTP/1.1\r\nContent-Length: 3145728\r\n\r\n",
+          "POST /v1/put HTTP/1.1\r\nHost: a\r\nContent-Length: 11\r\n\r\nhello world",
+          "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 3145728\r\n\r\n",
           "POST /v1/put HTTP/1.0\r\nContent-Length: 2\r\nConnection: keep-alive\r\n\r\n{}",
-          "POST http://kv1/v1/put HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n{}",
-          "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n2;a=b\r\nab\r\n0\r\nT: 1\r\n\r\n");
+          "POST http://kv1/v1/put HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n{}",
+          "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n2;a=b\r\nab\r\n0\r\nT: 1\r\n\r\n");
 
   private static final List<String> WORDS =
       List.of(

@@ -1,3 +1,4 @@
+// One thing: the rules of a connection, which share its fixture in virtual time.
 package raftkv.net.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,9 +12,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.net.inbound.Http1Reservation;
 import raftkv.net.inbound.InboundControl;
@@ -23,12 +26,14 @@ import raftkv.net.inbound.InboundLimits;
 class HttpServerTest {
 
   private static final HttpLimits LIMITS = HttpLimits.CLIENTS;
-  private static final String GET = "GET / HTTP/1.1\r\n\r\n";
-  private static final String CHUNKED = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+  private static final String GET = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
+  private static final String CHUNKED =
+      "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n";
   private static final Head OK = new Head(200, "text/plain");
   private static final int LARGE = Http1Reservation.EXEMPT_BYTES + 1;
   private static final String LARGE_BODY = "a".repeat(LARGE);
 
+  private final List<Request> requests = new ArrayList<>();
   private final List<Exchange> exchanges = new ArrayList<>();
   private final List<Boolean> ends = new ArrayList<>();
   private final List<EmbeddedChannel> channels = new ArrayList<>();
@@ -83,15 +88,73 @@ class HttpServerTest {
         "HTTP/1.0\r\nTransfer-Encoding: chunked"
       })
   void ambiguousFramingClosesTheConnection(String head) {
-    assertThat(send(client, "POST / " + head + "\r\n\r\n0\r\n\r\n" + GET))
+    assertThat(send(client, "POST / " + head + "\r\nHost: a\r\n\r\n0\r\n\r\n" + GET))
         .startsWith("HTTP/1.1 400");
     assertThat(exchanges).isEmpty();
     assertThat(client.isOpen()).isFalse();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "GET //x/a?b HTTP/1.1|Host: h,        //x/a, h",
+    "GET ///a HTTP/1.1|Host: [::1]:1,     ///a,  [::1]:1",
+    "GET /%61 HTTP/1.1|Host: my_host:1,   /a,    my_host:1",
+    "GET /a HTTP/1.1|Host:,               /a,    ''",
+    "GET /a HTTP/1.0,                     /a,",
+    "GET HTTP://x:1/a HTTP/1.1|Host: h,   /a,    x:1",
+    "GET https://x?a HTTP/1.1|Host: h,    /,     x"
+  })
+  void targetGivesPathAndHost(String head, String path, @Nullable String host) {
+    send(client, head.replace("|", "\r\n") + "\r\n\r\n");
+
+    assertThat(requests).map(Request::path).containsExactly(path);
+    assertThat(requests.get(0).header("Host")).isEqualTo(host);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "GET / HTTP/1.1,                      400",
+    "GET http://a/ HTTP/1.1,              400",
+    "GET / HTTP/1.1|Host: a|Host: a,      400",
+    "GET / HTTP/1.0|Host: a|Host: b,      400",
+    "GET / HTTP/1.1|Host: a b,            400",
+    "GET / HTTP/1.1|Host: a/b,            400",
+    "GET / HTTP/1.1|Host: user@a,         400",
+    "GET a/b HTTP/1.1|Host: a,            400",
+    "GET /a#b HTTP/1.1|Host: a,           400",
+    "GET ftp://a/ HTTP/1.1|Host: a,       400",
+    "GET http:/a HTTP/1.1|Host: a,        400",
+    "GET http://user@a/ HTTP/1.1|Host: a, 400",
+    "GET / HTTP/2.0|Host: a,              505",
+    "GET / HTTP/0.9|Host: a,              505"
+  })
+  void invalidHeadIsNotExecuted(String head, int status) {
+    assertThat(send(client, head.replace("|", "\r\n") + "\r\n\r\n"))
+        .startsWith("HTTP/1.1 " + status);
+    assertThat(requests).isEmpty();
+  }
+
+  @Test
+  void rejectionOfHeadHasNoBody() {
+    send(client, "HEAD / HTTP/1.1\r\nHost: a\r\n\r\n");
+    exchanges.get(0).respond(OK, Content.of("ok"));
+    read(client);
+
+    assertThat(send(client, "nonsense\r\n\r\n")).endsWith("malformed HTTP request");
+    assertThat(send(connect(), "HEAD / HTTP/1.1\r\n\r\n")).contains(" 400 ").endsWith("\r\n\r\n");
+  }
+
+  @Test
+  void laterMinorVersionIsServedAsHttp11() {
+    send(client, "GET / HTTP/1.2\r\nHost: a\r\n\r\n");
+    exchanges.get(0).beginStream(OK);
+
+    assertThat(read(client)).contains("chunked").doesNotContain("Connection: close");
+  }
+
   @Test
   void headersAreBounded() {
-    String atLimit = "GET / HTTP/1.1\r\nA: " + "a".repeat(LIMITS.headerBytes() - 3);
+    String atLimit = "GET / HTTP/1.1\r\nHost: " + "a".repeat(LIMITS.headerBytes() - 6);
 
     assertThat(send(client, atLimit + "\r\n\r\n")).isEmpty();
     assertThat(send(connect(), atLimit + "a\r\n\r\n")).startsWith("HTTP/1.1 431");
@@ -174,7 +237,7 @@ class HttpServerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"POST /", "POST / HTTP/1.1\r\nContent-Length: 99\r\n\r\n"})
+  @ValueSource(strings = {"POST /", "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 99\r\n\r\n"})
   void tricklingDoesNotExtendTheTimeForARequest(String start) {
     pass(100);
     send(client, start);
@@ -250,7 +313,10 @@ class HttpServerTest {
 
   @Test
   void clientThatWaitsIsToldToContinue() {
-    assertThat(send(client, "POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n"))
+    assertThat(
+            send(
+                client,
+                "POST / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n"))
         .isEqualTo("HTTP/1.1 100 Continue\r\n\r\n");
   }
 
@@ -268,7 +334,7 @@ class HttpServerTest {
   }
 
   private static String post(int length) {
-    return "POST / HTTP/1.1\r\nContent-Length: " + length + "\r\n\r\n";
+    return "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: " + length + "\r\n\r\n";
   }
 
   private EmbeddedChannel newChannel() {
@@ -337,6 +403,7 @@ class HttpServerTest {
   private final class Recorder implements HttpHandler, Exchange.Listener {
     @Override
     public void handle(Request request, Exchange exchange) {
+      requests.add(request);
       exchanges.add(exchange);
       exchange.listen(this);
     }
