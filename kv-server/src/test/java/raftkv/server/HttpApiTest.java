@@ -123,6 +123,12 @@ class HttpApiTest {
           GET /health?%zz                   |                 | 400 | "code":3
           GET /livez                        |                 | 200 | ok
           GET /readyz                       |                 | 200 | ok
+          GET /readyz/linearizable_read     |                 | 200 | ok
+          GET /readyz/non_learner?verbose   |                 | 200 | [+]non_learner ok
+          GET /readyz?verbose               |                 | 200 | [+]data_corruption ok
+          GET /livez/serializable_read      |                 | 200 | ok
+          GET /livez/linearizable_read      |                 | 404 | there are
+          POST //x/v3/kv/range              | {"key":"YQ=="}  | 404 | "code":5
           """)
   void routes(String request, @Nullable String body, int status, String expected)
       throws IOException {

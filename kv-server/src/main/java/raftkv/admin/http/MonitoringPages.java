@@ -6,11 +6,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
+import raftkv.net.http.Request;
 import raftkv.node.contract.NodeStatus;
 
 /** The pages of the port for monitoring. The port opens first; the node follows when it runs. */
 public final class MonitoringPages {
-  private static final long LOOP_SECONDS = 2;
+  static final long LOOP_SECONDS = 2;
 
   private final String version;
   private final Metrics metrics;
@@ -59,10 +60,7 @@ public final class MonitoringPages {
 
   /** Whether a page names no user and no host, so that monitors may read it without proof. */
   static boolean isOpen(String path) {
-    return switch (path) {
-      case "/livez", "/readyz", "/metrics", "/version" -> true;
-      default -> false;
-    };
+    return path.equals("/metrics") || path.equals("/version") || Probes.serves(path);
   }
 
   /** The condition for those pages. A joiner's details name hosts, and change with each attempt. */
@@ -71,34 +69,18 @@ public final class MonitoringPages {
     return condition.startsWith(NodeStatus.JOINING) ? NodeStatus.JOINING : condition;
   }
 
-  Answer answer(String path, String query) {
-    return switch (path) {
-      case "/" -> status(query.equals(StatusPage.PAUSED));
-      case "/livez" -> live();
-      case "/readyz" -> ready();
+  Answer answer(Request request) {
+    if (Probes.serves(request.path())) {
+      NodeSource running = node;
+      NodeFacts facts = running == null ? null : facts(running);
+      return new Probes(running == null, facts == null ? null : facts.status()).answer(request);
+    }
+    return switch (request.path()) {
+      case "/" -> status(request.query().equals(StatusPage.PAUSED));
       case "/metrics" -> metrics();
       case "/version" -> new Answer(200, "application/json", "{\"version\":\"" + version + "\"}\n");
       default -> Answer.plain(404, "there are /, /metrics, /livez, /readyz and /version");
     };
-  }
-
-  /** A node that reads a long log at its start is alive, and must not be restarted for that. */
-  private Answer live() {
-    NodeSource running = node;
-    return running == null || facts(running) != null
-        ? Answer.plain(200, "ok")
-        : Answer.plain(503, "the node's loop has not answered for " + LOOP_SECONDS + " s");
-  }
-
-  private Answer ready() {
-    NodeSource running = node;
-    NodeFacts facts = running == null ? null : facts(running);
-    if (facts == null) {
-      return Answer.plain(503, running == null ? "starting" : "the node's loop does not answer");
-    }
-    NodeStatus status = facts.status();
-    String condition = status.condition().isEmpty() ? "ok" : openCondition(status);
-    return Answer.plain(status.isServing() ? 200 : 503, condition);
   }
 
   private Answer status(boolean isPaused) {

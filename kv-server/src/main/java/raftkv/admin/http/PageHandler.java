@@ -78,7 +78,7 @@ public final class PageHandler implements HttpHandler {
 
   private Answer render(Request request) {
     try {
-      return pages.answer(request.path(), request.query());
+      return pages.answer(request);
     } catch (RuntimeException failure) {
       LOG.error("cannot render {}", request.path(), failure);
       return Answer.plain(500, "internal error; see the node's log");

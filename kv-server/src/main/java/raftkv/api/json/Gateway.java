@@ -59,7 +59,7 @@ public final class Gateway implements HttpHandler {
     Endpoint<?, ?> endpoint = endpoints.get(request.path());
     if (isFromWebPage(request)) {
       reject(403, "requests from web pages are refused", exchange);
-    } else if (PAGES.contains(request.path())) {
+    } else if (isPage(request.path())) {
       page(request, exchange);
     } else if (endpoint == null) {
       reject(404, "Not Found", exchange);
@@ -68,6 +68,10 @@ public final class Gateway implements HttpHandler {
     } else {
       call(endpoint, request, exchange);
     }
+  }
+
+  private static boolean isPage(String path) {
+    return PAGES.contains(path) || path.startsWith("/livez/") || path.startsWith("/readyz/");
   }
 
   /**

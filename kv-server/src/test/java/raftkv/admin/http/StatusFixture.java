@@ -11,6 +11,7 @@ import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.ports.DurationHistogram;
+import raftkv.ports.Fence;
 import raftkv.ports.StateHash;
 import raftkv.ports.Transport;
 import raftkv.raft.Configuration;
@@ -33,6 +34,7 @@ final class StatusFixture {
   @Nullable NodeId leader = SELF;
   Standing standing = Standing.VOTER;
   String condition = "";
+  @Nullable Fence fence;
   int spareVoters;
   String changeBlocker = "";
   List<NodeId> removed = List.of();
@@ -70,7 +72,7 @@ final class StatusFixture {
         StateHash.EMPTY,
         "",
         condition,
-        null,
+        fence,
         0,
         NodeStatus.LeaderStatus.NONE,
         0,
