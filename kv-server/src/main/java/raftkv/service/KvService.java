@@ -72,6 +72,7 @@ public final class KvService {
   private final KvStateMachine machine;
   private final OutboundBudget budget;
   private final ReadScheduler scheduler;
+  private final WatchStarts watchStarts;
   private long lastTicket;
 
   /** Creates the service of a node. */
@@ -84,6 +85,7 @@ public final class KvService {
     this.requests = requests;
     this.machine = machine;
     this.budget = budget;
+    this.watchStarts = new WatchStarts(machine);
     Worker worker = reads.values.reading(reads.worker);
     ValueLoader loader = new ValueLoader(loop, reads.values, worker, machine.valueCache());
     this.scheduler = new ReadScheduler(requests, loop, worker, loader, reads.workPerTurn);
@@ -95,6 +97,10 @@ public final class KvService {
 
   public OutboundBudget budget() {
     return budget;
+  }
+
+  public WatchStarts watchStarts() {
+    return watchStarts;
   }
 
   /** The thread that serializes large messages. It can read values from disk. */
@@ -170,7 +176,7 @@ public final class KvService {
           WriteRequest request = new WriteRequest(encoded, identified, routing, deadlineNanos);
           long expected = machine.expectedResultBytes(command);
           new PendingWrite<>(scheduler, machine, request, acknowledge, ticket, exchange, response)
-              .start(Math.min(expected, budget.limits().maxResponseBytes()));
+              .start(Math.min(expected, budget.limits().maxResponseBytes()), watchStarts);
         };
     // Rights are checked at apply. An earlier copy may have been applied (safety rule 14.4).
     Refusal.Fate fate = identified ? Refusal.Fate.UNKNOWN : Refusal.Fate.NOT_APPLIED;

@@ -25,23 +25,25 @@ record PendingWrite<A>(
     Exchange<A> exchange,
     Function<KvAnswer, Draft<A>> response) {
 
-  void start(long expectedBytes) {
-    if (exchange.reserve(expectedBytes, this::proposeUnlessLate)) {
-      propose();
+  void start(long expectedBytes, WatchStarts watches) {
+    if (exchange.reserve(expectedBytes, () -> proposeUnlessLate(watches))) {
+      propose(watches);
     }
   }
 
-  private void proposeUnlessLate() {
+  private void proposeUnlessLate(WatchStarts watches) {
     if (scheduler.requests.nowNanos() - request.deadlineNanos() >= 0) {
       exchange.responder.refuse(Refusal.overloaded("memory for unread responses"));
     } else {
-      propose();
+      propose(watches);
     }
   }
 
-  private void propose() {
+  private void propose(WatchStarts watches) {
     scheduler.requests.write(
-        request, ticket == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome);
+        request,
+        watches.track(
+            ticket == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome));
   }
 
   void onOutcome(Outcome<Written> outcome) {

@@ -32,8 +32,11 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   private static final long NO_ID = -1;
   private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
 
-  /** Further requests stay in the transport until the client reads responses. */
-  private static final int MAX_UNANSWERED = 128;
+  /**
+   * With this many refusals unsent, further requests stay in the transport. All other requests are
+   * read at once, because a write on the same connection would overtake them there.
+   */
+  private static final int MAX_UNSENT_REFUSALS = 128;
 
   private final OutboundCall<?, ?> outbound = OutboundCall.current();
   private final Credentials credentials = CurrentCredentials.get();
@@ -58,7 +61,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     call.setOnCancelHandler(subscription::close);
     call.setOnCloseHandler(subscription::close);
     call.disableAutoRequest();
-    call.request(MAX_UNANSWERED);
+    call.request(MAX_UNSENT_REFUSALS);
   }
 
   @Override
@@ -109,11 +112,15 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   }
 
   private void refuse(String reason) {
-    subscription.respondInOrder(() -> answerRefused(reason));
+    subscription.respondInOrder(
+        () -> {
+          sendRefusal(reason);
+          call.request(1);
+        });
   }
 
-  private void answerRefused(String reason) {
-    answer(
+  private void sendRefusal(String reason) {
+    send(
         response(NO_ID, node.revision())
             .setCreated(true)
             .setCanceled(true)
@@ -137,11 +144,10 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
   private void cancel(long id) {
     Watcher watcher = watchers.remove(id);
-    if (watcher == null) {
-      call.request(1);
-    } else {
+    if (watcher != null) {
       subscription.respondInOrder(watcher::cancel);
     }
+    call.request(1);
   }
 
   /**
@@ -156,12 +162,6 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
   private void send(WatchResponse.Builder response) {
     call.onNext(WireMessage.of(response.build()));
-  }
-
-  /** Sends the response to a request, and reads another request in its place. */
-  private void answer(WatchResponse.Builder response) {
-    send(response);
-    call.request(1);
   }
 
   /** A client that has sent its last request still receives events. */
@@ -216,7 +216,9 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
       Outcome<ClientWatch> created = subscription.create(request, deadline, this);
       watch = created.result();
       Refusal refusal = created.refusal();
-      if (refusal != null) {
+      if (refusal == null) {
+        call.request(1);
+      } else {
         watchers.remove(id);
         refuse(refusal.sentence());
       }
@@ -226,13 +228,13 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
       if (watch != null) {
         watch.close();
       }
-      answer(response(id, sentThrough).setCanceled(true));
+      send(response(id, sentThrough).setCanceled(true));
     }
 
     @Override
     public void started(long from, boolean available) {
       sentThrough = from - 1;
-      answer(response(id, sentThrough).setCreated(true));
+      send(response(id, sentThrough).setCreated(true));
     }
 
     /** As in etcd, a refused watch uses up no id, unless a later one has taken the next. */
@@ -241,7 +243,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
       if (watchers.remove(id, this) && nextId == id + 1) {
         nextId = id;
       }
-      answerRefused(reasonOf(denial));
+      sendRefusal(reasonOf(denial));
     }
 
     @Override

@@ -6,6 +6,7 @@ import raftkv.ports.Refusal;
 import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Check;
 import raftkv.service.ValueLoader;
+import raftkv.service.WatchStarts;
 import raftkv.service.auth.Permit;
 import raftkv.state.watch.Batch;
 import raftkv.state.watch.Quota;
@@ -17,7 +18,7 @@ public final class ClientWatch {
   /**
    * What the client asked for.
    *
-   * @param from the first index to report; 0 to start after every write acknowledged so far
+   * @param from the first index to report; 0 for the present, as {@link WatchStarts} defines it
    * @param withProgress whether the watch sends progress notifications while it is quiet
    */
   public record Request(Selection selection, long from, boolean withProgress) {}
@@ -62,6 +63,11 @@ public final class ClientWatch {
   private final Subscription stream;
   private final Request request;
   private final Receiver receiver;
+
+  /** Null if the request names the start. */
+  private final WatchStarts.@Nullable Start present;
+
+  private boolean ready;
   private @Nullable Watch cursor;
   private EventLoop.@Nullable Timer progressTimer;
   private boolean progressDue;
@@ -79,6 +85,7 @@ public final class ClientWatch {
     this.request = request;
     this.receiver = receiver;
     this.heapBytes = WatchLimits.heapBytes(request.selection().range());
+    this.present = request.from() == 0 ? registry.service.watchStarts().begin() : null;
   }
 
   /**
@@ -86,6 +93,9 @@ public final class ClientWatch {
    */
   public void close() {
     closed = true;
+    if (present != null) {
+      present.cancel();
+    }
     if (cursor != null) {
       cursor.close();
     }
@@ -93,6 +103,24 @@ public final class ClientWatch {
       progressTimer.cancel();
     }
     stream.remove(this);
+  }
+
+  /** The read that precedes the watch has completed. */
+  void confirm() {
+    if (present == null) {
+      onReady();
+    } else {
+      present.confirm(this::onReady);
+    }
+  }
+
+  private void onReady() {
+    ready = true;
+    registry.schedule(stream);
+  }
+
+  boolean isReadyToStart() {
+    return ready;
   }
 
   void start() {
@@ -106,7 +134,7 @@ public final class ClientWatch {
       return;
     }
     long next = registry.machine.appliedIndex() + 1;
-    long from = request.from() == 0 ? next : request.from();
+    long from = present == null ? request.from() : present.index();
     Watch opened = registry.watches.open(request.selection(), from, () -> stream.onDue(this));
     cursor = opened;
     if (request.withProgress()) {

@@ -1,3 +1,4 @@
+// One thing: the order of the messages on one stream.
 package raftkv.service.watch;
 
 import java.util.ArrayDeque;
@@ -33,7 +34,8 @@ import raftkv.state.watch.Quota;
  * <p>Events whose values are on disk reserve their memory first, and the stream pauses until they
  * are loaded and sent. So loaded values and pinned files never wait for a client.
  *
- * <p>The caller bounds the unanswered requests, by reading more only as responses are sent.
+ * <p>The limits on watches bound the unanswered requests that create or cancel one. The caller
+ * bounds all others, by reading more only as responses are sent.
  */
 public final class Subscription extends Subscriber {
   /** Reserved for each message in addition to its events: framing, header and control fields. */
@@ -65,6 +67,8 @@ public final class Subscription extends Subscriber {
   private final Listener listener;
   private final Queue<Response> responses = new ArrayDeque<>();
   private final Set<ClientWatch> watches = new LinkedHashSet<>();
+  private final Confirmation linearizable = new Confirmation(new ReadRequest.Linearizable());
+  private final Confirmation local = new Confirmation(new ReadRequest.Stale(0, 0));
 
   /** The watches that may have something to send, in the order in which they will. */
   private final Set<ClientWatch> due = new LinkedHashSet<>();
@@ -104,35 +108,49 @@ public final class Subscription extends Subscriber {
    */
   public Outcome<ClientWatch> create(
       ClientWatch.Request request, long deadlineNanos, ClientWatch.Receiver receiver) {
-    ClientWatch watch = new ClientWatch(registry, this, request, receiver);
+    long bytes = WatchLimits.heapBytes(request.selection().range());
     if (closed) {
       return Outcome.refused(Refusal.notReady("the stream has ended"));
     }
-    if (heapBytes + watch.heapBytes > registry.limits.streamBytes()) {
+    if (heapBytes + bytes > registry.limits.streamBytes()) {
       return Outcome.refused(Refusal.overloaded("watches on this stream"));
     }
-    if (registry.heapBytes + watch.heapBytes > registry.limits.nodeBytes()) {
+    if (registry.heapBytes + bytes > registry.limits.nodeBytes()) {
       return Outcome.refused(Refusal.overloaded("watches on this node"));
     }
+    ClientWatch watch = new ClientWatch(registry, this, request, receiver);
     watches.add(watch);
-    heapBytes += watch.heapBytes;
-    registry.heapBytes += watch.heapBytes;
-    Confirmation confirmation = new Confirmation(request.from());
-    responses.add(new Response(() -> confirmation.confirmed, watch::start));
-    confirmation.attempt(deadlineNanos);
+    heapBytes += bytes;
+    registry.heapBytes += bytes;
+    responses.add(new Response(watch::isReadyToStart, watch::start));
+    (request.from() == 0 ? linearizable : local).add(watch, deadlineNanos);
     return Outcome.of(watch);
   }
 
-  /** The read that precedes a watch. Without a start index, only a leader knows where "now" is. */
+  /**
+   * The reads that precede watches. Without a start index, only a leader knows where "now" is. One
+   * read is in flight at a time, and the watches that arrive meanwhile share the next.
+   */
   private final class Confirmation implements Responder<Boolean> {
     private final ReadRequest.Consistency consistency;
-    boolean confirmed;
+    private final List<ClientWatch> waiting = new ArrayList<>();
 
-    Confirmation(long from) {
-      this.consistency = from == 0 ? new ReadRequest.Linearizable() : new ReadRequest.Stale(0, 0);
+    /** How many of the waiting watches arrived before the read in flight. */
+    private int covered;
+
+    Confirmation(ReadRequest.Consistency consistency) {
+      this.consistency = consistency;
     }
 
-    void attempt(long deadlineNanos) {
+    void add(ClientWatch watch, long deadlineNanos) {
+      waiting.add(watch);
+      if (waiting.size() == 1) {
+        attempt(deadlineNanos);
+      }
+    }
+
+    private void attempt(long deadlineNanos) {
+      covered = waiting.size();
       ReadRequest read = new ReadRequest(consistency, deadlineNanos);
       registry.service.read(read, KvService.HISTORY_LEVEL, Permit.PUBLIC, this, machine -> true);
     }
@@ -144,8 +162,13 @@ public final class Subscription extends Subscriber {
 
     @Override
     public void succeed(Boolean readable) {
-      confirmed = readable;
-      registry.schedule(Subscription.this);
+      List<ClientWatch> confirmed = List.copyOf(waiting.subList(0, covered));
+      waiting.subList(0, covered).clear();
+      boolean more = !waiting.isEmpty();
+      confirmed.forEach(ClientWatch::confirm);
+      if (more && !closed) {
+        attempt(registry.readDeadline());
+      }
     }
 
     @Override
