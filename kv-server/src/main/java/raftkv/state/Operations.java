@@ -51,6 +51,9 @@ final class Operations implements Entries {
   /** Null at level 1. */
   private @Nullable History history;
 
+  /** Whether this state has followed the log from its start, and has applied no operation yet. */
+  private boolean untouched;
+
   /** The log index of the current operation. */
   private long index;
 
@@ -61,6 +64,7 @@ final class Operations implements Entries {
 
   Operations(HashSum hash) {
     this(new KvStore(), new LeaseTable(hash), AuthState.NONE, hash);
+    untouched = true;
   }
 
   private Operations(KvStore store, LeaseTable leases, AuthState users, HashSum hash) {
@@ -218,6 +222,7 @@ final class Operations implements Entries {
     } catch (Rejection rejection) {
       answer = rejection.answer(index);
     }
+    untouched = false;
     if (history != null) {
       history.countWritten(leases.heapBytes() - leaseBytes);
       history.trim();
@@ -333,7 +338,11 @@ final class Operations implements Entries {
     ModelLimits agreed = modelLimits;
     if (agreed == null) {
       agreed = proposed;
-      continueWith(agreed, History.beginningAt(index, agreed.maxHistoryBytes(), hash));
+      History begun = History.beginningAt(index, agreed.maxHistoryBytes(), hash);
+      if (untouched) {
+        begun.markWhole();
+      }
+      continueWith(agreed, begun);
     } else {
       hash.subtract(agreed.hash(level));
     }

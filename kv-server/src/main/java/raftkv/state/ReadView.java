@@ -102,7 +102,7 @@ public final class ReadView {
       return now;
     }
     History.View changes = history();
-    if (index < changes.oldest) {
+    if (index < changes.readableFrom) {
       throw new Rejection(Rejection.Reason.COMPACTED, changes.oldest);
     }
     KvView cached = past.get(index, range);

@@ -27,6 +27,9 @@ public final class History {
   /** A record's share of a {@link Chunk}. */
   private static final long RECORD_HEAP_BYTES = 72;
 
+  /** Index 1 forms the cluster, so no key has changed before this index. */
+  private static final long FIRST_COMMAND_INDEX = 2;
+
   private final HashSum hash;
   private final Records records = new Records();
   private final Hold hold = new Hold();
@@ -41,6 +44,9 @@ public final class History {
   private long start;
   private long compacted;
   private long completeFrom;
+
+  /** Whether this node knows that the history has every change since the cluster was formed. */
+  private boolean whole;
 
   /** A change of a key at an index. At least one of the entries is there, and has the key. */
   public record Change(long index, @Nullable KvEntry before, @Nullable KvEntry after) {
@@ -98,8 +104,11 @@ public final class History {
     /** The number after the newest change. */
     public final long end;
 
-    /** The oldest index that can be read. */
+    /** The oldest index that can be read on every node, and by a command. */
     public final long oldest;
+
+    /** {@link #oldest}, or lower if this node knows that the store had always been empty before. */
+    public final long readableFrom;
 
     /** The highest index at which a client asked for a compaction, 0 if none did. */
     public final long compacted;
@@ -120,7 +129,8 @@ public final class History {
     public final Hold hold;
 
     private View(History history) {
-      this.completeFrom = history.completeFrom;
+      this.readableFrom = history.whole ? Math.max(1, history.compacted) : history.oldest();
+      this.completeFrom = Math.min(history.completeFrom, readableFrom);
       this.firstHeld = history.records.first();
       this.hold = history.hold;
       this.table = history.records.table();
@@ -176,6 +186,15 @@ public final class History {
     this.start = start;
     this.compacted = compacted;
     this.completeFrom = start;
+    this.whole = start <= FIRST_COMMAND_INDEX;
+  }
+
+  /**
+   * Notes that no key was written before the history began. Snapshots do not record this, so after
+   * loading one it is known only if the history began with the first command.
+   */
+  public void markWhole() {
+    whole = true;
   }
 
   /** Creates the history of a state that has none yet. It begins with the state at the index. */
@@ -271,6 +290,7 @@ public final class History {
       records.subtractHashes(first, kept, hash);
       completeFrom = indexOf(kept - 1) + 1;
       first = kept;
+      whole = false;
     }
   }
 

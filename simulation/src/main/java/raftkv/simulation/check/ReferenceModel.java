@@ -149,7 +149,10 @@ public final class ReferenceModel {
    */
   public void readPast(long wanted, long stateIndex, long refusedFrom) {
     long readable = oldest.at((int) stateIndex - 1);
-    boolean right = wanted < readable ? refusedFrom == readable : refusedFrom == 0;
+    boolean right =
+        refusedFrom == 0
+            ? wanted >= readable || isEmptyBeginning(readable)
+            : wanted < readable && refusedFrom == readable;
     if (!right) {
       throw violations.violated(
           CHECKER,
@@ -162,6 +165,11 @@ public final class ReferenceModel {
               + ", but the oldest index is "
               + readable);
     }
+  }
+
+  /** Whether the history began at this index, with no change before it. */
+  private boolean isEmptyBeginning(long index) {
+    return oldest.at((int) index - 2) == 0 && state.changes(KeyRange.ALL, 1, index - 1).isEmpty();
   }
 
   /** Checks the number of leases in the state of an index. */
