@@ -18,6 +18,8 @@ import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.MaintenanceGrpc;
 import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.RangeRequest;
+import raftkv.proto.etcd.StatusRequest;
+import raftkv.proto.etcd.StatusResponse;
 
 /** Maintenance calls of etcd's API that need a store of their own. */
 @Timeout(120)
@@ -25,12 +27,17 @@ class EtcdMaintenanceTest {
   @TempDir static Path directory;
   private static LocalCluster cluster;
   private static ManagedChannel channel;
+  private static StatusResponse emptyStatus;
 
   @BeforeAll
   static void start() {
     cluster = new LocalCluster(directory, 1).start();
     channel =
         ManagedChannelBuilder.forAddress("127.0.0.1", cluster.ports.get(0)).usePlaintext().build();
+    KVGrpc.newBlockingStub(channel)
+        .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("first")).build());
+    emptyStatus =
+        MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
     put("first");
   }
 
@@ -67,6 +74,13 @@ class EtcdMaintenanceTest {
     assertThat(kv.range(past).getKvs(0).getVersion()).isEqualTo(1);
     assertThatThrownBy(() -> kv.compact(CompactionRequest.getDefaultInstance()))
         .hasMessageEndingWith("required revision has been compacted");
+  }
+
+  /** etcdctl 3.6 divides by the size. */
+  @Test
+  void anEmptyStoreHasASize() {
+    assertThat(emptyStatus.getDbSize()).isPositive();
+    assertThat(emptyStatus.getDbSizeInUse()).isEqualTo(emptyStatus.getDbSize());
   }
 
   private static int hash() {

@@ -35,6 +35,9 @@ import raftkv.state.store.KvView;
 
 /** etcd's service Maintenance. */
 final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
+  /** Tools divide by the size, because etcd's file is never empty. */
+  private static final long MIN_DB_SIZE = 1;
+
   private final EtcdNode node;
   private final EventLoop loop;
   private final Runnable onBackup;
@@ -64,7 +67,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
 
   private StatusResponse status(NodeStatus status) {
     NodeView raft = status.raft();
-    long bytes = node.machine.liveBytes() + node.machine.historyBytes();
+    long bytes = Math.max(MIN_DB_SIZE, node.machine.liveBytes() + node.machine.historyBytes());
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(node.header())
