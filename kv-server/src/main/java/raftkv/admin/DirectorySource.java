@@ -59,6 +59,12 @@ final class DirectorySource implements RestoreSource {
               + (" is fenced: its state diverged from the majority's at index " + fence.index())
               + "; use another node's directory");
     }
+    if (FileFenceStore.isPartial(disk)) {
+      notes.accept(
+          source
+              + " belongs to a node that had not finished catching up, so keys and users may be"
+              + " missing; prefer another node's directory or a backup");
+    }
     DataDirectory opened = DataDirectory.open(disk, ownerOf(source, disk).node(), notes);
     progress.begin("loading the index", 0);
     DirectorySource state = new DirectorySource(opened, skipDamaged, notes);

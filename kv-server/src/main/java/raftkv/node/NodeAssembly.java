@@ -35,6 +35,8 @@ public final class NodeAssembly {
   /**
    * The second step: creates the node, which does nothing until {@link RaftRuntime#start}.
    *
+   * <p>May block to write to the data directory.
+   *
    * @param durable the data from the log store
    * @param random used for election timeouts and new identities
    */
@@ -51,6 +53,6 @@ public final class NodeAssembly {
             loop::nowNanos,
             inbox::wake);
     context.tick(now);
-    return new RaftRuntime(loop, inbox, context, ports, durable.entries(), random::nextLong);
+    return new RaftRuntime(loop, inbox, context, ports, durable, random::nextLong);
   }
 }

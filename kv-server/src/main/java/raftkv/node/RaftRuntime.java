@@ -37,6 +37,7 @@ import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Configuration;
+import raftkv.raft.DurableState;
 import raftkv.raft.EntryKind;
 import raftkv.raft.Envelope;
 import raftkv.raft.LogEntry;
@@ -48,7 +49,6 @@ import raftkv.raft.ReadOutcome;
 import raftkv.raft.Ready;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.SnapshotTransfer;
-import raftkv.raft.StoredLog;
 import raftkv.raft.Write;
 
 /**
@@ -84,6 +84,7 @@ public final class RaftRuntime {
   private final TokenKeyRotation tokenKeys;
   private final Values values;
   private final Members members;
+  private final PartialStateMarker partial;
   private final Handlers handlers;
   private final Requests requests;
 
@@ -97,7 +98,7 @@ public final class RaftRuntime {
       Inbox inbox,
       NodeContext context,
       NodePorts ports,
-      StoredLog log,
+      DurableState found,
       LongSupplier random) {
     this.loop = loop;
     this.inbox = inbox;
@@ -115,12 +116,14 @@ public final class RaftRuntime {
     this.snapshots = new Snapshots(context, ports, inbox, replicas, routers);
     this.values = new Values(context, ports, inbox, snapshots, replicas);
     this.level = new StateLevel(context, ports);
-    level.scan(log);
+    level.scan(found.entries());
     this.stopping = new StopSequence(context, routers);
     this.turnClock = new TurnClock(context);
     this.limits = new LimitMonitor(context, ports, routers.writes::begin);
     this.tokenKeys = new TokenKeyRotation(context, ports, routers.writes::begin);
     this.members = new Members(context, ports, inbox, routers, snapshots.sending, level::heldBack);
+    this.partial = new PartialStateMarker(context, ports.fences(), inbox);
+    partial.open(found);
     this.afterTurn = new AfterTurn(inbox);
     this.leases = new Leases(context, ports, routers, random);
     this.handlers = new Handlers(routers, snapshots, leases.router, members);
@@ -225,6 +228,7 @@ public final class RaftRuntime {
       perform(raft.takeReady());
     }
     members.checkStanding();
+    partial.check(persistedTicket);
     routers.watchLeadership();
     leases.advance();
     snapshots.watch();
@@ -358,6 +362,7 @@ public final class RaftRuntime {
     Write write = ready.write();
     if (write != null) {
       diskWatch.written(write.ticket());
+      partial.onWrite(write);
       ports.log().append(write);
     }
     for (LogSpan span : ready.loads()) {

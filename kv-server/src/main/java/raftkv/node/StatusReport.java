@@ -120,7 +120,8 @@ final class StatusReport {
     if (!inContact) {
       return NodeStatus.NO_CONTACT;
     }
-    return storageCondition();
+    String storage = storageCondition();
+    return storage.isEmpty() && context.awaitsReadIndex() ? "recovering" : storage;
   }
 
   private String storageCondition() {

@@ -4,8 +4,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the {@link Fence} of a diverged replica. Without it, the replica would serve its wrong
- * state after a restart (safety rule 7.1).
+ * Stores why a replica must not serve its state, even after a restart: the {@link Fence} of a
+ * diverged state (safety rule 7.1), and the marker of a partial one (safety rule 2.5).
  */
 public interface FenceStore {
   /** The fence that was stored when the directory was opened, or null. */
@@ -26,4 +26,22 @@ public interface FenceStore {
    * @param done called as in {@link #raise}
    */
   void lower(Consumer<@Nullable StorageFailure> done);
+
+  /** Whether the state is marked as partial. Blocks; called before the node starts. */
+  boolean isPartial();
+
+  /**
+   * Marks the state as partial, unless it is marked already. Blocks until that is durable; called
+   * before the node starts.
+   *
+   * @throws StorageFailure if the marker cannot be written
+   */
+  void markPartial();
+
+  /**
+   * Deletes the marker durably. Called on the loop; does not block.
+   *
+   * @param done called as in {@link #raise}
+   */
+  void clearPartial(Consumer<@Nullable StorageFailure> done);
 }

@@ -19,6 +19,7 @@ import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.ports.Causes;
 import raftkv.ports.ExitCode;
+import raftkv.ports.FenceStore;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.ValueStore;
 import raftkv.raft.DurableState;
@@ -127,8 +128,8 @@ final class NodeHost implements AutoCloseable {
   }
 
   /** Starts to track how far the node has rebuilt its state from what it found on disk. */
-  RebuildMonitor monitorRebuild(Requests requests, DurableState found) {
-    RebuildMonitor monitor = new RebuildMonitor(machine, found, loop);
+  RebuildMonitor monitor(Requests requests, DurableState found, FenceStore fences) {
+    RebuildMonitor monitor = new RebuildMonitor(machine, found, fences.isPartial(), loop);
     monitor.start(requests, startup.secret() != null || netty.usesNodeCertificates());
     return monitor;
   }

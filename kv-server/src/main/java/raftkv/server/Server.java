@@ -146,6 +146,7 @@ public final class Server {
                 new SegmentedWal.Dependencies(
                     diskWorker, fileWorker, logReadWorker, new LoopTimer(loop), LOG::warn),
                 assembly.completions());
+    FenceStore fences = fences(startup.directory());
     this.runtime =
         assembly.assemble(
             storage.durable(),
@@ -153,14 +154,14 @@ public final class Server {
                 log,
                 host.transport,
                 machine,
-                fences(startup.directory()),
+                fences,
                 host.snapshots(storage.snapshots()),
                 host.values,
                 NodeSettings.valueCacheBytes(),
                 TokenKeySource.daily(MachineRandom.secure(), dependencies.wallMillis()),
                 dependencies.failures()),
             random);
-    this.api = host.api(requests(), host.monitorRebuild(requests(), storage.durable())::phase);
+    this.api = host.api(requests(), host.monitor(requests(), storage.durable(), fences)::phase);
     loop.execute(new ClusterIdWriter(startup.directory(), machine, loop, fileWorker)::watch);
   }
 

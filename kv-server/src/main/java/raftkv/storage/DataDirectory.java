@@ -314,7 +314,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static StorageFailure unusable(Disk disk, String name, IOException cause) {
+  static StorageFailure unusable(Disk disk, String name, IOException cause) {
     return new StorageFailure(
         ExitCode.UNAVAILABLE, disk.describe(name) + " cannot be used: " + IoCause.of(cause), cause);
   }

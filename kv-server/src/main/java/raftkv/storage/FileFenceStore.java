@@ -31,12 +31,17 @@ import raftkv.storage.io.Shortages;
  *       48     4  CRC32C of everything before
  * </pre>
  *
+ * <p>The marker of a partial state is an empty file, which earlier releases ignore.
+ *
  * <p>The process's first thread opens the store, the worker writes the file, and the loop reads
  * {@link #raised()}.
  */
 public final class FileFenceStore implements FenceStore {
   /** The file's name in the data directory. */
   public static final String NAME = "fence";
+
+  /** The name of the marker of a partial state. */
+  public static final String PARTIAL = "partial";
 
   /** The time between two attempts during a shortage. */
   public static final long RETRY_NANOS = 1_000_000_000L;
@@ -138,12 +143,51 @@ public final class FileFenceStore implements FenceStore {
 
   @Override
   public void raise(Fence fence, Consumer<@Nullable StorageFailure> done) {
-    worker.execute(() -> attempt("written", () -> write(fence), done, Attempt.FIRST));
+    worker.execute(() -> attempt(NAME, "written", () -> write(fence), done, Attempt.FIRST));
   }
 
   @Override
   public void lower(Consumer<@Nullable StorageFailure> done) {
-    worker.execute(() -> attempt("deleted", this::delete, done, Attempt.FIRST));
+    worker.execute(() -> attempt(NAME, "deleted", () -> delete(NAME), done, Attempt.FIRST));
+  }
+
+  @Override
+  public boolean isPartial() {
+    return isPartial(disk);
+  }
+
+  /**
+   * Whether a directory has the marker of a partial state. Blocks, and changes nothing.
+   *
+   * @throws StorageFailure if that cannot be determined
+   */
+  public static boolean isPartial(Disk disk) {
+    try {
+      return disk.exists(PARTIAL);
+    } catch (IOException cause) {
+      throw DataDirectory.unusable(disk, PARTIAL, cause);
+    }
+  }
+
+  @Override
+  public void markPartial() {
+    // Opening the directory has forced a marker that a killed process left behind.
+    if (isPartial()) {
+      return;
+    }
+    try {
+      try (DiskFile file = disk.create(PARTIAL)) {
+        file.force();
+      }
+      disk.forceDirectory();
+    } catch (IOException cause) {
+      throw DataDirectory.unusable(disk, PARTIAL, cause);
+    }
+  }
+
+  @Override
+  public void clearPartial(Consumer<@Nullable StorageFailure> done) {
+    worker.execute(() -> attempt(PARTIAL, "deleted", () -> delete(PARTIAL), done, Attempt.FIRST));
   }
 
   /**
@@ -152,11 +196,15 @@ public final class FileFenceStore implements FenceStore {
    * it is deleted.
    */
   private void attempt(
-      String what, Change change, Consumer<@Nullable StorageFailure> done, Attempt which) {
+      String name,
+      String what,
+      Change change,
+      Consumer<@Nullable StorageFailure> done,
+      Attempt which) {
     try {
       change.make();
     } catch (IOException cause) {
-      String sentence = disk.describe(NAME) + " cannot be " + what + ": " + IoCause.of(cause);
+      String sentence = disk.describe(name) + " cannot be " + what + ": " + IoCause.of(cause);
       Shortage shortage = Shortages.of(cause);
       if (shortage == null) {
         done.accept(new StorageFailure(ExitCode.WRITE_FAILED, sentence, cause));
@@ -165,15 +213,15 @@ public final class FileFenceStore implements FenceStore {
       if (which == Attempt.FIRST) {
         warnings.accept(sentence + "; retrying");
       }
-      later.accept(() -> worker.execute(() -> attempt(what, change, done, Attempt.LATER)));
+      later.accept(() -> worker.execute(() -> attempt(name, what, change, done, Attempt.LATER)));
       return;
     }
     done.accept(null);
   }
 
-  private void delete() throws IOException {
-    if (disk.exists(NAME)) {
-      disk.delete(NAME);
+  private void delete(String name) throws IOException {
+    if (disk.exists(name)) {
+      disk.delete(name);
     }
     disk.forceDirectory();
   }

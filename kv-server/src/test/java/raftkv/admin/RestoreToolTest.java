@@ -32,6 +32,7 @@ import raftkv.raft.NodeId;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileDisk;
+import raftkv.storage.FileFenceStore;
 import raftkv.storage.NodeFiles;
 import raftkv.storage.OverlayDisk;
 import raftkv.storage.ReadOnlyDisk;
@@ -238,6 +239,17 @@ final class RestoreToolTest {
         .contains("members at index 50: voters 1, 2, 3\n")
         .doesNotContain("left out");
     assertThat(all.out).contains("restored the state at index 50: 7 keys");
+  }
+
+  @Test
+  void aSurvivorThatWasStillCatchingUpIsRestoredWithAWarning() throws IOException {
+    Files.createFile(survivor.resolve(FileFenceStore.PARTIAL));
+
+    Run run = restore(survivor, 1, "word");
+
+    assertThat(run.code).isEqualTo(ExitCode.CLEAN);
+    assertThat(run.err).contains("had not finished catching up");
+    assertThat(directory(1).resolve(FileFenceStore.PARTIAL)).doesNotExist();
   }
 
   @Test

@@ -116,7 +116,7 @@ final class KvNode {
 
   /** Called directly after {@link #start}. Returns once the monitor has seen the node's status. */
   RebuildMonitor monitorRebuild(boolean provesMembership) {
-    RebuildMonitor monitor = new RebuildMonitor(machine, durable, loop);
+    RebuildMonitor monitor = new RebuildMonitor(machine, durable, fence.isPartial(), loop);
     monitor.start(requests(), provesMembership);
     status();
     return monitor;

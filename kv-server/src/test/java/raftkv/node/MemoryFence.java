@@ -12,6 +12,7 @@ import raftkv.ports.StorageFailure;
 final class MemoryFence implements FenceStore {
   private @Nullable Fence durable;
   private final List<Runnable> waiting = new ArrayList<>();
+  private boolean partial;
   boolean slow;
 
   @Override
@@ -45,6 +46,22 @@ final class MemoryFence implements FenceStore {
     } else {
       force.run();
     }
+  }
+
+  @Override
+  public boolean isPartial() {
+    return partial;
+  }
+
+  @Override
+  public void markPartial() {
+    partial = true;
+  }
+
+  @Override
+  public void clearPartial(Consumer<@Nullable StorageFailure> done) {
+    partial = false;
+    done.accept(null);
   }
 
   /** Discards changes that are not durable, because the process has died. */

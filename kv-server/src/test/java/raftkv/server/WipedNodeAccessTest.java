@@ -33,13 +33,15 @@ class WipedNodeAccessTest {
       ApiClient operator = node.withCertificate("operator-alice");
 
       try (var get = anonymous.open("KvService/Get", STALE_GET);
+          var operatorsGet = operator.open("KvService/Get", STALE_GET);
           var diagnosis = web.open("ClusterService/Diagnose", "{}")) {
         assertThat(get.nextError()).startsWith("UNAVAILABLE");
+        assertThat(operatorsGet.nextError()).startsWith("UNAVAILABLE");
         assertThat(diagnosis.nextError()).startsWith("UNAVAILABLE");
       }
       anonymous.ok("ClusterService/Status", "{}");
       anonymous.ok("ClusterService/Diagnose", "{}");
-      operator.ok("KvService/Get", STALE_GET);
+      operator.ok("ClusterService/Diagnose", "{}");
     }
   }
 }

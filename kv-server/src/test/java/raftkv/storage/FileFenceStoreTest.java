@@ -51,6 +51,21 @@ class FileFenceStoreTest {
     assertThat(open(left).raised()).isEqualTo(FENCE);
   }
 
+  @Test
+  void markerOfAPartialStateSurvivesAPowerCutUntilItIsCleared() {
+    open(disk).markPartial();
+    MemoryDisk marked = disk.crash(PowerCutOutcome.none());
+    FileFenceStore store = open(marked);
+    assertThat(store.isPartial()).isTrue();
+    assertThat(store.raised()).isNull();
+
+    store.markPartial();
+    store.clearPartial(this::note);
+
+    assertThat(told).containsExactly("forced");
+    assertThat(open(marked.crash(PowerCutOutcome.none())).isPartial()).isFalse();
+  }
+
   /** After a crash at any call, the fence is there and intact if it was reported. */
   @Test
   void crashAtAnyCallLeavesNoFenceOrAnIntactOne() {

@@ -167,6 +167,12 @@ public final class RaftNode {
     return role.confirmRead(readId);
   }
 
+  /** Makes the next {@link Ready} carry a write, so that the commit index survives a restart. */
+  public void writeCommitIndex() {
+    changed = true;
+    stable.requestWrite();
+  }
+
   /** Reports that the write with that ticket and all earlier writes are durable. */
   public void persisted(long ticket) {
     changed = true;

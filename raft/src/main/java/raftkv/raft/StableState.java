@@ -146,6 +146,10 @@ final class StableState {
     hardStateUnwritten = true;
   }
 
+  void requestWrite() {
+    hardStateUnwritten = true;
+  }
+
   void append(LogEntry entry) {
     log.append(entry);
     if (entry.kind() != EntryKind.COMMAND) {

@@ -40,6 +40,9 @@ final class RareFaults {
     if (draw(0, 2) == 0) {
       later(draw(3, 20) * Timeline.SECOND, this::stopUnderLoad);
     }
+    if (draw(0, 1) == 0) {
+      world.checker().onCatchingUp(id -> interruptCatchUp(world.node(id.value())));
+    }
   }
 
   private void later(long nanos, Runnable fault) {
@@ -74,6 +77,22 @@ final class RareFaults {
       world.remount(node);
     }
     later(may ? REMOUNT_NANOS : Timeline.SECOND, this::remount);
+  }
+
+  /** Now and then ends a node that has only a part of the log. Each start is followed by reads. */
+  private void interruptCatchUp(SimNode node) {
+    if (draw(0, 7) > 0) {
+      return;
+    }
+    int run = node.starts();
+    SimNode.End how = draw(0, 1) == 0 ? SimNode.End.KILLED : SimNode.End.POWER_CUT;
+    later(
+        0,
+        () -> {
+          if (node.isUp() && node.starts() == run) {
+            schedule.end(node, how, EventCounts.Kind.CATCH_UP_INTERRUPTED);
+          }
+        });
   }
 
   /** For up to three minutes, drops all messages to one node, or all messages from it. */

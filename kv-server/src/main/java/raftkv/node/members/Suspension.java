@@ -59,7 +59,10 @@ final class Suspension {
   void start() {
     Standing standing = context.raft.standing();
     boolean hasLog = context.raft.configuration().latest() != null;
-    catchesUp = standing == Standing.LEARNER || (standing == Standing.JOINING && hasLog);
+    catchesUp =
+        standing == Standing.LEARNER
+            || (standing == Standing.JOINING && hasLog)
+            || (standing == Standing.REPLICA && context.awaitsReadIndex());
     check();
   }
 

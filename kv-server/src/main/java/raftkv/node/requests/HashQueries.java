@@ -39,6 +39,8 @@ public final class HashQueries {
     Refusal closed = context.refusal();
     if (closed != null) {
       answer.accept(Outcome.refused(closed));
+    } else if (context.awaitsReadIndex()) {
+      answer.accept(Outcome.refused(Refusal.notReady(NodeContext.PARTIAL)));
     } else if (machine.appliedIndex() >= wanted) {
       answer.accept(now(request));
     } else if (context.open()) {

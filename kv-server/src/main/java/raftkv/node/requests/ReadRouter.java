@@ -25,7 +25,8 @@ import raftkv.raft.ReadResult;
  * Decides when the state machine may be read (safety rules 2.1 to 2.4). The core confirms all
  * linearizable reads of one turn together. After that they wait until the read index is applied.
  * Stale reads wait only for the index that they name. After a restart they also wait until the
- * entries that were known to be committed are applied again (safety rule 2.3). Owned by the loop.
+ * entries that were known to be committed are applied again (safety rule 2.3). A node with a
+ * partial state treats them as linearizable (2.5). Owned by the loop.
  */
 public final class ReadRouter {
   /**
@@ -71,7 +72,7 @@ public final class ReadRouter {
     Stale stale = call.stale();
     if (reportable != null) {
       finish(call, Outcome.refused(Refusal.diverged(reportable)));
-    } else if (stale == null) {
+    } else if (stale == null || context.awaitsReadIndex()) {
       unasked.add(call);
     } else {
       awaitApplied(call, Math.max(stale.minIndex(), context.replayTarget()));
@@ -96,7 +97,10 @@ public final class ReadRouter {
 
   /** Whether there are reads that the core can be asked about now. */
   boolean mayAsk() {
-    return !unasked.isEmpty()
+    // A node with a partial state asks even if no client does.
+    boolean asksForItself =
+        context.awaitsReadIndex() && asked.isEmpty() && context.refusal() == null;
+    return (!unasked.isEmpty() || asksForItself)
         && asked.size() < MAX_ASKED
         && context.mayGiveResults()
         && context.raft.leader() != null;
@@ -122,8 +126,10 @@ public final class ReadRouter {
     }
     List<ReadCall> calls = batch.takeAll();
     if (outcome instanceof ReadOutcome.Confirmed confirmed) {
+      context.onReadIndex(confirmed.readIndex());
       for (ReadCall call : calls) {
-        awaitApplied(call, confirmed.readIndex());
+        Stale stale = call.stale();
+        awaitApplied(call, Math.max(confirmed.readIndex(), stale == null ? 0 : stale.minIndex()));
       }
     } else {
       Check.that(outcome instanceof ReadOutcome.Abandoned, "the outcome is Abandoned");
@@ -183,6 +189,9 @@ public final class ReadRouter {
       finish(call, notApplied(call.stale(), place.index()));
     } else {
       String notReady = context.notReady();
+      if (notReady == null && call.stale() != null) {
+        notReady = NodeContext.PARTIAL;
+      }
       finish(
           call,
           notReady == null

@@ -1,3 +1,4 @@
+// One thing: the data that all parts of a node share within a turn.
 package raftkv.node.turn;
 
 import java.util.List;
@@ -29,12 +30,16 @@ public final class NodeContext {
    */
   public static final String REPLAYING = "recovering: applying its own log";
 
+  /** The condition of a node that began without data, until it knows how much it lacks. */
+  public static final String PARTIAL = "recovering: this node's data is incomplete";
+
   public final NodeConfig config;
   public final RaftNode raft;
   public final DeadlineQueue deadlines = new DeadlineQueue();
   public final ProcessPauses pauses = new ProcessPauses();
 
   private long replayTarget;
+  private boolean awaitsReadIndex;
 
   private final LongSupplier clock;
   private final Runnable wake;
@@ -147,6 +152,26 @@ public final class NodeContext {
   /** Raises {@link #replayTarget} after the state was replaced, perhaps by an older one. */
   public void replayTo(long index) {
     replayTarget = Math.max(replayTarget, index);
+  }
+
+  /**
+   * Whether the state is partial, and {@link #replayTarget} is unknown until a leader confirms a
+   * read index (safety rule 2.5). The state must not be read meanwhile.
+   */
+  public boolean awaitsReadIndex() {
+    return awaitsReadIndex;
+  }
+
+  public void awaitReadIndex() {
+    awaitsReadIndex = true;
+  }
+
+  /** Called with each read index that a leader has confirmed. */
+  public void onReadIndex(long index) {
+    if (awaitsReadIndex) {
+      awaitsReadIndex = false;
+      replayTo(index);
+    }
   }
 
   /** Counts a request as open; returns false if there are too many. */

@@ -1,6 +1,5 @@
 package raftkv.service.auth;
 
-import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
@@ -9,15 +8,14 @@ import raftkv.ports.Outcome;
 import raftkv.raft.DurableState;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
-import raftkv.raft.Standing;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 
 /**
  * Tracks whether a node that has just started has rebuilt enough of its state to authorize callers
- * (safety rule 14.10). An ordinary restart only has to replay the log. A node with new data, or one
- * whose log ends with an AuthEnable that may be committed, needs a linearizable read, which this
- * monitor repeats until one succeeds. Owned by the loop.
+ * (safety rule 14.10). An ordinary restart only has to replay the log. A node with a partial state,
+ * or one whose log ends with an AuthEnable that may be committed, needs a linearizable read, which
+ * this monitor repeats until one succeeds. Owned by the loop.
  */
 public final class RebuildMonitor {
   private static final long RETRY_NANOS = 200_000_000L;
@@ -35,14 +33,21 @@ public final class RebuildMonitor {
   private final KvStateMachine machine;
   private final EventLoop loop;
   private final boolean hadLog;
+  private final boolean isPartial;
   private final boolean mayMissEnable;
 
   private long replayIndex;
   private boolean isNew;
   private boolean confirmed;
 
-  /** Reads the entries after the commit hint, and blocks meanwhile. */
-  public RebuildMonitor(KvStateMachine machine, DurableState found, EventLoop loop) {
+  /**
+   * Reads the entries after the commit hint, and blocks meanwhile.
+   *
+   * @param isPartial whether the node starts with a partial state (safety rule 2.5)
+   */
+  public RebuildMonitor(
+      KvStateMachine machine, DurableState found, boolean isPartial, EventLoop loop) {
+    this.isPartial = isPartial;
     this.machine = machine;
     this.loop = loop;
     this.hadLog = found.entries().last().index() > 0;
@@ -68,7 +73,7 @@ public final class RebuildMonitor {
   public void start(Requests requests, boolean provesMembership) {
     requests.status(
         status -> {
-          isNew = provesMembership && hasNewData(status);
+          isNew = provesMembership && isPartial;
           if (!provesMembership && status.members().size() > 1) {
             replayIndex = 0;
           }
@@ -76,13 +81,6 @@ public final class RebuildMonitor {
             confirm(requests);
           }
         });
-  }
-
-  private static boolean hasNewData(NodeStatus status) {
-    Standing standing = status.raft().standing();
-    return standing == Standing.JOINING
-        || standing == Standing.WIPED
-        || standing == Standing.LEARNER;
   }
 
   private void confirm(Requests requests) {

@@ -1,3 +1,4 @@
+// One thing: the dispatch of every observed event to the checkers that need it.
 package raftkv.simulation.check;
 
 import java.util.List;
@@ -50,6 +51,11 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
 
   private final boolean[] hardStateLost;
 
+  /** By node: what was committed when its volume was blank, or when a repair cut its log. */
+  private final long[] committedWhenNew;
+
+  private Consumer<NodeId> catchUpListener = node -> {};
+
   /**
    * Checkers for nodes 1 to {@code nodes}, of which the first {@code founders} form the cluster.
    */
@@ -80,6 +86,7 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
     this.deposition = new LeaderContactChecker(violations, logs);
     this.running = new boolean[nodes + 1];
     this.hardStateLost = new boolean[nodes + 1];
+    this.committedWhenNew = new long[nodes + 1];
   }
 
   /** The entries that were applied by any node. */
@@ -115,6 +122,7 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   public void remounted(NodeId node) {
     trace.add(TraceEvent.REMOUNTED, node.value(), 0, 0, 0);
     logs.remounted(node);
+    committedWhenNew[node.value()] = 0;
   }
 
   /** Whether the node's state is right and not fenced. */
@@ -164,6 +172,16 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
     configurations.onProposal(listener);
   }
 
+  /** The oldest state that the node may serve, even after restarts (safety rule 2.5). */
+  public long committedWhenNew(NodeId node) {
+    return committedWhenNew[node.value()];
+  }
+
+  /** Calls the listener whenever a node with new data has stored a part of what it lacks. */
+  public void onCatchingUp(Consumer<NodeId> listener) {
+    catchUpListener = listener;
+  }
+
   /** Whether all these nodes have applied the log up to that index. */
   public boolean haveApplied(List<NodeId> nodes, long index) {
     long[] applied = committed.appliedIndexes();
@@ -200,6 +218,9 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
         found.commitIndex());
     running[node.value()] = true;
     promises.started(node, found);
+    if (found.hardState().incarnation().isNone()) {
+      committedWhenNew[node.value()] = committed.lastIndex();
+    }
     SnapshotMeta snapshot = found.snapshot();
     if (snapshot != null) {
       committed.checkSnapshot(node, snapshot.lastIncluded());
@@ -268,6 +289,10 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   public void persisted(NodeId node, long ticket) {
     logs.persisted(node, ticket);
     trace.add(TraceEvent.PERSISTED, node.value(), ticket, 0, 0);
+    long stored = logs.of(node).durable.reach();
+    if (stored > 0 && stored < committedWhenNew(node)) {
+      catchUpListener.accept(node);
+    }
   }
 
   @Override

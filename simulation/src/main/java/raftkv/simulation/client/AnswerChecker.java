@@ -216,6 +216,13 @@ public final class AnswerChecker {
               + checker.committed().knownAtStart(node)
               + " at its start");
     }
+    long whole = checker.committedWhenNew(node);
+    if (index < whole) {
+      throw violations.violated(
+          STALENESS,
+          ("node " + node + " answered a stale read from " + index)
+              + (", but " + whole + " was committed when its data was new"));
+    }
     CommittedLog.Item missed = checker.committed().at(index + 1);
     boolean tooOld = missed != null && missed.sinceNanos() < asOfNanos - DRIFT_NANOS;
     if (index < minIndex || tooOld) {

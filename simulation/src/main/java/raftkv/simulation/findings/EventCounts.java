@@ -84,6 +84,7 @@ public final class EventCounts {
     BLACKOUT,
     FLIPPED_MEMORY,
     OLD_VOLUME,
+    CATCH_UP_INTERRUPTED,
     VALUE_WRITE_FAULT,
     VALUE_ROT,
     LOST_VALUE_FILE,

@@ -43,6 +43,22 @@ record ObservedFenceStore(FenceStore store, NodeEnvironment environment, Process
                 }));
   }
 
+  @Override
+  public boolean isPartial() {
+    return store.isPartial();
+  }
+
+  @Override
+  public void markPartial() {
+    store.markPartial();
+    environment.reportDurable(FileFenceStore.PARTIAL);
+  }
+
+  @Override
+  public void clearPartial(Consumer<@Nullable StorageFailure> done) {
+    store.clearPartial(failure -> report(failure, done));
+  }
+
   /** Delivers a result at the worker's clock, unless the process has ended. */
   private void report(@Nullable StorageFailure failure, Consumer<@Nullable StorageFailure> done) {
     environment
