@@ -7,9 +7,10 @@ import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 
 /**
- * Spaces out the logins of a name from an address after repeated failures: 1 s after the fifth,
- * doubling up to 30 s. Other addresses are not affected, so guessing cannot lock a user out. Owned
- * by the loop.
+ * Spaces out the logins of a name from an address after repeated guesses: 1 s after the fifth,
+ * doubling up to 30 s. A guess counts as a failure from its start, so that concurrent ones wait
+ * behind it. Other addresses are not affected, so guessing cannot lock a user out. Owned by the
+ * loop.
  */
 final class LoginThrottle {
   static final int FREE_FAILURES = 5;
@@ -24,7 +25,7 @@ final class LoginThrottle {
   private static final class Failures {
     int count;
 
-    /** The time of the last failure, or the start of the last attempt that was admitted. */
+    /** When the last guess started, or will start. */
     long lastNanos;
 
     long delayNanos() {
@@ -41,22 +42,14 @@ final class LoginThrottle {
         : Math.max(0, failures.lastNanos + failures.delayNanos() - nowNanos);
   }
 
-  /** Notes when an attempt will start, so that concurrent ones wait behind it. */
-  void admit(Bytes source, long startNanos) {
+  /** Counts a guess that starts at this time, once its delay has passed. */
+  void guessed(Bytes source, long startNanos) {
     Failures failures = recent(source, startNanos);
-    if (failures != null && failures.count >= FREE_FAILURES) {
-      failures.lastNanos = startNanos;
-    }
-  }
-
-  void failed(Bytes source, long nowNanos) {
-    Failures failures = recent(source, nowNanos);
     if (failures == null) {
       failures = new Failures();
-      failures.lastNanos = nowNanos;
     }
     failures.count++;
-    failures.lastNanos += Math.max(0, nowNanos - failures.lastNanos);
+    failures.lastNanos = startNanos;
     bySource.remove(source);
     bySource.put(source, failures);
     if (bySource.size() > MAX_TRACKED) {

@@ -18,15 +18,24 @@ import raftkv.raft.Bytes;
  * Checks passwords against their hashes, at a bounded rate. Owned by the loop.
  *
  * <pre>
- *   throttle ──► known to match? ──► same check in flight? ──► hashing queue
+ *   throttle ──► result known? ──► same check in flight? ──► hashing queue
  * </pre>
  *
- * <p>The cache makes a correct guess cheap. So it lies behind the throttle, and an attempt that the
- * queue refuses counts as a failure: otherwise a full queue would allow guessing at any rate.
+ * <p>The cache makes a correct guess cheap. So it lies behind the throttle, and a guess counts even
+ * if the queue refuses it: otherwise a full queue would allow guessing at any rate.
+ *
+ * <p>Repeating a password reveals nothing new, so it does not count again. A client that retries an
+ * old password therefore does not delay the others at its address. A repeat still waits for any
+ * current delay, or one could test quickly which wrong passwords others have tried.
  */
 final class Passwords {
   static final int MAX_CACHED = 4_096;
   static final int MAX_ATTEMPTS_PER_CHECK = 1_024;
+
+  /** Bounds the logins that wait without a turn of their own in the throttle or the queue. */
+  static final int MAX_WAITING = 16_384;
+
+  private static final Refusal TOO_MANY_WAITING = Refusal.overloaded("waiting logins");
 
   private final EventLoop loop;
   private final HashingQueue queue;
@@ -37,7 +46,14 @@ final class Passwords {
   /** Digests of the checks that succeeded, least recently used first. */
   private final Set<Bytes> matching = new LinkedHashSet<>();
 
+  /**
+   * The guesses that the throttle has counted, least recently used first. True if one is known to
+   * be wrong; false while it is being checked, or if the queue has refused it.
+   */
+  private final Map<Bytes, Boolean> guesses = new LinkedHashMap<>(16, 0.75f, true);
+
   private final Map<Bytes, List<Consumer<Outcome<Boolean>>>> inFlight = new LinkedHashMap<>();
+  private int waiting;
 
   /**
    * One login.
@@ -76,20 +92,51 @@ final class Passwords {
       done.accept(Outcome.refused(Refusal.overloaded("failed logins; retry in " + seconds + " s")));
       return;
     }
-    throttle.admit(source, now + delay);
-    Runnable verify = () -> verify(attempt, outcome -> done.accept(count(source, outcome)));
+    Bytes guess = digests.digest(attempt.name, attempt.hash, attempt.password, attempt.address);
+    boolean isNew = countOnce(source, guess, now + delay);
+    Runnable verify =
+        () -> {
+          if (guesses.getOrDefault(guess, false)) {
+            done.accept(Outcome.of(false));
+          } else {
+            verify(attempt, outcome -> done.accept(remember(source, guess, outcome)));
+          }
+        };
     if (delay == 0) {
       verify.run();
-    } else {
+    } else if (isNew) {
       loop.schedule(verify, delay);
+    } else if (waiting < MAX_WAITING) {
+      waiting++;
+      loop.schedule(
+          () -> {
+            waiting--;
+            verify.run();
+          },
+          delay);
+    } else {
+      done.accept(Outcome.refused(TOO_MANY_WAITING));
     }
   }
 
-  private Outcome<Boolean> count(Bytes source, Outcome<Boolean> outcome) {
+  /** Returns whether the guess is new. */
+  private boolean countOnce(Bytes source, Bytes guess, long startNanos) {
+    if (guesses.putIfAbsent(guess, false) != null) {
+      return false;
+    }
+    throttle.guessed(source, startNanos);
+    if (guesses.size() > MAX_CACHED) {
+      guesses.remove(guesses.keySet().iterator().next());
+    }
+    return true;
+  }
+
+  private Outcome<Boolean> remember(Bytes source, Bytes guess, Outcome<Boolean> outcome) {
     if (isMatch(outcome)) {
       throttle.succeeded(source);
-    } else {
-      throttle.failed(source, loop.nowNanos());
+      guesses.remove(guess);
+    } else if (outcome.isDone()) {
+      guesses.replace(guess, true);
     }
     return outcome;
   }
@@ -108,9 +155,13 @@ final class Passwords {
           () -> bcrypt.test(attempt.password, attempt.hash),
           outcome -> {
             onChecked(check, outcome);
-            all.forEach(waiting -> waiting.accept(outcome));
+            waiting -= all.size() - 1;
+            all.forEach(login -> login.accept(outcome));
           });
+    } else if (waiting >= MAX_WAITING) {
+      done.accept(Outcome.refused(TOO_MANY_WAITING));
     } else if (sharing.size() < MAX_ATTEMPTS_PER_CHECK) {
+      waiting++;
       sharing.add(done);
     } else {
       done.accept(Outcome.refused(Refusal.overloaded("concurrent logins for this user")));

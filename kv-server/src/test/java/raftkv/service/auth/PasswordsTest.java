@@ -71,7 +71,7 @@ class PasswordsTest {
   void cacheHoldsOnlyRecentSuccesses() {
     assertThat(List.of(check("ann", "right", "a"), check("ann", "right", "b")))
         .containsOnly("true");
-    assertThat(List.of(check("ann", "no", "a"), check("ann", "no", "a"))).containsOnly("false");
+    assertThat(List.of(check("ann", "no", "a"), check("ann", "no", "b"))).containsOnly("false");
     assertThat(hashed).containsExactly("right", "no", "no");
 
     for (int i = 0; i < Passwords.MAX_CACHED; i++) {
@@ -95,7 +95,7 @@ class PasswordsTest {
     assertThat(List.of(check("ann", "right", "b"), check("bob", "right", "a")))
         .containsOnly("true");
     AtomicReference<String> patient = start("ann", "right", "a", 5);
-    assertThat(start("ann", "right", "a", 1).get()).contains("retry in 2 s");
+    assertThat(start("ann", "right", "a", 1).get()).contains("retry in 3 s");
     loop.advance(SECOND - 1);
     assertThat(patient).hasValue("waiting");
     loop.advance(1);
@@ -104,15 +104,104 @@ class PasswordsTest {
   }
 
   @Test
+  void clientWithAnOldPasswordDoesNotLockOutItsNeighbors() {
+    for (int i = 0; i < 200; i++) {
+      loop.advance(SECOND / 2);
+      assertThat(check("ann", "old", "a")).isEqualTo("false");
+    }
+
+    assertThat(check("ann", "right", "a")).isEqualTo("true");
+    assertThat(check("ann", "old", "a")).isEqualTo("false");
+    assertThat(hashed).containsExactly("old", "right");
+  }
+
+  @Test
+  void concurrentRepeatsAreOneGuess() {
+    for (int i = 0; i < 20; i++) {
+      start("ann", "old", "a", 5);
+    }
+    loop.drainWorker();
+
+    assertThat(check("ann", "right", "a")).isEqualTo("true");
+  }
+
+  @Test
+  void repeatsDoNotProlongADelayAndCannotBeToldFromGuessesDuringIt() {
+    for (int i = 0; i < 5; i++) {
+      check("ann", "guess" + i, "a");
+    }
+    assertThat(check("ann", "guess0", "a")).isEqualTo(check("ann", "new", "a"));
+    for (int i = 0; i < 10; i++) {
+      start("ann", "guess0", "a", 60);
+    }
+
+    loop.advance(SECOND);
+    assertThat(check("ann", "right", "a")).isEqualTo("true");
+  }
+
+  @Test
+  void wrongPasswordWorksOnceItHasBeenSet() {
+    assertThat(check("ann", "next", "a")).isEqualTo("false");
+
+    List<Boolean> results = new ArrayList<>();
+    passwords.check(
+        new Passwords.Attempt("ann", "next", "next", "a"),
+        SECOND,
+        outcome -> results.add(outcome.get()));
+    loop.drainWorker();
+    assertThat(results).containsExactly(true);
+  }
+
+  @Test
+  void burstOfGuessesIsThrottledBeforeAnyHasFailed() {
+    for (int i = 0; i < 5; i++) {
+      assertThat(start("ann", "guess" + i, "a", 1)).hasValue("waiting");
+    }
+
+    assertThat(check("ann", "guess5", "a")).contains("failed logins");
+  }
+
+  @Test
+  void onlyRecentWrongPasswordsAreRemembered() {
+    check("ann", "old", "a");
+    for (int i = 0; i < Passwords.MAX_CACHED; i++) {
+      check("user" + i, "guess", "a");
+    }
+    hashed.clear();
+
+    check("user0", "guess", "a");
+    check("ann", "old", "a");
+    assertThat(hashed).containsExactly("old");
+  }
+
+  @Test
+  void waitingRepeatsAreBounded() {
+    for (int i = 0; i < 5; i++) {
+      check("ann", "guess" + i, "a");
+    }
+    for (int i = 0; i < Passwords.MAX_WAITING; i++) {
+      assertThat(start("ann", "guess0", "a", 5)).hasValue("waiting");
+    }
+    assertThat(start("ann", "guess0", "a", 5).get()).contains("waiting logins");
+    AtomicReference<String> right = start("ann", "right", "a", 5);
+
+    loop.advance(SECOND);
+    start("bob", "right", "a", 5);
+    AtomicReference<String> shared = start("bob", "right", "a", 5);
+    loop.drainWorker();
+    assertThat(List.of(right.get(), shared.get())).containsOnly("true");
+  }
+
+  @Test
   void delayGrowsToThirtySecondsAndIsForgotten() {
     for (int i = 0; i < 80; i++) {
       loop.advance(30 * SECOND);
-      assertThat(check("ann", "guess", "a")).isEqualTo("false");
+      assertThat(check("ann", "guess" + i, "a")).isEqualTo("false");
     }
     assertThat(check("ann", "right", "a")).contains("retry in 30 s");
 
     loop.advance(LoginThrottle.FORGET_NANOS + 1);
-    assertThat(List.of(check("ann", "no", "a"), check("ann", "no", "a"))).containsOnly("false");
+    assertThat(List.of(check("ann", "no", "a"), check("ann", "no2", "a"))).containsOnly("false");
   }
 
   @Test
@@ -134,14 +223,14 @@ class PasswordsTest {
     Hmac digests = new Hmac(new byte[32]);
     Bytes first = digests.digest("first");
     for (int i = 0; i < LoginThrottle.FREE_FAILURES; i++) {
-      throttle.failed(first, 0);
+      throttle.guessed(first, 0);
     }
     for (int i = 1; i < LoginThrottle.MAX_TRACKED; i++) {
-      throttle.failed(digests.digest("source" + i), 0);
+      throttle.guessed(digests.digest("source" + i), 0);
     }
     assertThat(throttle.delayNanos(first, 0)).isEqualTo(SECOND);
 
-    throttle.failed(digests.digest("one too many"), 0);
+    throttle.guessed(digests.digest("one too many"), 0);
     assertThat(throttle.delayNanos(first, 0)).isZero();
   }
 }
