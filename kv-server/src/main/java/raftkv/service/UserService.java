@@ -56,8 +56,10 @@ public final class UserService {
   }
 
   /** Hashes a new password. The responder gets only a refusal or failure. */
-  public void whenHashed(String password, Responder<?> responder, Consumer<Bytes> action) {
-    authenticator.hash(password, responder.credentials(), proceed(responder, action));
+  public void whenHashed(
+      String password, long deadlineNanos, Responder<?> responder, Consumer<Bytes> action) {
+    authenticator.hash(
+        password, responder.credentials(), deadlineNanos, proceed(responder, action));
   }
 
   private <T> Consumer<Outcome<T>> proceed(Responder<?> responder, Consumer<T> action) {

@@ -122,7 +122,7 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
     if (request.getOptions().getNoPassword()) {
       add.accept(Bytes.EMPTY);
     } else {
-      withHash(request.getPassword(), request.getHashedPassword(), responder, add);
+      withHash(request.getPassword(), request.getHashedPassword(), deadline, responder, add);
     }
   }
 
@@ -143,16 +143,20 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
       // etcd would store a hash that nothing matches, which here would be final.
       responder.refuse(Refusal.invalid("the new password is empty"));
     } else {
-      withHash(request.getPassword(), request.getHashedPassword(), responder, change);
+      withHash(request.getPassword(), request.getHashedPassword(), deadline, responder, change);
     }
   }
 
   private void withHash(
-      String password, String hashed, Responder<?> responder, Consumer<Bytes> action) {
+      String password,
+      String hashed,
+      long deadline,
+      Responder<?> responder,
+      Consumer<Bytes> action) {
     if (password.isEmpty() && !hashed.isEmpty()) {
       node.errors.answer(responder::fail, () -> action.accept(AuthMessages.passwordHash(hashed)));
     } else {
-      users.whenHashed(password, responder, action);
+      users.whenHashed(password, deadline, responder, action);
     }
   }
 

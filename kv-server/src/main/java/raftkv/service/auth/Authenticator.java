@@ -99,10 +99,12 @@ public final class Authenticator {
   }
 
   /** Hashes a new password. */
-  public void hash(String password, Credentials caller, Consumer<Outcome<Bytes>> done) {
+  public void hash(
+      String password, Credentials caller, long deadlineNanos, Consumer<Outcome<Bytes>> done) {
     if (Bcrypt.fits(password)) {
       hashing.submit(
           caller.subject().address(),
+          () -> deadlineNanos,
           () -> Bytes.wrap(Bcrypt.hash(password).getBytes(StandardCharsets.US_ASCII)),
           done);
     } else {

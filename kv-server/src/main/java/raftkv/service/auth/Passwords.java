@@ -52,8 +52,21 @@ final class Passwords {
    */
   private final Map<Bytes, Boolean> guesses = new LinkedHashMap<>(16, 0.75f, true);
 
-  private final Map<Bytes, List<Consumer<Outcome<Boolean>>>> inFlight = new LinkedHashMap<>();
+  private final Map<Bytes, SharedCheck> inFlight = new LinkedHashMap<>();
   private int waiting;
+
+  /** The logins that wait for one bcrypt job, and the latest of their deadlines. */
+  private static final class SharedCheck {
+    final List<Consumer<Outcome<Boolean>>> logins = new ArrayList<>();
+    long deadlineNanos;
+
+    void add(Consumer<Outcome<Boolean>> login, long itsDeadlineNanos) {
+      if (logins.isEmpty() || itsDeadlineNanos - deadlineNanos > 0) {
+        deadlineNanos = itsDeadlineNanos;
+      }
+      logins.add(login);
+    }
+  }
 
   /**
    * One login.
@@ -99,7 +112,8 @@ final class Passwords {
           if (guesses.getOrDefault(guess, false)) {
             done.accept(Outcome.of(false));
           } else {
-            verify(attempt, outcome -> done.accept(remember(source, guess, outcome)));
+            verify(
+                attempt, deadlineNanos, outcome -> done.accept(remember(source, guess, outcome)));
           }
         };
     if (delay == 0) {
@@ -141,28 +155,30 @@ final class Passwords {
     return outcome;
   }
 
-  private void verify(Attempt attempt, Consumer<Outcome<Boolean>> done) {
+  private void verify(Attempt attempt, long deadlineNanos, Consumer<Outcome<Boolean>> done) {
     Bytes check = digests.digest(attempt.name, attempt.hash, attempt.password);
-    List<Consumer<Outcome<Boolean>>> sharing = inFlight.get(check);
+    SharedCheck sharing = inFlight.get(check);
     if (matching.remove(check)) {
       matching.add(check);
       done.accept(Outcome.of(true));
     } else if (sharing == null) {
-      List<Consumer<Outcome<Boolean>>> all = new ArrayList<>(List.of(done));
+      SharedCheck all = new SharedCheck();
+      all.add(done, deadlineNanos);
       inFlight.put(check, all);
       queue.submit(
           attempt.address,
+          () -> all.deadlineNanos,
           () -> bcrypt.test(attempt.password, attempt.hash),
           outcome -> {
             onChecked(check, outcome);
-            waiting -= all.size() - 1;
-            all.forEach(login -> login.accept(outcome));
+            waiting -= all.logins.size() - 1;
+            all.logins.forEach(login -> login.accept(outcome));
           });
     } else if (waiting >= MAX_WAITING) {
       done.accept(Outcome.refused(TOO_MANY_WAITING));
-    } else if (sharing.size() < MAX_ATTEMPTS_PER_CHECK) {
+    } else if (sharing.logins.size() < MAX_ATTEMPTS_PER_CHECK) {
       waiting++;
-      sharing.add(done);
+      sharing.add(done, deadlineNanos);
     } else {
       done.accept(Outcome.refused(Refusal.overloaded("concurrent logins for this user")));
     }

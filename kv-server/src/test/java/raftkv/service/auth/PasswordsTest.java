@@ -10,6 +10,7 @@ import raftkv.raft.Bytes;
 
 /** The queue, the cache and the throttle. Here a password is its own hash. */
 class PasswordsTest {
+  private static final long MILLISECOND = 1_000_000L;
   private static final long SECOND = 1_000_000_000L;
 
   private final ManualLoop loop = new ManualLoop();
@@ -40,17 +41,79 @@ class PasswordsTest {
   @Test
   void floodFromOneAddressLeavesRoomAndTurnsForAnother() {
     List<AtomicReference<String>> flood = new ArrayList<>();
-    for (int i = 0; i < 40; i++) {
-      flood.add(start("user" + i, "guess", "flood", 5));
+    for (int i = 0; i < HashingQueue.PLACES + 20; i++) {
+      flood.add(start("user" + i, "guess", "flood", 60));
     }
-    assertThat(flood).filteredOn(each -> each.get().equals("waiting")).hasSize(17);
+    int admitted = HashingQueue.PLACES + 1;
+    assertThat(flood).filteredOn(each -> each.get().equals("waiting")).hasSize(admitted);
 
-    AtomicReference<String> other = start("ann", "right", "other", 5);
-    assertThat(flood.get(16).get()).contains("capacity limit reached");
+    AtomicReference<String> other = start("ann", "right", "other", 1);
+    assertThat(flood.get(admitted - 1).get()).contains("capacity limit reached");
     loop.drainWorker();
 
     assertThat(other).hasValue("true");
-    assertThat(hashed).hasSize(17).element(2).isEqualTo("right");
+    assertThat(hashed).hasSize(admitted).element(2).isEqualTo("right");
+  }
+
+  @Test
+  void burstIsAdmittedAsFarAsItCanFinishInTime() {
+    assertThat(burst("few", 40, 60)).containsOnly("true");
+
+    List<String> many = burst("many", 200, 60);
+    assertThat(many.subList(0, 83)).containsOnly("true");
+    assertThat(many.subList(83, 200)).allMatch(each -> each.contains("queued password checks"));
+    assertThat(loop.nowNanos()).isEqualTo((40 + 83) * 60 * MILLISECOND);
+  }
+
+  @Test
+  void admissionFollowsTheSpeedOfTheMachine() {
+    // The jobs that were admitted on too low an estimate are dropped at their deadline.
+    assertThat(burst("slow", 80, 250)).filteredOn("true"::equals).hasSize(20);
+    burst("slower", 80, 250);
+    for (int i = 0; i < 40; i++) {
+      start("user" + i, "right", "a", 5);
+    }
+    hashed.clear();
+    loop.drainWorker();
+    assertThat(hashed).hasSizeBetween(20, 22);
+
+    burst("recovering", 80, 60);
+    assertThat(burst("fast", 60, 60)).containsOnly("true");
+  }
+
+  @Test
+  void oneStallDoesNotCloseTheQueue() {
+    burst("stalled", 1, 60_000);
+
+    assertThat(burst("next", 40, 60)).containsOnly("true");
+  }
+
+  @Test
+  void sharedCheckWaitsForItsMostPatientLogin() {
+    start("first", "right", "a", 5);
+    start("ann", "right", "a", 1);
+    AtomicReference<String> patient = start("ann", "right", "b", 5);
+    AtomicReference<String> impatient = start("bob", "right", "a", 1);
+
+    loop.advance(2 * SECOND);
+    loop.drainWorker();
+
+    assertThat(patient).hasValue("true");
+    assertThat(impatient.get()).contains("queued password checks");
+    assertThat(hashed).hasSize(2);
+  }
+
+  /** Logs in different users at once, each with a deadline of 5 s. */
+  private List<String> burst(String prefix, int users, long millisPerHash) {
+    List<AtomicReference<String>> logins = new ArrayList<>();
+    for (int i = 0; i < users; i++) {
+      logins.add(start(prefix + i, "right", "a", 5));
+    }
+    while (!loop.worker.isEmpty()) {
+      loop.advance(millisPerHash * MILLISECOND);
+      loop.worker.remove().run();
+    }
+    return logins.stream().map(AtomicReference::get).toList();
   }
 
   @Test
@@ -208,10 +271,10 @@ class PasswordsTest {
   void fullQueueIsNoWayToTryPasswordsAgainstTheCache() {
     check("ann", "right", "elsewhere");
     for (int i = 0; i <= HashingQueue.PLACES; i++) {
-      start("user" + i, "guess", "a", 0);
+      start("user" + i, "guess", "a", 60);
     }
     for (int i = 0; i < 5; i++) {
-      assertThat(start("ann", "guess" + i, "a", 0).get()).contains("queued password checks");
+      assertThat(start("ann", "guess" + i, "a", 60).get()).contains("queued password checks");
     }
 
     assertThat(start("ann", "right", "a", 0).get()).contains("failed logins");
