@@ -100,4 +100,9 @@ final class PeerReceiver implements Transport.Receiver {
   public void formedClusterSeen(NodeId from, ClusterId clusterId) {
     inbox.onLoop(() -> members.onClusterSeen(from));
   }
+
+  @Override
+  public void refusedAsCopy(String reason) {
+    inbox.onLoop(() -> members.onRefusedAsCopy(reason));
+  }
 }

@@ -116,10 +116,10 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
       end(Status.UNAVAILABLE.withDescription("starting or stopping"));
       return;
     }
+    remote = sender;
     synchronized (this) {
       hello = theirs;
     }
-    remote = sender;
     pingedNanos = context.loop().nowNanos();
     usedNanos = pingedNanos;
     Status refusal = links.accept(this, theirs, sender);
@@ -192,9 +192,13 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
             .handshake()
             .clusterRefusal(sender().value(), WireBytes.clusterId(known.getClusterId()));
     if (refusal != null) {
-      links.warn("refused node " + sender(), refusal);
-      end(Status.FAILED_PRECONDITION.withDescription(refusal));
+      refuse(refusal);
     }
+  }
+
+  void refuse(String sentence) {
+    links.warn("refused node " + sender(), sentence);
+    end(Status.FAILED_PRECONDITION.withDescription(sentence));
   }
 
   private void deliver(PeerMessage message, int sizeBytes) {
@@ -225,8 +229,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     }
     String refusal = context.handshake().levelRefusal(theirs);
     if (refusal != null) {
-      links.warn("refused node " + theirs.getSender(), refusal);
-      end(Status.FAILED_PRECONDITION.withDescription(refusal));
+      refuse(refusal);
     }
   }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ final class InboundLinks {
 
   /** Guarded by this: gRPC's thread opens and closes, the loop announces. */
   private final TreeMap<NodeId, InboundLink> current = new TreeMap<>();
+
+  /** The processes that this node's own links lead to. Guarded by this. */
+  private final Map<NodeId, Remote> dialled = new TreeMap<>();
 
   /** Set on the loop before the first delivery; until then streams are refused. */
   private volatile Transport.@Nullable Receiver receiver;
@@ -108,6 +112,10 @@ final class InboundLinks {
     if (refusal == null) {
       refusal = rivalRefusal(sender);
     }
+    Remote holder = dialled.getOrDefault(sender.node(), runningAs(sender.node()));
+    if (refusal == null && holder != null && holder.sharesDataWith(sender)) {
+      refusal = copyRefusal(holder);
+    }
     if (refusal != null) {
       return unfit(refusal);
     }
@@ -129,6 +137,28 @@ final class InboundLinks {
     return refusal != null
         ? unfit(refusal)
         : expected.refusalOfDialled(reached, WireBytes.clusterId(hello.getClusterId()));
+  }
+
+  /**
+   * Sets the process that this node's link to a peer leads to, or null if the link has ended. That
+   * process holds the id against copies of its data (safety rule 13.8). A copy that has connected
+   * earlier loses its stream: a link tries the configured address first, and carries all replies.
+   */
+  void dialled(NodeId peer, @Nullable Remote reached) {
+    InboundLink link;
+    synchronized (this) {
+      dialled.compute(peer, (node, before) -> reached);
+      link = current.get(peer);
+    }
+    if (reached != null && link != null && link.remote().sharesDataWith(reached)) {
+      link.refuse(copyRefusal(reached));
+    }
+  }
+
+  private static String copyRefusal(Remote holder) {
+    NodeAddress address = holder.address();
+    return "%s: node %s is already running%s; stop the copy, or make it a cluster of its own with kv-server restore"
+        .formatted(LinkFailure.COPY, holder.node(), address == null ? "" : " at " + address);
   }
 
   private static Status unfit(String sentence) {

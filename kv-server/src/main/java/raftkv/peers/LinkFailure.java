@@ -16,6 +16,9 @@ final class LinkFailure {
   /** How HTTP/2 reports a TLS alert in place of its first frame. */
   private static final Pattern TLS_ALERT = Pattern.compile("not SETTINGS.*: 1503");
 
+  /** How the refusal of a copy begins. Its receiver recognizes it by this text. */
+  static final String COPY = "two processes run on copies of one data directory";
+
   private LinkFailure() {}
 
   /** The state of a link that one side has refused; null for any other failure. */

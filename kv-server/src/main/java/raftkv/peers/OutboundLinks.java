@@ -31,6 +31,9 @@ final class OutboundLinks {
   private boolean closed;
   private boolean requiredAuthentication;
 
+  /** The checks that found this process refused as a copy, since it last had a link. */
+  private int checksAsCopy;
+
   /** The link to a peer, and the clients that use it. */
   static final class Peer {
     final PeerLink link;
@@ -121,6 +124,7 @@ final class OutboundLinks {
 
   private void check() {
     redialIfStricter();
+    giveUpIfCopy();
     for (NodeId node : List.copyOf(peers.keySet())) {
       Peer peer = Check.present(peers.get(node), "only this loop removes links");
       if (peer.link.isConnected()
@@ -137,6 +141,27 @@ final class OutboundLinks {
       }
     }
     scheduleCheck();
+  }
+
+  /**
+   * A copy that kept dialling would take over the id at the original's next restart, with outdated
+   * data (safety rule 13.8). A node that restarts after a power loss is refused in the same way
+   * until its old links time out, so the process gives up only after three times as long.
+   */
+  private void giveUpIfCopy() {
+    String refusal = null;
+    boolean hasLink = false;
+    for (Peer peer : peers.values()) {
+      String latest = peer.link.takeCopyRefusal();
+      refusal = latest == null ? refusal : latest;
+      hasLink |= peer.link.isConnected();
+    }
+    if (hasLink) {
+      checksAsCopy = 0;
+    } else if (refusal != null
+        && ++checksAsCopy > 3 * context.settings().limits().pingsUnanswered()) {
+      Check.present(receiver, "the transport is started").refusedAsCopy(refusal);
+    }
   }
 
   /** Links from before authentication was enabled may lead to peers that have proven nothing. */

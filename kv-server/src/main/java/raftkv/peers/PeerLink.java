@@ -74,6 +74,7 @@ final class PeerLink {
   private @Nullable Remote remote;
 
   private @Nullable NodeAddress preferred;
+  private @Nullable String copyRefusal;
 
   PeerLink(
       NodeId peer,
@@ -116,6 +117,13 @@ final class PeerLink {
   /** The link's channel, for other calls to the same process; null if there is no link. */
   @Nullable ManagedChannel channel() {
     return isConnected() ? channel : null;
+  }
+
+  /** The peer's words if it has refused this process as a copy since the last call, else null. */
+  @Nullable String takeCopyRefusal() {
+    String refusal = copyRefusal;
+    copyRefusal = null;
+    return refusal;
   }
 
   /** Sets a task that runs whenever the link ends. */
@@ -244,7 +252,12 @@ final class PeerLink {
 
   private void onPong(Pong pong) {
     pingsAnswered = Math.max(pingsAnswered, pong.getNumber());
-    remote = remote == null ? null : remote.withIncarnation(pong.getIncarnation());
+    setRemote(remote == null ? null : remote.withIncarnation(pong.getIncarnation()));
+  }
+
+  private void setRemote(@Nullable Remote reached) {
+    remote = reached;
+    inbound.dialled(peer, reached);
   }
 
   private void onRemoved(long index) {
@@ -267,7 +280,7 @@ final class PeerLink {
     warnings.warnIfPresent("not a member", handshake.unlistedWarning(theirs));
     state = Transport.CONNECTED;
     hello = theirs;
-    remote = reached;
+    setRemote(reached);
     dialer.rewind();
     failures = 0;
     pingsSent = 0;
@@ -306,6 +319,7 @@ final class PeerLink {
     if (refusal != null) {
       String reason = Objects.requireNonNullElse(status.getDescription(), refusal);
       warnings.warn(LinkFailure.subject(status, peer), reason);
+      copyRefusal = reason.startsWith(LinkFailure.COPY) ? reason : copyRefusal;
     }
     fail(refusal == null ? LinkFailure.words(status) : refusal);
   }
@@ -335,7 +349,7 @@ final class PeerLink {
     call = null;
     channel = null;
     hello = null;
-    remote = null;
+    setRemote(null);
     state = reason;
     onDrop.run();
     if (old != null) {

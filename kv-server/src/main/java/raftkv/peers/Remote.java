@@ -60,6 +60,13 @@ record Remote(
     return addresses.isEmpty() ? null : addresses.get(0);
   }
 
+  /** Whether the other one is a different process with the same data, so that one is a copy. */
+  boolean sharesDataWith(Remote other) {
+    return run != other.run
+        && incarnation.equals(other.incarnation)
+        && !incarnation.equals(Incarnation.NONE);
+  }
+
   Remote at(NodeAddress dialled) {
     return new Remote(node, run, incarnation, List.of(dialled), advertised);
   }

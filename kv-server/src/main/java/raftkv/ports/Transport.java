@@ -214,6 +214,12 @@ public interface Transport {
      * formed already (safety rule 13.6). May be repeated.
      */
     default void formedClusterSeen(NodeId from, ClusterId clusterId) {}
+
+    /**
+     * The peers keep refusing this process, because another one runs with the same incarnation
+     * (safety rule 13.8). May be repeated.
+     */
+    default void refusedAsCopy(String reason) {}
   }
 
   /**

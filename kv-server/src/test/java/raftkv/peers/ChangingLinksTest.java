@@ -162,6 +162,64 @@ final class ChangingLinksTest {
     hosts.deliver(successor, 1, one);
   }
 
+  /** Safety rule 13.8. */
+  @Test
+  void copyOfARunningNodeIsRefusedAndGivesUp() throws Exception {
+    TestLink one = hosts.node(1, port1).data(pair).start();
+    TestLink two = hosts.node(2, port2).data(pair).start();
+    hosts.deliver(two, 1, one);
+    hosts.deliver(one, 2, two);
+
+    TestLink copy = hosts.node(2, spare).data(pair).impatient().start();
+
+    assertThat(copy.nextNotice())
+        .contains("copies of one data directory", "node 2 is already running at " + address(port2));
+    assertThat(copy.events).isEmpty();
+    assertThat(two.events).containsExactly("established 1");
+    assertThat(two.notices).isEmpty();
+  }
+
+  /** As after a restart of node 1, when the copy happens to dial first. */
+  @Test
+  void copyThatConnectedFirstYieldsToTheProcessAtTheRecordedAddress() throws Exception {
+    TestLink one = hosts.node(1, port1).data(pair).start();
+    try (RawStream copy = new RawStream(port1, 2, Hosts.original(2))) {
+      copy.awaitHello();
+
+      TestLink two = hosts.node(2, port2).data(pair).start();
+
+      hosts.deliver(two, 1, one);
+      assertThat(one.events).contains("lost 2");
+    }
+  }
+
+  @Test
+  void copyTakesOverOnceTheOriginalHasStopped() throws Exception {
+    TestLink one = hosts.node(1, port1).data(pair).start();
+    TestLink two = hosts.node(2, port2).data(pair).start();
+    hosts.deliver(one, 2, two);
+    TestLink copy = hosts.node(2, spare).data(pair).start();
+    until(() -> copy.linkState(1).equals(REFUSED));
+
+    two.close();
+
+    hosts.deliver(copy, 1, one);
+    hosts.deliver(one, 2, copy);
+  }
+
+  /** The machine has lost power, and its disk now runs elsewhere. */
+  @Test
+  void silentStreamDoesNotKeepTheSameDataOut() throws Exception {
+    TestLink one = hosts.node(1, port1).data(pair).impatient().start();
+    try (RawStream silent = new RawStream(port1, 2, Hosts.original(2))) {
+      silent.awaitHello();
+
+      TestLink restarted = hosts.node(2, spare).data(pair).start();
+
+      hosts.deliver(restarted, 1, one);
+    }
+  }
+
   /** A founder draws its incarnation after its first Hello. */
   @Test
   void incarnationDrawnLaterProtectsTheLinkToo() throws Exception {

@@ -240,6 +240,11 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
     notices.add("formed cluster of " + from);
   }
 
+  @Override
+  public void refusedAsCopy(String reason) {
+    notices.add(reason);
+  }
+
   /** Frees the port, and tells peers to make new calls on another connection. Streams go on. */
   void stopListening() {
     server.shutdown();

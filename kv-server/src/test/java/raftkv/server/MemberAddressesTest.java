@@ -8,8 +8,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -19,8 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.net.TestPorts;
+import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
+import raftkv.ports.ExitCode;
 import raftkv.raft.NodeView;
 
 /** Whole servers whose addresses differ from the obvious ones. Nodes 1 and 2 are the founders. */
@@ -64,6 +68,31 @@ final class MemberAddressesTest {
     startFounder(leader);
 
     patiently().until(() -> status(leader).raft().counts());
+  }
+
+  @Test
+  void copyOfADataDirectoryExitsAndLeavesTheClusterAlone() throws Exception {
+    startFounder(1);
+    startFounder(2);
+    patiently().until(() -> status(1).isServing() && status(2).isServing());
+    cluster.stop(1);
+    Path copy = Files.createDirectories(directory.resolve("drill")).resolve("node1");
+    try (Stream<Path> files = Files.walk(directory.resolve("node1"))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(directory.resolve("node1").relativize(file)));
+      }
+    }
+    startFounder(1);
+    patiently().until(() -> status(1).isServing() && status(2).isServing());
+
+    try (LocalCluster drill = new LocalCluster(copy.getParent(), 1)) {
+      drill.start(1, "--peers", "2=" + address(2));
+
+      assertThat(drill.failures.poll(60, TimeUnit.SECONDS))
+          .extracting(NodeFailure::exitCode)
+          .isEqualTo(ExitCode.IDENTITY);
+    }
+    assertThat(status(1).isServing()).isTrue();
   }
 
   private void startFounder(int id) {

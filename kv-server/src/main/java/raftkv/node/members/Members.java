@@ -2,10 +2,13 @@ package raftkv.node.members;
 
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.MemberList;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.contract.MemberResult;
+import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.requests.RequestRouters;
@@ -13,6 +16,7 @@ import raftkv.node.snapshots.SnapshotSending;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.ports.ExitCode;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
@@ -22,9 +26,12 @@ import raftkv.raft.NodeView;
 
 /** The entry points of this package for the rest of the node. Owned by the loop. */
 public final class Members {
+  private static final Logger LOG = LogManager.getLogger("raftkv.node");
+
   public final ConfigurationUpdates updates;
 
   private final NodeContext context;
+  private final Consumer<NodeFailure> failures;
   private final MemberReport report;
   private final MemberRouter router;
   private final Joiner joiner;
@@ -43,6 +50,7 @@ public final class Members {
       Supplier<String> levelHeldBack) {
     ChangePlanner planner = new ChangePlanner(context, ports, levelHeldBack);
     this.context = context;
+    this.failures = ports.failures();
     this.updates = new ConfigurationUpdates(context, ports.transport());
     this.report = new MemberReport(context.self(), ports.transport(), snapshots, planner);
     this.router = new MemberRouter(context, ports.transport(), routers.reads, planner, report);
@@ -132,6 +140,12 @@ public final class Members {
   /** A node that is not among this node's founders has shown a cluster id. */
   public void onClusterSeen(NodeId from) {
     joiner.onClusterSeen("node " + from);
+  }
+
+  /** Ends the process, because the cluster is connected to another one with the same data. */
+  public void onRefusedAsCopy(String reason) {
+    LOG.error("{} node={} exit={}", reason, context.self(), ExitCode.IDENTITY.code());
+    failures.accept(new NodeFailure(ExitCode.IDENTITY, reason, null));
   }
 
   /** A peer knows that the committed entry at that index removed this node's id. */
