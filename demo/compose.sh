@@ -90,7 +90,7 @@ node_signal 3 KILL
 node_signal 2 KILL
 write_and_read 3
 run start node2 node3
-cli status --wait healthy 2>&1 | quote
+cli status --wait cluster 2>&1 | quote
 
 title 4 "remove nodes 5 and 4"
 for id in 5 4; do cli member remove $id 2>&1 | quote; done

@@ -249,7 +249,7 @@ await_leader() {
 }
 
 await_healthy() {
-  cli status --wait healthy --timeout "${1:-60s}" >/dev/null 2>&1 || fail "not healthy within ${1:-60s}"
+  cli status --wait cluster --timeout "${1:-60s}" >/dev/null 2>&1 || fail "not healthy within ${1:-60s}"
 }
 
 # has_voters ID...: whether these are the only members, and all of them vote.

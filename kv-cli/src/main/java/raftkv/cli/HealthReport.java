@@ -39,6 +39,14 @@ record HealthReport(HealthResponse health) {
         .orElse(null);
   }
 
+  /** Describes why the cluster as a whole is not known to be healthy; null if it is. */
+  @Nullable String clusterProblem() {
+    String problem = firstProblem(node -> true);
+    return problem != null || health.getState() == HealthState.HEALTH_STATE_HEALTHY
+        ? problem
+        : health.getSummary();
+  }
+
   void print(PrintStream out) {
     out.println("Cluster health: " + state() + " (" + health.getSummary() + ")");
     for (HealthProblem problem : health.getProblemsList()) {

@@ -26,7 +26,7 @@ import raftkv.proto.kv.v1.MembersResponse;
           + " node's view of a member that did not respond or was not queried.",
       "The health goes to stderr; with -o json it is the field \"health\".",
       "With --wait, exits with 0 once the state is reached and with 3 on timeout. Removed nodes"
-          + " and warnings are ignored. Add --discover to wait for all members.",
+          + " and warnings are ignored. Between the restarts of a rolling restart, use --wait cluster.",
       "Default --timeout: 2s, or 10s with --wait.",
     })
 final class StatusCommand implements Callable<Integer> {
@@ -46,13 +46,14 @@ final class StatusCommand implements Callable<Integer> {
       paramLabel = "STATE",
       description =
           "Wait for STATE: leader (the queried nodes heard from a serving leader within a second)"
-              + " or healthy (they also have no problem and lag by at most a second).")
+              + ", healthy (they also have no problem and lag by at most a second) or cluster (the same holds for every member, queried or not).")
   private @Nullable Awaited awaited;
 
   /** The states that the command can wait for. */
   enum Awaited {
     LEADER,
-    HEALTHY
+    HEALTHY,
+    CLUSTER
   }
 
   @Override
@@ -67,7 +68,7 @@ final class StatusCommand implements Callable<Integer> {
     Attempt attempt = new Attempt(cluster, time, timeout);
     String obstacle = obstacle(attempt, catchUp);
     while (obstacle != null && !time.isOver()) {
-      if (awaited == Awaited.HEALTHY) {
+      if (awaited != Awaited.LEADER) {
         catchUp.refresh(time, attempt::health);
       }
       LockSupport.parkNanos(PAUSE_NANOS);
@@ -85,6 +86,12 @@ final class StatusCommand implements Callable<Integer> {
     new FailureReporter(shared).reportTlsFailure("status", attempt.view);
     if (obstacle != null) {
       new ResultPrinter(shared).note("status: timed out waiting: " + obstacle);
+    } else if (awaited == Awaited.HEALTHY) {
+      HealthReport health = attempt.health();
+      if (health != null && health.clusterProblem() != null) {
+        shared.note(
+            "warning: only the queried nodes are healthy; before restarting a node, use --wait cluster");
+      }
     }
     return obstacle == null ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
@@ -137,11 +144,21 @@ final class StatusCommand implements Callable<Integer> {
       return "a node is down or not ready";
     }
     String lag = catchUp.lag(view);
-    if (lag != null || !view.supportsHealth()) {
-      return lag;
+    return lag != null ? lag : reportedProblem(attempt, view);
+  }
+
+  private @Nullable String reportedProblem(Attempt attempt, ClusterView view) {
+    boolean wholeCluster = awaited == Awaited.CLUSTER;
+    if (!view.supportsHealth()) {
+      return wholeCluster && !view.includesAll(attempt.members())
+          ? "these nodes are too old to report on the others: list all members in --endpoints"
+          : null;
     }
     HealthReport health = attempt.health();
-    return health == null ? "the health check failed" : health.firstProblem(view::hasStatusOf);
+    if (health == null) {
+      return "the health check failed";
+    }
+    return wholeCluster ? health.clusterProblem() : health.firstProblem(view::hasStatusOf);
   }
 
   private static void print(RootCommand shared, Attempt attempt) {

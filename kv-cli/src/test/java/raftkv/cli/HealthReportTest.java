@@ -101,6 +101,50 @@ class HealthReportTest {
   }
 
   @Test
+  void waitForClusterIncludesMembersThatWereNotQueried() {
+    report(problemOfNode3(true));
+    assertThat(fixture.callAt(2, "status", "--wait", "cluster").code()).isZero();
+
+    report(problemOfNode3(false));
+    Call call = fixture.timeOutAfter("timed out waiting: node 3", 2, "status --wait cluster");
+
+    assertThat(call.code()).isEqualTo(3);
+    assertThat(call.err()).contains("timed out waiting: node 3 is odd");
+  }
+
+  @Test
+  void waitForClusterDoesNotAcceptAnUnknownState() {
+    report(
+        HealthResponse.newBuilder()
+            .setState(HealthState.HEALTH_STATE_UNKNOWN)
+            .setSummary("stuck")
+            .build());
+
+    assertThat(fixture.timeOutAfter("waiting: stuck", 2, "status --wait cluster").code())
+        .isEqualTo(3);
+  }
+
+  @Test
+  void waitForClusterOfAnEarlierReleaseNeedsAllMembersAsEndpoints() {
+    assertThat(fixture.call("status", "--wait", "cluster").code()).isZero();
+
+    assertThat(fixture.timeOutAfter("list all members", 2, "status --wait cluster").code())
+        .isEqualTo(3);
+  }
+
+  @Test
+  void waitForHealthyWarnsIfTheClusterIsNot() {
+    report(HEALTHY);
+    assertThat(fixture.callAt(2, "status", "--wait", "healthy").err()).doesNotContain("warning");
+
+    report(problemOfNode3(false));
+    Call call = fixture.callAt(2, "status", "--wait", "healthy");
+
+    assertThat(call.code()).isZero();
+    assertThat(call.err()).contains("warning: only the queried nodes", "--wait cluster");
+  }
+
+  @Test
   void lagOfAMemberThatTheLeaderNeverReachedIsUnknown() {
     Member dead = Member.newBuilder().setLag(3_531).build();
 
