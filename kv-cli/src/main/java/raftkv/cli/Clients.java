@@ -2,6 +2,7 @@ package raftkv.cli;
 
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,21 @@ import raftkv.client.KvClient;
 final class Clients implements AutoCloseable {
   private final Map<Key, KvClient> clients = new HashMap<>();
   private final Map<User, Supplier<String>> passwords = new HashMap<>();
+
+  private final List<String> defaultEndpoints;
+
+  Clients() {
+    this(List.of("localhost:9001", "localhost:9002", "localhost:9003"));
+  }
+
+  Clients(List<String> defaultEndpoints) {
+    this.defaultEndpoints = defaultEndpoints;
+  }
+
+  /** The endpoints of a call that names none. */
+  List<String> defaultEndpoints() {
+    return defaultEndpoints;
+  }
 
   /** Who logs in. Without a file, the password comes from a variable or a prompt. */
   record User(String name, @Nullable Path passwordFile) {}

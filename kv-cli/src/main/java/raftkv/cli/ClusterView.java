@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Futures;
@@ -58,6 +59,39 @@ record ClusterView(
     return new ClusterView(cluster.endpoints(), statuses, failures);
   }
 
+  /**
+   * Returns the endpoints that respond if all members are among them, and otherwise all endpoints:
+   * a silent one could be a member that is down.
+   */
+  static List<String> endpointsInUse(ClusterCalls cluster, Duration timeout) {
+    List<String> all = cluster.endpoints();
+    MembersResponse members = firstMemberList(cluster, timeout);
+    if (members == null
+        || members.getMembersCount() == 0
+        || members.getMembersCount() >= all.size()) {
+      return all;
+    }
+    ClusterView view = ask(cluster, timeout);
+    if (!view.includesAll(members)) {
+      return all;
+    }
+    return IntStream.range(0, all.size())
+        .filter(i -> view.statuses.get(i) != null)
+        .mapToObj(all::get)
+        .toList();
+  }
+
+  private static @Nullable MembersResponse firstMemberList(ClusterCalls cluster, Duration timeout) {
+    CompletableFuture<@Nullable MembersResponse> first = new CompletableFuture<>();
+    CompletableFuture<?>[] requests =
+        IntStream.range(0, cluster.endpoints().size())
+            .mapToObj(i -> cluster.members(i, timeout).thenAccept(first::complete))
+            .toArray(CompletableFuture<?>[]::new);
+    var unused =
+        CompletableFuture.allOf(requests).whenComplete((all, failure) -> first.complete(null));
+    return first.join();
+  }
+
   /** The first failed TLS handshake, which a node's row would show only as a missing response. */
   @Nullable KvException tlsFailure() {
     return failures.stream().filter(each -> each.tlsProblem() != null).findFirst().orElse(null);
@@ -65,11 +99,15 @@ record ClusterView(
 
   /** The view without the nodes that say they were removed. They no longer follow the cluster. */
   ClusterView withoutRemoved() {
+    return without(ClusterView::isRemoved);
+  }
+
+  ClusterView without(Predicate<@Nullable StatusResponse> isOmitted) {
     List<String> keptEndpoints = new ArrayList<>();
     List<@Nullable StatusResponse> kept = new ArrayList<>();
     for (int i = 0; i < statuses.size(); i++) {
       StatusResponse status = statuses.get(i);
-      if (!isRemoved(status)) {
+      if (!isOmitted.test(status)) {
         keptEndpoints.add(endpoints.get(i));
         kept.add(status);
       }

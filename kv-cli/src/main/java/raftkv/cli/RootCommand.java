@@ -39,7 +39,7 @@ import raftkv.client.KvClient;
           + " unavailable, not applied; 4 outcome unknown; 5 rejected.",
     })
 final class RootCommand implements Callable<Integer>, CommandContext {
-  private static final String DEFAULT_ENDPOINTS = "localhost:9001,localhost:9002,localhost:9003";
+
   static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
   /** The first handshake of a process loads hundreds of classes, and a login runs bcrypt. */
@@ -141,7 +141,9 @@ final class RootCommand implements Callable<Integer>, CommandContext {
    */
   int run(InputStream in, String... words) {
     Map<String, String> environment = new HashMap<>(terminal.environment());
-    environment.put("KV_ENDPOINTS", String.join(",", chosenEndpoints()));
+    if (!usesDefaultEndpoints()) {
+      environment.put("KV_ENDPOINTS", String.join(",", chosenEndpoints()));
+    }
     environment.put("KV_OUTPUT", format().name());
     environment.put("KV_DISCOVER", Boolean.toString(discover));
     environment.put("KV_ESCAPE_KEYS", Boolean.toString(escapeKeys));
@@ -242,6 +244,10 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     return discover;
   }
 
+  boolean usesDefaultEndpoints() {
+    return endpoints == null && port == null;
+  }
+
   boolean isPinned() {
     return port != null;
   }
@@ -282,14 +288,24 @@ final class RootCommand implements Callable<Integer>, CommandContext {
 
   /**
    * Returns the calls for commands that address each node, or the leader itself. With --discover,
-   * their endpoints include the members that are reachable now.
+   * their endpoints include the members that are reachable now. Default endpoints that a smaller
+   * cluster does not use are left out.
    */
   ClusterCalls cluster() {
-    if (!discover) {
-      return client().cluster();
+    ClusterCalls cluster = client().cluster();
+    if (discover) {
+      cluster = clusterAt(cluster.allEndpoints().join());
     }
-    List<String> all = client().cluster().allEndpoints().join();
-    return connect(all, DEFAULT_TIMEOUT, CallStyle.UNARY, false).cluster();
+    if (!usesDefaultEndpoints()) {
+      return cluster;
+    }
+    Duration probe = timeoutOr(DEFAULT_TIMEOUT).dividedBy(4);
+    List<String> used = ClusterView.endpointsInUse(cluster, probe);
+    return used.equals(cluster.endpoints()) ? cluster : clusterAt(used);
+  }
+
+  private ClusterCalls clusterAt(List<String> nodes) {
+    return connect(nodes, DEFAULT_TIMEOUT, CallStyle.UNARY, false).cluster();
   }
 
   private KvClient connect(
@@ -361,7 +377,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     if (given != null) {
       return given;
     }
-    return List.of(DEFAULT_ENDPOINTS);
+    return clients.defaultEndpoints();
   }
 
   /** Runs if no command was given. */

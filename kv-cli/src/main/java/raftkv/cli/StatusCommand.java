@@ -59,6 +59,7 @@ final class StatusCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
+
     ClusterCalls cluster = shared.cluster();
     Duration whole = shared.timeoutOr(awaited == null ? DEFAULT_TIMEOUT : DEFAULT_WAIT);
     // Without --wait, an unresponsive node may use up half of the time.
@@ -72,7 +73,7 @@ final class StatusCommand implements Callable<Integer> {
         catchUp.refresh(time, attempt::health);
       }
       LockSupport.parkNanos(PAUSE_NANOS);
-      Attempt next = new Attempt(shared.discovers() ? shared.cluster() : cluster, time, timeout);
+      Attempt next = new Attempt(shared.cluster(), time, timeout);
       // The last attempt may have had too little time to repeat this verdict.
       if (!time.isOver() || next.view.anyAnswered() || !attempt.view.lacksQuorumToLogIn()) {
         attempt = next;
@@ -132,6 +133,12 @@ final class StatusCommand implements Callable<Integer> {
     if (view.endpoints().isEmpty()) {
       return "all queried nodes were removed from the cluster";
     }
+    if (awaited == Awaited.CLUSTER
+        && Objects.requireNonNull(root).usesDefaultEndpoints()
+        && view.anyAnswered()) {
+      // The other members may run on other machines. The health report covers them.
+      view = view.without(Objects::isNull);
+    }
     if (!view.hasSettledLeader()) {
       return "there is no stable leader";
     }
@@ -164,7 +171,10 @@ final class StatusCommand implements Callable<Integer> {
   private static void print(RootCommand shared, Attempt attempt) {
     // With --port only that node is shown, not its view of the others.
     List<StatusRows.Row> rows =
-        StatusRows.of(attempt.view, shared.isPinned() ? null : attempt.members());
+        StatusRows.of(
+            attempt.view,
+            shared.isPinned() ? null : attempt.members(),
+            shared.usesDefaultEndpoints());
     HealthReport health = attempt.health();
     ResultPrinter printer = new ResultPrinter(shared);
     if (printer.isJson()) {

@@ -81,13 +81,19 @@ final class StatusRows {
     this.members = members;
   }
 
-  static List<Row> of(ClusterView view, @Nullable MembersResponse members) {
+  /**
+   * Makes the rows.
+   *
+   * @param guessed whether the endpoints are the defaults, so that a silent one needs no row if the
+   *     members are known
+   */
+  static List<Row> of(ClusterView view, @Nullable MembersResponse members, boolean guessed) {
     StatusRows made = new StatusRows(view, members);
-    made.fill();
+    made.fill(!guessed || members == null);
     return made.rows;
   }
 
-  private void fill() {
+  private void fill(boolean withSilentEndpoints) {
     Set<Integer> answered = new HashSet<>();
     Set<String> silentPorts = new HashSet<>();
     for (int i = 0; i < view.endpoints().size(); i++) {
@@ -111,7 +117,8 @@ final class StatusRows {
     }
     for (int i = 0; i < view.endpoints().size(); i++) {
       String endpoint = view.endpoints().get(i);
-      if (view.statuses().get(i) == null && !silentPorts.contains(portOf(endpoint))) {
+      boolean isShown = withSilentEndpoints || view.cannotLogInAt(i);
+      if (isShown && view.statuses().get(i) == null && !silentPorts.contains(portOf(endpoint))) {
         rows.add(withoutStatus(endpoint, view.cannotLogInAt(i) ? "no leader" : "no answer"));
       }
     }

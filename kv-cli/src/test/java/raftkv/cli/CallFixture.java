@@ -23,6 +23,7 @@ import raftkv.client.fake.FakeCluster;
 final class CallFixture implements AutoCloseable {
   private final FakeCluster cluster = new FakeCluster();
   private byte[] stdin = new byte[0];
+  private boolean defaultsToCluster;
 
   /** The result of a call. */
   record Call(int code, ByteString rawOut, String err) {
@@ -42,6 +43,12 @@ final class CallFixture implements AutoCloseable {
   /** Runs a call with KV_ENDPOINTS set to all nodes. */
   Call call(String... args) {
     return call(Map.of("KV_ENDPOINTS", String.join(",", cluster.endpoints())), args);
+  }
+
+  /** Runs a call that names no endpoints. The nodes stand in for the default ones. */
+  Call callWithDefaults(String... args) {
+    defaultsToCluster = true;
+    return call(Map.of(), args);
   }
 
   /** Runs a call with stderr as a terminal. */
@@ -133,8 +140,10 @@ final class CallFixture implements AutoCloseable {
             new ByteArrayInputStream(stdin),
             variables,
             () -> isPipe);
-    int code = new Cli(terminal).run(args);
-    return new Call(code, ByteString.EMPTY, err.toString(StandardCharsets.UTF_8));
+    try (Clients clients = defaultsToCluster ? new Clients(cluster.endpoints()) : new Clients()) {
+      int code = new Cli(terminal).run(clients, args);
+      return new Call(code, ByteString.EMPTY, err.toString(StandardCharsets.UTF_8));
+    }
   }
 
   @Override
