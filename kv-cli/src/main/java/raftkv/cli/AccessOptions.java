@@ -54,6 +54,11 @@ final class AccessOptions {
     tlsCert = tlsCert == null ? file(environment, "KV_TLS_CERT") : tlsCert;
     tlsKey = tlsKey == null ? file(environment, "KV_TLS_KEY") : tlsKey;
     user = user == null ? environment.getOrDefault("KV_USER", "").strip() : user;
+    // Whatever the password's source: the nodes would write the whole name to their audit log.
+    if (user.replace("\\:", "").contains(":")) {
+      throw new UsageError(
+          "NAME:PASSWORD is not supported: use --password-file, KV_PASSWORD or the prompt. If the name itself has a colon, write \\:");
+    }
     if (passwordFile != null && user.isEmpty()) {
       throw new UsageError("--password-file requires --user");
     }
@@ -85,7 +90,9 @@ final class AccessOptions {
   }
 
   Clients.@Nullable User user() {
-    return user == null || user.isEmpty() ? null : new Clients.User(user, passwordFile);
+    return user == null || user.isEmpty()
+        ? null
+        : new Clients.User(user.replace("\\:", ":"), passwordFile);
   }
 
   ClientConfig secure(ClientConfig config) {

@@ -33,9 +33,6 @@ final class Passwords {
     }
     String given = variable("KV_PASSWORD");
     String sources = "--password-file, KV_PASSWORD";
-    if (given.isEmpty() && user.contains(":")) {
-      throw new UsageError("NAME:PASSWORD is not supported: use " + sources + " or the prompt");
-    }
     String password = given.isEmpty() ? prompt("Password for " + user, sources) : given;
     return () -> password;
   }

@@ -164,6 +164,32 @@ class CredentialsTest {
     assertThat(auth.logins()).isZero();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "KV_PASSWORD, --user=alice:secret",
+    "KV_PASSWORD_FILE, --user=alice:secret",
+    "KV_PASSWORD, -v"
+  })
+  void passwordInTheUserNameIsNeverSent(String source, String option) throws IOException {
+    environment.put(source, file("other"));
+    environment.put("KV_USER", "bob:secret");
+
+    Call call = call("count", option);
+
+    assertThat(call.code()).isEqualTo(2);
+    assertThat(call.err()).contains("NAME:PASSWORD is not supported").doesNotContain("secret");
+    assertThat(auth.logins()).isZero();
+  }
+
+  @Test
+  void escapedColonIsPartOfTheUserName() {
+    AccessOptions options = new AccessOptions();
+
+    options.read(Map.of("KV_USER", "system\\:admin"));
+
+    assertThat(options.user()).isEqualTo(new Clients.User("system:admin", null));
+  }
+
   private Call call(String... arguments) {
     return fixture.call(environment, arguments);
   }
