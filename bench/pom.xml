@@ -4,7 +4,7 @@
   <parent>
     <groupId>raftkv</groupId>
     <artifactId>raftkv-parent</artifactId>
-    <version>1.0.0</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>bench</artifactId>
   <description>The load generator, and what its figures are made into</description>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>raftkv</groupId>
     <artifactId>raftkv-parent</artifactId>
-    <version>1.0.0</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>e2e</artifactId>
   <description>Tests only, last: layers over all modules, real processes, the commands of the README</description>

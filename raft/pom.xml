@@ -4,7 +4,7 @@
   <parent>
     <groupId>raftkv</groupId>
     <artifactId>raftkv-parent</artifactId>
-    <version>1.0.0</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>raft</artifactId>
   <description>The algorithm alone: no I/O, no threads, no clock</description>

@@ -4,7 +4,7 @@
   <parent>
     <groupId>raftkv</groupId>
     <artifactId>raftkv-parent</artifactId>
-    <version>1.0.0</version>
+    <version>${revision}</version>
   </parent>
   <artifactId>simulation</artifactId>
   <description>A whole cluster in one thread: virtual time, disks and networks that fail, checkers</description>

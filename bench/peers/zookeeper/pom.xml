@@ -4,7 +4,7 @@
   <parent>
     <groupId>raftkv</groupId>
     <artifactId>raftkv-parent</artifactId>
-    <version>1.0.0</version>
+    <version>${revision}</version>
     <relativePath>../../../pom.xml</relativePath>
   </parent>
   <artifactId>bench-zookeeper</artifactId>

@@ -1,8 +1,10 @@
 package raftkv.e2e.cluster;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Finds the built programs and free ports. */
@@ -32,5 +34,16 @@ public final class Installation {
   /** Returns ports on which no program listens, in ascending order. */
   public static List<Integer> freePorts(int count) {
     return Stream.generate(Ports::take).limit(count).toList();
+  }
+
+  /** The version of this source tree, as its parent pom states it. */
+  public static String version() throws IOException {
+    String pom = Files.readString(home().resolve("pom.xml"));
+    return Pattern.compile("<revision>(.+)</revision>")
+        .matcher(pom)
+        .results()
+        .findFirst()
+        .orElseThrow()
+        .group(1);
   }
 }

@@ -74,7 +74,9 @@ final class ManualTest {
   @Test
   void dependencyIsTheClientModule() throws IOException {
     String pom = Files.readString(Installation.home().resolve("kv-client/pom.xml"));
-    String beforeDependencies = pom.substring(0, pom.indexOf("<dependencies>"));
+    String beforeDependencies =
+        pom.substring(0, pom.indexOf("<dependencies>"))
+            .replace("${revision}", Installation.version());
     Block coordinates = manual.block("kv-client#getting-started/2").only(" +<.*");
 
     assertThat(coordinates.text().lines().map(String::strip))
