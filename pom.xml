@@ -31,7 +31,9 @@
     <grpc.version>1.85.1</grpc.version>
     <grpc.testing.version>1.83.0</grpc.testing.version>
     <protobuf.version>4.36.1</protobuf.version>
-    <protoc.version>4.36.1</protoc.version>
+    <!-- Generated classes refuse an older runtime, so this is the oldest protobuf that users of kv-client
+         can have. An older protoc omits the superclass GeneratedFile, which the released classes have. -->
+    <protoc.version>4.32.1</protoc.version>
     <!-- The newest generator that the registry serves; it lags behind the runtime. -->
     <protoc-gen-grpc.version>1.83.1</protoc-gen-grpc.version>
     <guava.version>33.6.0-jre</guava.version>
