@@ -1,0 +1,2 @@
+/** An application that uses kv-client with libraries of its own choice. */
+package example;
