@@ -17,10 +17,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.security.crypto.bcrypt.BCrypt;
 import raftkv.ports.ExitCode;
 import raftkv.raft.Bytes;
+import raftkv.raft.Membership;
+import raftkv.raft.NodeId;
 import raftkv.state.KvStateMachine;
+import raftkv.state.auth.AuthState;
+import raftkv.state.auth.User;
+import raftkv.state.model.Access;
 import raftkv.state.model.KeyRange;
+import raftkv.state.model.Permission;
 import raftkv.state.store.EntrySource;
 import raftkv.storage.FileDisk;
 
@@ -30,7 +37,10 @@ import raftkv.storage.FileDisk;
  * hashes and identities below are those that the releases printed.
  *
  * <p>The directory and the backup of 5349f795 contain leases, history, transactions and sessions,
- * written through both APIs.
+ * written through both APIs. Those of 22489280 contain users, and large values in a value file and
+ * in the WAL. Its cluster began as node 1, to which a voter and a replica were added. After the
+ * backup and the last snapshot, node 4 joined, node 2 was removed, a user was added, and a large
+ * value was overwritten.
  */
 class ReleasedDataTest {
   @TempDir Path directory;
@@ -40,7 +50,8 @@ class ReleasedDataTest {
   @CsvSource({
     "fb9f2d8.zip,  applied=9 keys=5 sessions=8 hash=fd9f79bfc38209afbab57e3e1f71fb26",
     "819cb270.zip, applied=23 keys=9 sessions=8 hash=7964fd1a05fed3337cc0cc340e24b551",
-    "5349f795.zip, applied=27 keys=5 sessions=2 hash=8839b5685bf9272f0abb545d51616daa"
+    "5349f795.zip, applied=27 keys=5 sessions=2 hash=8839b5685bf9272f0abb545d51616daa",
+    "22489280.zip, applied=121 keys=5 sessions=6 hash=489f485371457122e1257646194f13e0"
   })
   void isWhole(String archive, String state) throws IOException {
     unpack(archive);
@@ -79,6 +90,77 @@ class ReleasedDataTest {
   @Test
   void backupRestoresToTheSameClusterAndNamesItsLeasedKeys() throws Exception {
     Path backup = Path.of(getClass().getResource("/released/5349f795.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("dropping 3:\n  leased/a\n  leased/b\n  ttl/invoice\n")
+        .contains("index 18: 2 keys, hash 3db8552996dad5ba1f7c4122bd044819")
+        .contains("cluster f3296022e9c092e5decf1c5474583487");
+    assertThat(BackupSource.read(backup, quiet).machine().recomputeHash())
+        .hasToString("e46cc5a3cca819077a0867e685007737");
+    assertThat(DirectorySource.read(directory, false, false, quiet, note -> {}).machine().level())
+        .isEqualTo(2);
+  }
+
+  @Test
+  void largeValuesUsersAndChangedMembersAreReadable() throws IOException {
+    unpack("22489280.zip");
+
+    try (DirectorySource source =
+        DirectorySource.read(directory, false, false, quiet, note -> {})) {
+      assertThat(largeValues(source))
+          .containsExactlyInAnyOrder(
+              "c".repeat(40_000), "b".repeat(5_000), "o".repeat(20_000), "t".repeat(6_000));
+      assertUsers(source.machine().auth(), "alice", "bob", "root");
+      Membership members = source.machine().membership();
+      assertThat(members.voters()).containsExactly(new NodeId(1), new NodeId(4));
+      assertThat(members.isReplica(new NodeId(3))).isTrue();
+      assertThat(members.removedAt(new NodeId(2))).isEqualTo(103);
+      assertThat(members.address(new NodeId(4))).isEqualTo("127.0.0.1:24504");
+    }
+  }
+
+  @Test
+  void backupRestoresLargeValuesAndUsers() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/22489280.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("dropping 1:\n  ttl/large\n")
+        .contains("index 82: 4 keys, hash 34f4d9d6a1482d4702d1f322fd3227c6")
+        .contains("cluster c7aa4eb9b061c1b4126dfb0c0f26a233");
+    assertThat(BackupSource.read(backup, quiet).machine().hash())
+        .hasToString("d1db8fbd9235895d577047615d070a6f");
+    try (DirectorySource restored =
+        DirectorySource.read(directory, false, false, quiet, note -> {})) {
+      assertThat(largeValues(restored))
+          .containsExactlyInAnyOrder("a".repeat(70_000), "b".repeat(5_000), "o".repeat(20_000));
+      assertUsers(restored.machine().auth(), "alice", "root");
+    }
+  }
+
+  private static void assertUsers(AuthState auth, String... names) {
+    assertThat(auth.isEnabled()).isTrue();
+    assertThat(auth.users()).extracting(User::name).containsExactlyInAnyOrder(names);
+    User alice = auth.user("alice");
+    assertThat(BCrypt.checkpw("alice-password", EntryDescription.text(alice.passwordHash())))
+        .isTrue();
+    assertThat(alice.roles()).containsExactly("web");
+    assertThat(auth.role("web").permissions())
+        .containsExactly(new Permission(bytes("large/"), bytes("large0"), Access.READ_WRITE));
+  }
+
+  private static Bytes bytes(String text) {
+    return Bytes.wrap(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private List<String> largeValues(RestoreSource source) {
+    List<String> values = new ArrayList<>();
+    source.copyValues(
+        (handle, value) -> values.add(new String(value, StandardCharsets.UTF_8)), quiet);
+    return values;
+  }
+
+  /** Restores node 1 of three into the directory, and returns what the tool printed. */
+  private String restore(Path backup) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     PrintStream both = new PrintStream(out, true, StandardCharsets.UTF_8);
 
@@ -93,14 +175,7 @@ class ReleasedDataTest {
                     "--data-dir=" + directory));
 
     assertThat(code).isEqualTo(ExitCode.CLEAN);
-    assertThat(out.toString(StandardCharsets.UTF_8))
-        .contains("dropping 3:\n  leased/a\n  leased/b\n  ttl/invoice\n")
-        .contains("index 18: 2 keys, hash 3db8552996dad5ba1f7c4122bd044819")
-        .contains("cluster f3296022e9c092e5decf1c5474583487");
-    assertThat(BackupSource.read(backup, quiet).machine().recomputeHash())
-        .hasToString("e46cc5a3cca819077a0867e685007737");
-    assertThat(DirectorySource.read(directory, false, false, quiet, note -> {}).machine().level())
-        .isEqualTo(2);
+    return out.toString(StandardCharsets.UTF_8);
   }
 
   private static List<String> contents(EntrySource entries) {
