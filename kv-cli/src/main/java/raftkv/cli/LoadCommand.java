@@ -8,6 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.UsageError;
 
 /** Stores the entries of a file. An interrupted load can be continued. */
 @Command(
@@ -39,12 +40,30 @@ final class LoadCommand implements Callable<Integer> {
   @Option(names = "--raw", description = "Do not interpret backslash escapes.")
   private boolean raw;
 
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      description =
+          "lines (the default), or properties: KEY=VALUE with comments, as in a Java properties file.")
+  private Syntax format = Syntax.LINES;
+
+  enum Syntax {
+    LINES,
+    PROPERTIES
+  }
+
   @Parameters(arity = "1", paramLabel = "FILE", description = "The file; - for stdin.")
   private String file = "";
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     LoadEntry.Style style = raw ? LoadEntry.Style.RAW : LoadEntry.Style.ESCAPED;
+    if (format == Syntax.PROPERTIES) {
+      if (raw) {
+        throw new UsageError("--raw cannot be combined with --format properties");
+      }
+      style = LoadEntry.Style.PROPERTIES;
+    }
     return new LoadRun(Objects.requireNonNull(root), file, style).run(clientId, sessionStart);
   }
 }

@@ -1,7 +1,11 @@
 package raftkv.cli;
 
+import java.io.IOException;
+import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Objects;
+import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.UsageError;
 import raftkv.client.Keys;
@@ -19,12 +23,21 @@ record LoadEntry(String key, KvValue value, int bytes) {
   /** Marks a value of bytes that would otherwise be read as text. */
   private static final String BYTES = "\\{bytes}";
 
-  /** The meaning of a backslash. */
+  /** The syntax of a file. */
   enum Style {
     /** A backslash starts an escape. */
-    ESCAPED,
+    ESCAPED(""),
     /** A backslash is an ordinary character. */
-    RAW
+    RAW("--raw "),
+    /** The syntax of {@link Properties}, in UTF-8. */
+    PROPERTIES("--format properties ");
+
+    /** The option that selects it, with a space at the end. */
+    final String option;
+
+    Style(String option) {
+      this.option = option;
+    }
   }
 
   /** The maximum sizes of key and value after decoding. */
@@ -32,9 +45,13 @@ record LoadEntry(String key, KvValue value, int bytes) {
     /** No limits: the servers refuse what is too large. */
     static final Limits NONE = new Limits(Integer.MAX_VALUE, Integer.MAX_VALUE);
 
-    /** The maximum length of a line. An escaped byte takes four characters. */
-    long maxLineBytes() {
-      return 4L * maxKeyBytes + 4L * maxValueBytes + 1 + BYTES.length();
+    /**
+     * The maximum length of a line. An escaped byte takes four characters, or six in a properties
+     * file.
+     */
+    long maxLineBytes(Style style) {
+      long perByte = style == Style.PROPERTIES ? 6 : 4;
+      return perByte * maxKeyBytes + perByte * maxValueBytes + 1 + BYTES.length();
     }
   }
 
@@ -48,6 +65,9 @@ record LoadEntry(String key, KvValue value, int bytes) {
     if (length == 0) {
       return null;
     }
+    if (style == Style.PROPERTIES) {
+      return parseProperty(line, length, limits);
+    }
     int blank = 0;
     while (blank < length && line[blank] != ' ' && line[blank] != '\t') {
       blank++;
@@ -59,17 +79,48 @@ record LoadEntry(String key, KvValue value, int bytes) {
     boolean marked = style == Style.ESCAPED && isMarked(line, begin, length);
     byte[] key = part(line, 0, blank, style);
     byte[] value = part(line, marked ? begin + BYTES.length() : begin, length, style);
-    if (key.length == 0) {
-      throw new UsageError("the key is empty");
-    }
-    checkSize("key", key.length, limits.maxKeyBytes());
-    checkSize("value", value.length, limits.maxValueBytes());
+    checkSizes(key, value, limits);
     if (Utf8.text(line, 0, blank) == null) {
       throw new UsageError(
           "the key is not UTF-8: convert the file, for example with iconv, or write a binary key with \\xHH escapes");
     }
     return new LoadEntry(
         Keys.of(key), marked ? KvValue.of(value) : Utf8.value(value), key.length + value.length);
+  }
+
+  /** Parses a logical line: comments are removed, and continuation lines are joined. */
+  private static @Nullable LoadEntry parseProperty(byte[] line, int length, Limits limits) {
+    String text = Utf8.text(line, 0, length);
+    if (text == null) {
+      throw new UsageError(
+          "it is not UTF-8: convert the file, for example with 'iconv -f ISO-8859-1 -t UTF-8'");
+    }
+    Properties parsed = new Properties();
+    try {
+      parsed.load(new StringReader(text));
+    } catch (IllegalArgumentException | IOException malformed) {
+      throw new UsageError("\\u requires four hex digits; write a backslash as \\\\");
+    }
+    String name = parsed.stringPropertyNames().stream().findFirst().orElse(null);
+    if (name == null) {
+      return null;
+    }
+    String value = Objects.requireNonNull(parsed.getProperty(name));
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(name + "=" + value)) {
+      throw new UsageError("a \\u escape is half of a surrogate pair");
+    }
+    byte[] keyBytes = name.getBytes(StandardCharsets.UTF_8);
+    byte[] valueBytes = value.getBytes(StandardCharsets.UTF_8);
+    checkSizes(keyBytes, valueBytes, limits);
+    return new LoadEntry(name, KvValue.of(value), keyBytes.length + valueBytes.length);
+  }
+
+  private static void checkSizes(byte[] key, byte[] value, Limits limits) {
+    if (key.length == 0) {
+      throw new UsageError("the key is empty");
+    }
+    checkSize("key", key.length, limits.maxKeyBytes());
+    checkSize("value", value.length, limits.maxValueBytes());
   }
 
   private static boolean isMarked(byte[] line, int from, int length) {

@@ -123,6 +123,7 @@ final class LoadFile implements AutoCloseable {
     private byte[] line = new byte[8 << 10];
     private int length;
     private long number;
+    private long linesRead;
 
     /** Whether the first line of an export was read, but not its last one. */
     private boolean insideExport;
@@ -137,8 +138,8 @@ final class LoadFile implements AutoCloseable {
       this.name = name;
       this.style = style;
       this.limits = limits;
-      if (style == LoadEntry.Style.RAW) {
-        digest.update((byte) 'r');
+      if (style != LoadEntry.Style.ESCAPED) {
+        digest.update((byte) (style == LoadEntry.Style.RAW ? 'r' : 'p'));
       }
       in = new BufferedInputStream(new DigestInputStream(file, digest), 64 << 10);
       Utf8.begin(in, name);
@@ -200,8 +201,8 @@ final class LoadFile implements AutoCloseable {
       if (!begins && !text.equals(ExportCommand.END)) {
         return false;
       }
-      if (style == LoadEntry.Style.RAW) {
-        throw mistake("this is an export: use 'load' without --raw");
+      if (style != LoadEntry.Style.ESCAPED) {
+        throw mistake("this is an export: use 'load' without " + style.option.strip());
       }
       if (begins == insideExport) {
         throw mistake("part of an export is missing before this line: export it again");
@@ -214,7 +215,7 @@ final class LoadFile implements AutoCloseable {
       try {
         return LoadEntry.parse(line, length, style, limits);
       } catch (UsageError bad) {
-        OtherFormat other = otherFormat();
+        OtherFormat other = style == LoadEntry.Style.PROPERTIES ? null : otherFormat();
         String what = String.valueOf(bad.getMessage());
         throw mistake(
             other == null
@@ -231,13 +232,52 @@ final class LoadFile implements AutoCloseable {
     /** Reads one line without its line end. Returns false at the end of the file. */
     private boolean read() throws IOException {
       length = 0;
+      number = linesRead + 1;
+      if (!append()) {
+        return false;
+      }
+      if (style == LoadEntry.Style.PROPERTIES) {
+        completeProperty();
+      }
+      length = isBlank() ? 0 : length;
+      return true;
+    }
+
+    /** Drops a comment, or joins the lines that continue a property. */
+    private void completeProperty() throws IOException {
+      if (length > 0 && (line[0] == '#' || line[0] == '!')) {
+        length = 0;
+      }
+      int start = 0;
+      while (endsWithEscape(start)) {
+        start = --length;
+        if (!append()) {
+          return;
+        }
+      }
+    }
+
+    private boolean endsWithEscape(int start) {
+      int at = length;
+      while (at > start && line[at - 1] == '\\') {
+        at--;
+      }
+      return (length - at) % 2 == 1;
+    }
+
+    /** Appends the file's next line. A properties file may indent it, and end it with a bare CR. */
+    private boolean append() throws IOException {
+      boolean properties = style == LoadEntry.Style.PROPERTIES;
       int next = in.read();
       if (next < 0) {
         return false;
       }
-      number++;
-      while (next >= 0 && next != '\n') {
-        if (length > limits.maxLineBytes()) {
+      linesRead++;
+      while (properties && (next == ' ' || next == '\t' || next == '\f')) {
+        next = in.read();
+      }
+      while (next >= 0 && next != '\n' && !(properties && next == '\r')) {
+        if (length > limits.maxLineBytes(style)) {
           throw mistake("the line exceeds the maximum key and value size");
         }
         if (length == line.length) {
@@ -246,11 +286,19 @@ final class LoadFile implements AutoCloseable {
         line[length++] = (byte) next;
         next = in.read();
       }
-      if (length > 0 && line[length - 1] == '\r') {
+      if (next == '\r') {
+        skipLineFeed();
+      } else if (length > 0 && line[length - 1] == '\r') {
         length--;
       }
-      length = isBlank() ? 0 : length;
       return true;
+    }
+
+    private void skipLineFeed() throws IOException {
+      in.mark(1);
+      if (in.read() != '\n') {
+        in.reset();
+      }
     }
 
     private boolean isBlank() {

@@ -54,7 +54,10 @@ record LoadIdentity(String clientId, @Nullable Long sessionStart, boolean isFres
     }
     if (!facts.digest().startsWith(generated.group(2))) {
       throw new UsageError(
-          file + " is not what was loaded under " + clientId + ": its contents or --raw differ");
+          file
+              + " is not what was loaded under "
+              + clientId
+              + ": its contents, --raw or --format differ");
     }
     return new LoadIdentity(clientId, start, false);
   }

@@ -80,7 +80,7 @@ final class LoadRun {
             + " entries of "
             + file.name()
             + "; if interrupted, resume with "
-            + (style == LoadEntry.Style.RAW ? "--raw " : "")
+            + style.option
             + "--client-id "
             + identity.clientId());
     Loader.Result result;

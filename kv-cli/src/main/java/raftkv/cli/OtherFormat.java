@@ -19,9 +19,9 @@ enum OtherFormat {
   JSON("JSON", "an entry is a key, a space and a value", "[\\[{}\\]][^\\t]*( |$)"),
   ASSIGNMENT(
       "KEY=VALUE",
-      "separate key and value with a space, not =",
-      "(export |set )?[\\w.-]+( = ?|=[^ \\t]*( |$))"),
-  YAML("YAML", "separate key and value with only a space", "---|- |[\\w./-]+:( |$)"),
+      "separate key and value with a space, not =, or use 'load --format properties'",
+      "(?!\\\\)(export |set )?[^ \\t=]+( =|\\t=[ \\t]|=[^ \\t]*( |$))"),
+  YAML("YAML", "separate key and value with only a space", "---|- |(?!\\\\)[^ \\t]+( : |:( |$))"),
   CSV("CSV", "separate key and value with a space or tab", "[^ \\t,;]+[,;][^ \\t]*( |$)"),
   QUOTES(
       "quoted text",
@@ -43,7 +43,21 @@ enum OtherFormat {
       "text with trailing whitespace",
       "it becomes part of the value",
       "[^ \\t]+[ \\t].*[^ \\t][ \\t]+$"),
-  OLD_LINE_ENDS("lines that end in a bare CR", "lines must end in LF or CRLF", "[^\\r]*\\r");
+  OLD_LINE_ENDS("lines that end in a bare CR", "lines must end in LF or CRLF", "[^\\r]*\\r"),
+  NO_PROPERTY(
+      "another format than KEY=VALUE",
+      "the first space, = or : ends the key, and only # and ! start a comment",
+      "\\s*+(;|//|[\\[{\"']|(?!(\\\\.|[^\\s=:\\\\])++\\s*[=:]))"),
+  QUOTED_PROPERTY(
+      "a quoted value", "the quotes become part of it", "[^=:]*[=:]\\s*([\"']).*\\1\\s*$"),
+  PROPERTY_BACKSLASH(
+      "a Windows path or a pattern",
+      "a backslash starts an escape: write \\\\",
+      "[^=:]*[=:]\\s*[A-Za-z]\\\\?:\\\\[^\\\\]|(\\\\[^\\w.]|\\\\[tnrfu]|[^\\\\])*+\\\\."),
+  PROPERTY_SUFFIX(
+      "a value with a trailing comment or whitespace",
+      "it becomes part of the value",
+      "[^=:]*[=:]\\s*+\\S(.*\\s#\\s|(.*[^\\\\])?\\s$)");
 
   /** The number of characters that are checked. */
   private static final int CHECKED_LENGTH = 1_000;
@@ -68,14 +82,23 @@ enum OtherFormat {
     return help;
   }
 
+  private boolean concerns(LoadEntry.Style style) {
+    return switch (this) {
+      case JOINED_FILE -> true;
+      case WINDOWS_PATH -> style == LoadEntry.Style.ESCAPED;
+      case NO_PROPERTY, QUOTED_PROPERTY, PROPERTY_BACKSLASH, PROPERTY_SUFFIX ->
+          style == LoadEntry.Style.PROPERTIES;
+      default -> style != LoadEntry.Style.PROPERTIES;
+    };
+  }
+
   /** Returns the format that a line resembles, or null. The line has no line end. */
   static @Nullable OtherFormat of(String line, LoadEntry.Style style) {
     // The dots keep patterns from matching the end of the shortened line.
     String beginning =
         line.length() > CHECKED_LENGTH ? line.substring(0, CHECKED_LENGTH) + "..." : line;
     for (OtherFormat format : values()) {
-      boolean possible = format != WINDOWS_PATH || style == LoadEntry.Style.ESCAPED;
-      if (possible && format.pattern.matcher(beginning).lookingAt()) {
+      if (format.concerns(style) && format.pattern.matcher(beginning).lookingAt()) {
         return format;
       }
     }

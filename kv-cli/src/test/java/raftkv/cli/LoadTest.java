@@ -307,7 +307,7 @@ class LoadTest {
             "999");
 
     assertThat(second.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(second.err()).contains("its contents or --raw differ");
+    assertThat(second.err()).contains("its contents, --raw or --format differ");
     assertThat(third.code()).isEqualTo(ExitCode.USAGE);
     assertThat(fixture.cluster().store().applied()).hasSize(3);
   }
