@@ -185,6 +185,16 @@ final class JoinTest extends MemberCluster {
   }
 
   @Test
+  void aNodeOnLoopbackCannotJoinRemoteMembers() {
+    form(3);
+
+    awaitCondition(
+        start(joiner(4, "127.0.0.1:9004", false, false)), "node 4 has a loopback address");
+
+    assertThat(roles()).hasSize(3);
+  }
+
+  @Test
   void aJoinerWhoseHeapCannotHoldTheStateExits() {
     form(3);
     write(node(1), put("some data"));

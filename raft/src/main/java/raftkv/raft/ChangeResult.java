@@ -64,6 +64,8 @@ public sealed interface ChangeResult {
     ADDRESS_UNKNOWN,
     /** The new address is remote, but the named members have loopback addresses. */
     LOOPBACK_MEMBERS,
+    /** The new address is on loopback, but the named members have remote addresses. */
+    LOOPBACK_ADDRESS,
     /** The member to replace still responds at its old address. */
     MEMBER_ALIVE,
     /** The only voter cannot be removed. */

@@ -15,7 +15,7 @@ import raftkv.raft.ChangeResult.Refused;
  */
 final class ChangeRules {
   private static final List<String> LOOPBACK_HOSTS =
-      List.of("localhost", "[::1]", "[0:0:0:0:0:0:0:1]");
+      List.of("localhost", "localhost.", "[::1]", "[0:0:0:0:0:0:0:1]");
 
   /** How long a disk may take for the test write before a removal, beyond an election timeout. */
   private static final long TEST_WRITE_NANOS = 1_000_000_000L;
@@ -194,13 +194,20 @@ final class ChangeRules {
         && membership.names(voter, identity.incarnation());
   }
 
-  /** A remote machine could never dial members at loopback addresses (safety rule 13.11). */
+  /**
+   * A remote machine could never dial members at loopback addresses (safety rule 13.11). If the new
+   * address is the only such one, it is good for nobody but this leader, which has probed it.
+   */
   private ChangeResult listNewMachine(NodeId id, String address, boolean replica) {
     List<NodeId> local = new ArrayList<>();
+    List<NodeId> remote = new ArrayList<>();
     for (Roster.Member member : roster.members()) {
-      if (!member.node().equals(id) && isLoopback(member.address())) {
-        local.add(member.node());
+      if (!member.node().equals(id)) {
+        (isLoopback(member.address()) ? local : remote).add(member.node());
       }
+    }
+    if (isLoopback(address) && local.isEmpty() && !List.of(node.self()).containsAll(remote)) {
+      return new Refused(Reason.LOOPBACK_ADDRESS, remote);
     }
     return local.isEmpty() || isLoopback(address)
         ? list(id, address, replica)

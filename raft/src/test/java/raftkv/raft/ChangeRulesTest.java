@@ -156,4 +156,23 @@ class ChangeRulesTest {
     assertThat(ask(add(3, "10.0.0.3:1"))).isEqualTo(refused(Reason.LOOPBACK_MEMBERS, 1));
     commit(add(3, "127.0.0.1:3"));
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"localhost:3", "localhost.:3", "127.0.0.1:3", "[::1]:3"})
+  void refusesALoopbackAddressBesideRemoteMembers(String loopback) {
+    assertThat(ask(add(3, loopback))).isEqualTo(refused(Reason.LOOPBACK_ADDRESS, 1, 2));
+
+    commit(add(3, "kv3:1"));
+    addresses = Map.of(id(1), loopback);
+    assertThat(ask(new MemberChange.Replace(id(1), loopback)))
+        .isEqualTo(refused(Reason.LOOPBACK_ADDRESS, 2, 3));
+  }
+
+  /** A single node that listens on all interfaces is recorded under its host name. */
+  @Test
+  void aSoleMemberGrowsOnItsOwnMachine() {
+    commit(new MemberChange.Remove(id(2)));
+
+    assertThat(ask(add(3, "127.0.0.1:3"))).isInstanceOf(ChangeResult.Proposed.class);
+  }
 }

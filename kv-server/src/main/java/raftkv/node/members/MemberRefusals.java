@@ -66,6 +66,7 @@ final class MemberRefusals {
                       + named
                       + ": restart it with all members in --peers");
           case LOOPBACK_MEMBERS -> loopback(named);
+          case LOOPBACK_ADDRESS -> onLoopback(node, named);
           case MEMBER_ALIVE -> stillAlive(node, String.valueOf(address));
           case LAST_VOTER ->
               refusal(
@@ -108,6 +109,13 @@ final class MemberRefusals {
         "another machine cannot reach the loopback address of "
             + named
             + ": give the members routable addresses first (--listen, --advertise and --peers; after a membership change, etcdctl member update)");
+  }
+
+  private static Refusal onLoopback(NodeId node, String named) {
+    return refusal(
+        Reason.MEMBER_UNFIT,
+        "node %s has a loopback address, unlike %s, so other machines could not reach it: restart it with a routable address in --listen or --advertise"
+            .formatted(node, named));
   }
 
   private static Refusal noQuorum(String named) {
