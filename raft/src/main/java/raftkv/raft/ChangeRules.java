@@ -62,7 +62,7 @@ final class ChangeRules {
     }
     NodeId id = change.node();
     if (isSatisfied) {
-      return list(id, Check.present(addressOf(id), "it is at the requested address"), false);
+      return list(id, Check.present(addressOf(id), "it is at the requested address"), false, true);
     } else if (change instanceof MemberChange.Add add) {
       return add(add);
     } else if (!membership.isMember(id)) {
@@ -70,7 +70,9 @@ final class ChangeRules {
     } else if (change instanceof MemberChange.Replace replace) {
       return replace(id, replace.address());
     } else if (change instanceof MemberChange.Update update) {
-      return list(id, update.address(), membership.isReplica(id));
+      String reached = id.equals(node.self()) ? ownAddress : node.addressReached(id);
+      boolean isThere = update.address().equalsIgnoreCase(reached);
+      return list(id, update.address(), membership.isReplica(id), isThere);
     }
     return change instanceof MemberChange.Remove ? remove(id, arrivalNanos) : promote(id);
   }
@@ -167,7 +169,7 @@ final class ChangeRules {
     if (!resulting.hasMajority()) {
       return refuseOrWait(Reason.NO_QUORUM, resulting.absent());
     }
-    return list(id, Check.present(addressOf(id), "a replica has an address"), false);
+    return list(id, Check.present(addressOf(id), "a replica has an address"), false, true);
   }
 
   /**
@@ -210,17 +212,22 @@ final class ChangeRules {
       return new Refused(Reason.LOOPBACK_ADDRESS, remote);
     }
     return local.isEmpty() || isLoopback(address)
-        ? list(id, address, replica)
+        ? list(id, address, replica, membership.isMember(id))
         : new Refused(Reason.LOOPBACK_MEMBERS, local);
   }
 
-  /** Proposes the roster that has this member at that address. */
-  private ChangeResult list(NodeId id, String address, boolean replica) {
+  /**
+   * Proposes the roster that has this member at that address.
+   *
+   * @param isThere whether the member was found there, or is listed there already. Another member's
+   *     claim to the address is then outdated, as when two have swapped (safety rule 13.11)
+   */
+  private ChangeResult list(NodeId id, String address, boolean replica, boolean isThere) {
     if (!Roster.fits(address)) {
       return new Refused(Reason.ADDRESS_INVALID);
     }
     for (Roster.Member other : roster.members()) {
-      if (!other.node().equals(id) && other.address().equalsIgnoreCase(address)) {
+      if (!isThere && !other.node().equals(id) && other.address().equalsIgnoreCase(address)) {
         return new Refused(Reason.ADDRESS_IN_USE, List.of(other.node()));
       }
     }

@@ -22,7 +22,10 @@ public sealed interface MemberChange {
   /** Removes a voter or a learner. */
   record Remove(NodeId node) implements MemberChange {}
 
-  /** Gives the id of a member that no longer responds to a new address (safety rule 13.8). */
+  /**
+   * Gives the id of a member that no longer responds to a new address (safety rule 13.8). The
+   * caller must have found a node with that id there.
+   */
   record Replace(NodeId node, String address) implements MemberChange {}
 
   /** Changes a member's address, even while the member runs. */

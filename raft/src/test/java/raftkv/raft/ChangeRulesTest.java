@@ -50,6 +50,23 @@ class ChangeRulesTest {
     commit(new MemberChange.Replace(id(1), "moved:1"));
   }
 
+  @Test
+  void membersThatSwappedAddressesAreRecordedWhereTheyAreFound() {
+    commit(add(3, "kv3:1"));
+    addresses = Map.of(id(1), "kv2:1");
+    leader.core().peerReachedAt(id(2), "kv1:1");
+
+    commit(new MemberChange.Replace(id(1), "kv2:1"));
+    assertThat(ask(new MemberChange.Update(id(2), "kv3:1")))
+        .isEqualTo(refused(Reason.ADDRESS_IN_USE, 3));
+    leader.core().peerReachedAt(id(2), "kv3:1");
+    commit(new MemberChange.Update(id(2), "kv3:1"));
+
+    assertThat(membership().roster().members())
+        .extracting(Roster.Member::address)
+        .containsExactly("kv2:1", "kv3:1", "kv3:1");
+  }
+
   private static MemberChange add(int id, String address) {
     return new MemberChange.Add(id(id), address, false);
   }

@@ -140,7 +140,7 @@ final class ChangePlanner {
         ? objection
         : stepOf(
             change,
-            context.raft.changeMembers(change, expected, startupAddresses(), call.arrivalNanos));
+            context.raft.changeMembers(change, expected, addressesFor(change), call.arrivalNanos));
   }
 
   /** Checks a change that would list a new machine. The core alone decides all others. */
@@ -197,6 +197,16 @@ final class ChangePlanner {
     String dialled = transport.reachedAt(context.self());
     if (dialled != null && membership().roster() == null) {
       addresses.put(context.self(), dialled);
+    }
+    return addresses;
+  }
+
+  /** The core lets a leader replace itself only at its own address, of which it may have two. */
+  private Map<NodeId, String> addressesFor(MemberChange change) {
+    Map<NodeId, String> addresses = startupAddresses();
+    if (change instanceof MemberChange.Replace replace
+        && replace.address().equalsIgnoreCase(transport.reachedAt(context.self()))) {
+      addresses.put(context.self(), replace.address());
     }
     return addresses;
   }
