@@ -115,6 +115,15 @@ class MemoryIT {
         assertThatThrownBy(() -> putUntilRefused(kv))
             .hasMessage("RESOURCE_EXHAUSTED: etcdserver: mvcc: database space exceeded");
         assertThat(alarms(channel)).containsExactly(AlarmType.NOSPACE);
+        assertThat(alarms(channel, AlarmRequest.newBuilder().setAlarm(AlarmType.CORRUPT)))
+            .isEmpty();
+        AlarmRequest.Builder disarm =
+            AlarmRequest.newBuilder()
+                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+                .setMemberID(1)
+                .setAlarm(AlarmType.NOSPACE);
+        assertThatThrownBy(() -> alarms(channel, disarm))
+            .hasMessageStartingWith("FAILED_PRECONDITION: the alarm NOSPACE is still active");
 
         assertThat(
                 kv.deleteRange(
@@ -125,6 +134,7 @@ class MemoryIT {
             .isOne();
 
         assertThat(alarms(channel)).isEmpty();
+        assertThat(alarms(channel, disarm)).isEmpty();
       } finally {
         channel.shutdownNow();
       }
@@ -137,10 +147,11 @@ class MemoryIT {
   }
 
   private static List<AlarmType> alarms(ManagedChannel channel) {
-    return MaintenanceGrpc.newBlockingStub(channel)
-        .alarm(AlarmRequest.getDefaultInstance())
-        .getAlarmsList()
-        .stream()
+    return alarms(channel, AlarmRequest.newBuilder());
+  }
+
+  private static List<AlarmType> alarms(ManagedChannel channel, AlarmRequest.Builder request) {
+    return MaintenanceGrpc.newBlockingStub(channel).alarm(request.build()).getAlarmsList().stream()
         .map(AlarmMember::getAlarm)
         .toList();
   }

@@ -12,6 +12,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.proto.etcd.AlarmRequest;
+import raftkv.proto.etcd.AlarmRequest.AlarmAction;
+import raftkv.proto.etcd.AlarmResponse;
+import raftkv.proto.etcd.AlarmType;
 import raftkv.proto.etcd.CompactionRequest;
 import raftkv.proto.etcd.HashRequest;
 import raftkv.proto.etcd.KVGrpc;
@@ -81,6 +85,22 @@ class EtcdMaintenanceTest {
   void anEmptyStoreHasASize() {
     assertThat(emptyStatus.getDbSize()).isPositive();
     assertThat(emptyStatus.getDbSizeInUse()).isEqualTo(emptyStatus.getDbSize());
+  }
+
+  @Test
+  void raisingAnAlarmIsRefused() {
+    AlarmRequest.Builder request =
+        AlarmRequest.newBuilder().setMemberID(1).setAlarm(AlarmType.NOSPACE);
+
+    assertThatThrownBy(() -> alarm(request.setAction(AlarmAction.ACTIVATE)))
+        .hasMessageStartingWith("UNIMPLEMENTED: alarms cannot be raised");
+    assertThatThrownBy(() -> alarm(request.setActionValue(7)))
+        .hasMessage("INVALID_ARGUMENT: unknown alarm action 7");
+    assertThat(alarm(request.setAction(AlarmAction.DEACTIVATE)).getAlarmsList()).isEmpty();
+  }
+
+  private static AlarmResponse alarm(AlarmRequest.Builder request) {
+    return MaintenanceGrpc.newBlockingStub(channel).alarm(request.build());
   }
 
   private static int hash() {

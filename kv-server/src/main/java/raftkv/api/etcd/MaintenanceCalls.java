@@ -1,5 +1,7 @@
 package raftkv.api.etcd;
 
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import raftkv.api.BackupStream;
 import raftkv.api.Call;
@@ -99,24 +101,44 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
         request.getAction() == AlarmRequest.AlarmAction.GET ? Permit.PUBLIC : Permit.ROOT,
         Call.answerBy(node.requests.nowNanos()),
         node.responder(caller),
-        () -> listAlarms(caller));
+        () -> node.status(caller, status -> alarm(request, status)));
   }
 
-  private void listAlarms(Caller<AlarmResponse> caller) {
-    node.status(
-        caller,
-        status -> {
-          AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(node.header());
-          AlarmType alarm =
-              status.fence() != null
-                  ? AlarmType.CORRUPT
-                  : status.isOutOfSpace() ? AlarmType.NOSPACE : AlarmType.NONE;
-          if (alarm != AlarmType.NONE) {
-            response.addAlarms(
-                AlarmMember.newBuilder().setMemberID(status.self().value()).setAlarm(alarm));
-          }
-          return response.build();
-        });
+  private AlarmResponse alarm(AlarmRequest request, NodeStatus status) {
+    AlarmType active =
+        status.fence() != null
+            ? AlarmType.CORRUPT
+            : status.isOutOfSpace() ? AlarmType.NOSPACE : AlarmType.NONE;
+    boolean named = active != AlarmType.NONE && request.getAlarm() == active;
+    AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(node.header());
+    switch (request.getAction()) {
+      case GET -> {
+        if (named || (active != AlarmType.NONE && request.getAlarm() == AlarmType.NONE)) {
+          response.addAlarms(
+              AlarmMember.newBuilder().setMemberID(status.self().value()).setAlarm(active));
+        }
+      }
+      case DEACTIVATE -> {
+        if (named) {
+          throw error(
+              Status.FAILED_PRECONDITION,
+              "the alarm "
+                  + active
+                  + " is still active; it clears by itself with its cause, which kv-cli status names");
+        }
+      }
+      case ACTIVATE ->
+          throw error(
+              Status.UNIMPLEMENTED,
+              "alarms cannot be raised by request; they follow the node's condition");
+      case UNRECOGNIZED ->
+          throw error(Status.INVALID_ARGUMENT, "unknown alarm action " + request.getActionValue());
+    }
+    return response.build();
+  }
+
+  private static StatusRuntimeException error(Status status, String message) {
+    return status.withDescription(message).asRuntimeException();
   }
 
   /** Nothing has to be defragmented here, so it is done already. */
