@@ -55,6 +55,11 @@ public final class OutboundCall<Q, A>
     return Check.present(CURRENT.get(), "a handler runs behind the outbound guard");
   }
 
+  /** Whether the call came as JSON over HTTP/1.1. */
+  public boolean isJson() {
+    return getAttributes().get(GuardedMethods.HTTP1) != null;
+  }
+
   /** The call's allowance. From now on, a stream is ready only while it has nothing unsent. */
   public Allowance allowance() {
     Allowance own = allowance;

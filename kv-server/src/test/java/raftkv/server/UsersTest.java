@@ -131,22 +131,25 @@ class UsersTest {
   }
 
   @Test
-  void deletingAUserOrChangingThePasswordEndsStreamsAndTokens() {
+  void deletingAUserOrChangingThePasswordEndsStreamsAndTokens() throws IOException {
     node.enable();
     ApiClient deleted = node.newUser("ann", "readers");
     ApiClient changed = node.newUser("bob", "readers");
     try (var etcd = started(deleted, "Watch/Watch", WATCH);
         var own = started(deleted, "KvService/Watch", "{'prefix':'a/'}");
-        var other = started(changed, "Watch/Watch", WATCH)) {
+        var other = started(changed, "Watch/Watch", WATCH);
+        var http = startedOverHttp(deleted)) {
       node.operator.ok("Auth/UserDelete", "{'name':'ann'}");
       node.operator.ok("KV/Put", KEY);
 
-      assertThat(etcd.nextError()).isEqualTo(INVALID_TOKEN);
+      assertThat(etcd.nextError()).isEqualTo("UNAVAILABLE etcdserver: invalid auth token");
+      assertThat(ApiClient.errorOfJson(http.chunk())).isEqualTo(INVALID_TOKEN);
       assertThat(endOf(own)).startsWith("UNAUTHENTICATED");
       assertThat(((WatchResponse) other.next()).getEventsCount()).isEqualTo(1);
       node.operator.ok("Auth/UserChangePassword", login("bob", "new"));
-      assertThat(other.nextError()).isEqualTo(INVALID_TOKEN);
+      assertThat(other.nextError()).isEqualTo("UNAVAILABLE etcdserver: invalid auth token");
     }
+    assertResumingIsRefused(changed, "Unauthenticated desc = etcdserver: invalid auth token");
     node.newUser("ann", "readers");
     assertThat(deleted.error("KV/Range", KEY)).isEqualTo(INVALID_TOKEN);
     assertThat(changed.error("KV/Put", KEY)).isEqualTo(INVALID_TOKEN);
@@ -164,7 +167,9 @@ class UsersTest {
       node.enable();
       node.operator.ok("KV/Put", KEY);
 
-      assertThat(etcd.nextError()).isEqualTo(NO_CREDENTIALS);
+      assertThat(etcd.nextError()).isEqualTo("UNAVAILABLE etcdserver: user name is empty");
+      assertResumingIsRefused(
+          node.anonymous, "InvalidArgument desc = etcdserver: user name is empty");
       assertThat(ApiClient.errorOfJson(http.chunk())).isEqualTo(NO_CREDENTIALS);
       assertThat(endOf(own)).startsWith("UNAUTHENTICATED");
       assertThat(((WatchResponse) operators.next()).getEventsCount()).isEqualTo(1);
@@ -309,6 +314,15 @@ class UsersTest {
     ApiClient.Stream stream = client.open(method, request);
     assertThat(stream.nextError()).isEmpty();
     return stream;
+  }
+
+  /** A client without new credentials gets a final answer, so it does not reconnect forever. */
+  private static void assertResumingIsRefused(ApiClient client, String reason) {
+    try (var stream = client.open("Watch/Watch", WATCH)) {
+      WatchResponse response = (WatchResponse) stream.next();
+      assertThat(response.getCanceled()).isTrue();
+      assertThat(response.getCancelReason()).endsWith(reason);
+    }
   }
 
   private static RawHttp startedOverHttp(ApiClient client) throws IOException {

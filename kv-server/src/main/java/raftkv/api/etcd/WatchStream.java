@@ -184,11 +184,20 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     return true;
   }
 
-  /** After "no leader", the Go client would not resume the stream. */
+  /**
+   * Go's client resumes a stream, and logs in again for it, only after UNAVAILABLE, and not after
+   * "no leader". Patroni, over JSON, logs in again only after the error's own code.
+   */
   @Override
   public void ended(Refusal refusal) {
-    call.onError(
-        AuthRefusals.isDenial(refusal) ? EtcdErrors.of(refusal) : EtcdErrors.STOPPED.status());
+    if (!AuthRefusals.isDenial(refusal)) {
+      call.onError(EtcdErrors.STOPPED.status());
+    } else if (outbound.isJson()) {
+      call.onError(EtcdErrors.of(refusal));
+    } else {
+      String text = EtcdErrors.of(refusal).getStatus().getDescription();
+      call.onError(Status.UNAVAILABLE.withDescription(text).asRuntimeException());
+    }
   }
 
   @Override
