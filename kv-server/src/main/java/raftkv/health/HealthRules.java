@@ -17,7 +17,7 @@ import raftkv.ports.Transport;
 import raftkv.raft.NodeId;
 
 /** Derives the cluster's health from one observation. The only place that judges health. */
-final class HealthRules {
+public final class HealthRules {
   static final long CERTIFICATE_WARNING_DAYS = 30;
 
   private final Observation observation;
@@ -33,7 +33,7 @@ final class HealthRules {
    *
    * @param dueIndex members that have not reached this index are lagging
    */
-  record Context(long dueIndex, long wallMillis, long lastBackupMillis) {}
+  public record Context(long dueIndex, long wallMillis, long lastBackupMillis) {}
 
   private HealthRules(Observation observation, Context context) {
     this.observation = observation;
@@ -45,7 +45,7 @@ final class HealthRules {
     this.majority = voters / 2 + 1;
   }
 
-  static ClusterHealth evaluate(Observation observation, Context context) {
+  public static ClusterHealth evaluate(Observation observation, Context context) {
     if (observation.members().isEmpty()) {
       return ClusterHealth.unknown("this node is not a member: " + observation.condition());
     }

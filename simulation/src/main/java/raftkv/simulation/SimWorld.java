@@ -277,6 +277,7 @@ public final class SimWorld {
     runFor(5 * Timeline.SECOND);
     if (levelThree != null) {
       levelThree.finish();
+      new OutageDrill(this, endingRandom).run(memberChanges != null);
     }
   }
 
@@ -437,7 +438,15 @@ public final class SimWorld {
     replaceVolume(node);
   }
 
-  /** Replaces the volume of a node by the one that it lost last. */
+  /** Stops a node, copies its volume for {@link #remount}, and starts it again. */
+  void copyVolume(SimNode node) {
+    end(node, SimNode.End.POWER_CUT);
+    node.disk().keepVolume();
+    checker.volumeCopied(node.id());
+    start(node);
+  }
+
+  /** Replaces the volume of a node by the one that was lost or copied last. */
   void remount(SimNode node) {
     budget.doubt(node);
     if (node.isUp()) {

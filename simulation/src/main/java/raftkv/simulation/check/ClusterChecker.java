@@ -123,6 +123,12 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
     trace.add(TraceEvent.REMOUNTED, node.value(), 0, 0, 0);
     logs.remounted(node);
     committedWhenNew[node.value()] = 0;
+    promises.remounted(node);
+  }
+
+  /** A copy of the node's volume is kept, and may be mounted later. */
+  public void volumeCopied(NodeId node) {
+    logs.volumeCopied(node);
   }
 
   /** Whether the node's state is right and not fenced. */

@@ -176,6 +176,11 @@ final class DurabilityChecker {
     mayBeginAnew[node.value()] = true;
   }
 
+  /** An older copy has the same incarnation, but does not know the terms since. */
+  void remounted(NodeId node) {
+    spoken[node.value()] = new Spoken(Incarnation.NONE, 0);
+  }
+
   void healed(NodeId node, boolean asPromised) {
     if (!mayBeginAnew[node.value()]) {
       throw violations.violated(RESTART, "node " + node + " reports its intact log as damaged");

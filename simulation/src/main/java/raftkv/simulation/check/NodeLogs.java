@@ -168,10 +168,15 @@ final class NodeLogs {
 
   /** The node gets an empty volume. */
   void volumeLost(NodeId node) {
-    NodeLog log = of(node);
-    log.formerVolume = log.durable;
-    log.formerPending = List.copyOf(log.pending);
+    volumeCopied(node);
     wiped(node);
+  }
+
+  /** The node's volume may come back as it is now. */
+  void volumeCopied(NodeId node) {
+    NodeLog log = of(node);
+    log.formerVolume = log.durable.copy();
+    log.formerPending = List.copyOf(log.pending);
   }
 
   /** The node begins without the log that it had. */

@@ -187,6 +187,7 @@ public final class SimDisk implements Disk {
       entries.losePower(PowerCutLoss.EVERYTHING, random);
       entries.durable().values().forEach(file -> file.losePower(PowerCutLoss.EVERYTHING, random));
       formerVolume = new TreeMap<>(entries.durable());
+      formerVolume.replaceAll((name, file) -> file.durableCopy());
     }
   }
 

@@ -47,6 +47,16 @@ public final class SimFile {
 
   SimFile() {}
 
+  /** A file with the durable contents of this one. */
+  SimFile durableCopy() {
+    SimFile copy = new SimFile();
+    copy.durable = Arrays.copyOf(durable, durableSize);
+    copy.durableSize = durableSize;
+    copy.damaged = damaged;
+    copy.seeWhatIsDurable();
+    return copy;
+  }
+
   /** The contents as a process sees them, to be read only. */
   public ByteBuffer contents() {
     return ByteBuffer.wrap(seen, 0, seenSize);
