@@ -15,7 +15,9 @@ command_filter='
       | if any($container.volumeMounts[].mountPath; . as $mount | $word + "/" | startswith($mount + "/"))
         then $root + $word else $word end;
   (reduce $container.env[] as $entry ({}; . as $known
-    | .[$entry.name] = if $entry.valueFrom then $pod | field($entry.valueFrom.fieldRef.fieldPath)
+    | .[$entry.name] = if $entry.valueFrom.configMapKeyRef then $entry.valueFrom.configMapKeyRef as $ref
+        | $maps.items[] | select(.metadata.name == $ref.name) | .data[$ref.key]
+      elif $entry.valueFrom then $pod | field($entry.valueFrom.fieldRef.fieldPath)
       else $entry.value | expand($known) end)) as $variables
   | ($variables | to_entries[] | "\(.key)=\(.value | relocate)"),
     ($container.command[] | expand($variables) | relocate)'
@@ -75,7 +77,8 @@ prepare() {
           while read -r file content; do base64 -d <<<"$content" >"$root$path/$file"; done ;;
     esac
   done < <(jq -r "$mounts_filter" "$work/$1.json")
-  jq -r --arg root "$root" "$command_filter" "$work/$1.json" >"$work/$1.words"
+  jq -r --arg root "$root" --argjson maps "$(kube get configmaps --output json)" "$command_filter" \
+    "$work/$1.json" >"$work/$1.words"
   mapfile -t words <"$work/$1.words"
   words=(env -u KV_ENDPOINTS "PATH=$home/bin:$PATH" "${words[@]}")
 }

@@ -82,6 +82,8 @@ spec:
             - {name: KV_PEERS, value: "{{ include "raftkv.peers" . }}"}
             # The Service also leads to the members that joined later.
             - {name: KV_JOIN, value: "{{ include "raftkv.endpoints" . }},{{ include "raftkv.serviceHost" . }}:9001"}
+            - name: KV_JOIN_REQUIRED
+              valueFrom: {configMapKeyRef: {name: {{ .Release.Name }}-pods, key: addresses}}
             # For kv-cli in `kubectl exec`.
             - {name: KV_ENDPOINTS, value: "{{ include "raftkv.endpoints" . }}"}
             - {name: KV_DISCOVER, value: "true"}

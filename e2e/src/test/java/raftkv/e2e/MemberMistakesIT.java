@@ -129,7 +129,7 @@ class MemberMistakesIT {
 
     foreign.kill();
     foreign.join(cluster.endpoints());
-    foreign.awaitLine("--join", "a different cluster");
+    foreign.awaitLine("--join", "a different cluster", "both may hold writes");
     try (KvClient own = Cluster.connectTo(foreign);
         KvClient ours = cluster.connect()) {
       assertThat(own.get("foreign").entry()).isNotNull();

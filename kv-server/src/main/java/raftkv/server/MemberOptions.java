@@ -2,6 +2,7 @@ package raftkv.server;
 
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 
@@ -14,6 +15,7 @@ final class MemberOptions {
   private final int port;
   private final String listen;
   private final List<NodeAddress> contacts;
+  private final List<NodeAddress> required;
   private final PeerList peers;
   private final @Nullable NodeAddress advertised;
 
@@ -21,18 +23,23 @@ final class MemberOptions {
     this.options = options;
     this.port = port;
     this.listen = Addresses.parseHost(options.listen);
+    this.required = contacts("--join-required", options.joinRequired).toList();
     this.contacts =
-        NodeAddress.items(options.join).stream().map(MemberOptions::contact).distinct().toList();
+        Stream.concat(contacts("--join", options.join), required.stream()).distinct().toList();
     this.peers = PeerList.parse(id, port, options.peers, !contacts.isEmpty());
     this.advertised = options.advertise == null ? null : parseAdvertise(options.advertise);
   }
 
-  private static NodeAddress contact(String item) {
+  private static Stream<NodeAddress> contacts(String option, List<String> values) {
+    return NodeAddress.items(values).stream().map(item -> contact(option, item));
+  }
+
+  private static NodeAddress contact(String option, String item) {
     // The items of --peers are accepted too. Any node that responds will do, so no id is needed.
     String address = item.replaceFirst("^[0-9]+ *=", "");
     return !address.isEmpty() && Addresses.isBarePort(address)
         ? new NodeAddress(Addresses.LOOPBACK, Addresses.parsePort(address))
-        : Addresses.parse("--join", address);
+        : Addresses.parse(option, address);
   }
 
   PeerList peers() {
@@ -61,7 +68,7 @@ final class MemberOptions {
     boolean isFounder = contacts.isEmpty() || (peers.listedSelf() != null && !replace && !replica);
     ServerConfig.Joining joining =
         new ServerConfig.Joining(
-            contacts, defaultPeerAddress(), advertised, isFounder, replace, replica);
+            contacts, required, defaultPeerAddress(), advertised, isFounder, replace, replica);
     NodeAddress own = joining.address();
     if (!isFounder && contacts.equals(List.of(own))) {
       throw new UsageError(

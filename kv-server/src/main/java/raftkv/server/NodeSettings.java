@@ -77,6 +77,7 @@ final class NodeSettings {
   private static JoinSettings joinSettings(ServerConfig.Joining joining) {
     return new JoinSettings(
         joining.contacts().stream().map(NodeAddress::toString).toList(),
+        joining.required().stream().map(NodeAddress::toString).toList(),
         joining.address().toString(),
         joining.replace(),
         joining.replica());

@@ -90,6 +90,15 @@ final class Options {
   List<String> join = new ArrayList<>();
 
   @Option(
+      names = "--join-required",
+      paramLabel = "LIST",
+      split = ",",
+      description =
+          "Like --join, but a founder without data forms no new cluster until all these nodes"
+              + " have responded that they belong to none.")
+  List<String> joinRequired = new ArrayList<>();
+
+  @Option(
       names = "--replace",
       arity = "0..1",
       fallbackValue = "yes",

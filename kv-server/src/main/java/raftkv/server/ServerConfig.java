@@ -79,7 +79,8 @@ public record ServerConfig(
   /**
    * How a node becomes a member.
    *
-   * @param contacts the addresses in {@code --join}; empty without it
+   * @param contacts the addresses in {@code --join} and {@code --join-required}
+   * @param required those in {@code --join-required}
    * @param defaultAddress where the other members may reach this node apart from {@code
    *     --advertise}
    * @param advertised the address in {@code --advertise}; null without it
@@ -89,6 +90,7 @@ public record ServerConfig(
    */
   public record Joining(
       List<NodeAddress> contacts,
+      List<NodeAddress> required,
       NodeAddress defaultAddress,
       @Nullable NodeAddress advertised,
       boolean isFounder,

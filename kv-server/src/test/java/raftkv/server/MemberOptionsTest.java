@@ -25,8 +25,17 @@ final class MemberOptionsTest {
     assertThat(config.joining())
         .isEqualTo(
             new ServerConfig.Joining(
-                List.of(new NodeAddress("kv1", 9001)), own, null, false, false, false));
+                List.of(new NodeAddress("kv1", 9001)), List.of(), own, null, false, false, false));
     assertThat(config.advertise()).isEqualTo(own);
+  }
+
+  @Test
+  void requiredAddressesAreAskedLikeThoseInJoin() {
+    var joining = config(FOUR + "--join kv1:9001 --join-required kv1:9001,kv2:9001").joining();
+
+    List<NodeAddress> both = List.of(new NodeAddress("kv1", 9001), new NodeAddress("kv2", 9001));
+    assertThat(joining.contacts()).isEqualTo(both);
+    assertThat(joining.required()).isEqualTo(both);
   }
 
   @Test

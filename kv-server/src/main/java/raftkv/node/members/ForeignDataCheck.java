@@ -3,6 +3,7 @@ package raftkv.node.members;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.TextFormat;
 import raftkv.ports.Probe;
 import raftkv.ports.Transport;
 import raftkv.raft.ClusterId;
@@ -11,7 +12,8 @@ import raftkv.raft.Membership;
 /**
  * Tells the operator when {@code --join} points at another cluster than the one in this node's data
  * (safety rule 13.6). Such a node never joins. It keeps serving its own data, because an outdated
- * option must not stop a member. Owned by the loop.
+ * option must not stop a member. It cannot know which cluster is the right one, so it never advises
+ * discarding data. Owned by the loop.
  */
 final class ForeignDataCheck {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
@@ -46,9 +48,14 @@ final class ForeignDataCheck {
             context.wake();
           } else if (other != null && !other.equals(own)) {
             LOG.error(
-                "cannot join: this node's data belongs to a different cluster than the node at {}:"
-                    + " correct --join, or start with an empty data directory node={}",
+                "the node at {} in --join belongs to a different cluster, {}; this node stays in"
+                    + " cluster {} with voters {}. Correct --join if the address is wrong. Otherwise"
+                    + " there are two clusters, and both may hold writes: see \"Two clusters\" in"
+                    + " docs/recovery.md node={}",
                 address,
+                other,
+                own,
+                TextFormat.list(context.members().voters()),
                 context.self());
           }
         });

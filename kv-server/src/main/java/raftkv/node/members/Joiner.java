@@ -2,7 +2,9 @@ package raftkv.node.members;
 
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
@@ -22,8 +24,8 @@ import raftkv.raft.Standing;
 /**
  * Asks to become a member until the log lists this node, at every {@code --join} address
  * independently (safety rule 13.15). Also decides whether a founder may form a new cluster: only
- * after every address has had its chance to respond, and never once an existing cluster has shown
- * itself (13.6, 13.24). Owned by the loop.
+ * after every address has had its chance to respond and the required ones have responded, and never
+ * once an existing cluster has shown itself (13.6, 13.24). Owned by the loop.
  */
 final class Joiner {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
@@ -37,6 +39,7 @@ final class Joiner {
 
   /** How much an attempt tells about the node's prospects, in ascending order. */
   private enum Result {
+    NO_RESPONSE,
     NO_CLUSTER,
     NO_DECISION,
     REFUSED,
@@ -53,6 +56,8 @@ final class Joiner {
   private final Map<String, Attempt> attempts = new LinkedHashMap<>();
 
   private boolean clusterExists;
+  private boolean mayForm;
+  private @Nullable String formationObstacle;
   private boolean gaveUp;
 
   /**
@@ -89,6 +94,11 @@ final class Joiner {
       return best.sentence();
     }
     return clusterExists ? "waiting for the leader" : "contacting the cluster";
+  }
+
+  /** Why this founder does not form a cluster although it has found none, or null. */
+  @Nullable String formationObstacle() {
+    return isBlank() ? formationObstacle : null;
   }
 
   /** Called when a node of a formed cluster has shown itself. */
@@ -151,10 +161,49 @@ final class Joiner {
       onClusterSeen(address);
       giveUpIfHopeless(response.refusal());
     } else if (!clusterExists && attempts.size() == settings.addresses().size()) {
-      context.raft.allowFormation(true);
+      decideFormation();
     }
     report();
     retry(address);
+  }
+
+  /** A node that does not respond may hold the data of a cluster that this founder has lost. */
+  private void decideFormation() {
+    List<String> silent =
+        settings.addresses().stream()
+            .filter(
+                address ->
+                    Objects.requireNonNull(attempts.get(address)).result() == Result.NO_RESPONSE)
+            .toList();
+    List<String> awaited = silent.stream().filter(settings.required()::contains).toList();
+    if (mayForm || !isFounder()) {
+      return;
+    } else if (!awaited.isEmpty()) {
+      holdFormation(awaited);
+      return;
+    }
+    boolean isSoleFounder = context.config.raft().founders().size() == 1;
+    if (isSoleFounder && !silent.isEmpty() && settings.required().isEmpty()) {
+      LOG.warn(
+          "forming a new cluster without a response from {}: to wait for nodes that may belong to"
+              + " an existing one, list them in --join-required node={}",
+          String.join(", ", silent),
+          context.self());
+    }
+    mayForm = true;
+    formationObstacle = null;
+    context.raft.allowFormation(true);
+  }
+
+  private void holdFormation(List<String> awaited) {
+    String obstacle =
+        "forming: waiting for a response from "
+            + String.join(", ", awaited)
+            + ", which may belong to an existing cluster";
+    if (!obstacle.equals(formationObstacle)) {
+      formationObstacle = obstacle;
+      LOG.warn("{} (--join-required) node={}", obstacle, context.self());
+    }
   }
 
   private static Attempt attemptOf(
@@ -163,7 +212,7 @@ final class Joiner {
       Refusal failure = reply.refusal();
       String reason = failure == null ? "its response is unreadable" : reasonOf(failure);
       return new Attempt(
-          Result.NO_CLUSTER, "no response from " + address + " (" + reason + "): check --join");
+          Result.NO_RESPONSE, "no response from " + address + " (" + reason + "): check --join");
     }
     Refusal refusal = response.refusal();
     if (!response.formed()) {
@@ -201,7 +250,8 @@ final class Joiner {
     best = top;
     boolean isNews = top.result() != logged || context.now() - quietUntilNanos >= 0;
     boolean isPremature =
-        top.result() == Result.NO_CLUSTER && attempts.size() < settings.addresses().size();
+        top.result().compareTo(Result.NO_CLUSTER) <= 0
+            && attempts.size() < settings.addresses().size();
     if (isNews && awaitsCluster() && !isPremature && !gaveUp) {
       logged = top.result();
       quietUntilNanos = context.now() + REPEAT_LOG_NANOS;

@@ -277,7 +277,7 @@ final class MemberRefusals {
                 + address
                 + " belongs to another cluster, "
                 + clusterId
-                + ": correct the address, or start the node with --join and an empty data directory")
+                + ": correct the address, or add a new node that was started with --join")
         .with(CAUSE, "OTHER_CLUSTER");
   }
 

@@ -88,6 +88,8 @@ final class Suspension {
       return context.hasLeaderContact()
           ? CATCHING_UP
           : NodeStatus.JOINING + ": " + joiner.obstacle();
+    } else if (joiner.formationObstacle() != null) {
+      return joiner.formationObstacle();
     }
     if (catchesUp && (standing == Standing.VOTER || hasCaughtUp(standing))) {
       catchesUp = false;
