@@ -95,6 +95,10 @@ final class Passwords {
       }
       line[length++] = (byte) next;
     }
+    int mark = (line[0] & 0xff) << 8 | (line[1] & 0xff);
+    if (mark == 0xfffe || mark == 0xfeff) {
+      throw new UsageError(what + " is UTF-16: save it as UTF-8");
+    }
     String text = Utf8.text(line, 0, length > 0 && line[length - 1] == '\r' ? length - 1 : length);
     if (text != null && text.startsWith(BYTE_ORDER_MARK)) {
       text = text.substring(1);

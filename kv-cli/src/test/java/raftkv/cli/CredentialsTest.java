@@ -131,6 +131,10 @@ class CredentialsTest {
     assertThat(call("count", "--password-file", file("\nlate")).err()).contains("is empty");
     assertThat(call("count", "--password-file", file(longest)).err()).contains("AUTH_FAILED");
     assertThat(call("count", "--password-file", file(longest + "x")).err()).contains("longer than");
+    for (String encoding : new String[] {"UTF-16", "x-UTF-16LE-BOM"}) {
+      Path utf16 = Files.write(directory.resolve("utf16"), "secret\r\n".getBytes(encoding));
+      assertThat(call("count", "--password-file", utf16.toString()).err()).contains("is UTF-16");
+    }
     Call missing = call("count", "--password-file", directory.resolve("none").toString());
     assertThat(missing.err()).contains("cannot read the password file", "no such file");
     assertThat(missing.code()).isEqualTo(2);
