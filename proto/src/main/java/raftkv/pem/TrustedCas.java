@@ -5,8 +5,9 @@ import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateExpiredException;
+import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -229,13 +230,14 @@ public final class TrustedCas extends X509ExtendedTrustManager {
 
   /** Returns "expired at ..." or "is not valid until ...", or null if it is valid now. */
   public static @Nullable String validityProblem(X509Certificate certificate) {
-    Instant now = Instant.now();
-    Instant from = certificate.getNotBefore().toInstant();
-    Instant until = certificate.getNotAfter().toInstant();
-    if (now.isAfter(until)) {
-      return "expired at " + until;
+    try {
+      certificate.checkValidity();
+      return null;
+    } catch (CertificateExpiredException expired) {
+      return "expired at " + certificate.getNotAfter().toInstant();
+    } catch (CertificateNotYetValidException early) {
+      return "is not valid until " + certificate.getNotBefore().toInstant();
     }
-    return now.isBefore(from) ? "is not valid until " + from : null;
   }
 
   /** Why a CA does not allow the certificates below it, or null. */
