@@ -3,9 +3,12 @@ package raftkv.cli;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -128,6 +131,21 @@ record ClusterView(
     return leader() < 0 && members.isLedByAnotherNode()
         ? Objects.requireNonNull(members.statuses.get(0)).getLeaderId()
         : 0;
+  }
+
+  /** Says which endpoints belong to which cluster, or returns null if there is only one. */
+  @Nullable String clusterConflict() {
+    Map<String, List<String>> clusters = new LinkedHashMap<>();
+    for (int i = 0; i < statuses.size(); i++) {
+      StatusResponse status = statuses.get(i);
+      String cluster = status == null ? "" : status.getHeader().getClusterId();
+      if (!cluster.isEmpty()) {
+        clusters.computeIfAbsent(cluster, any -> new ArrayList<>()).add(endpoints.get(i));
+      }
+    }
+    StringJoiner text = new StringJoiner("; ", "the endpoints belong to different clusters: ", "");
+    clusters.forEach((cluster, nodes) -> text.add(String.join(", ", nodes) + " to " + cluster));
+    return clusters.size() > 1 ? text.toString() : null;
   }
 
   boolean anyAnswered() {

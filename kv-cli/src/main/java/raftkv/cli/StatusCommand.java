@@ -97,6 +97,14 @@ final class StatusCommand implements Callable<Integer> {
     return obstacle == null ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
 
+  private static void warnOfSeveralClusters(RootCommand shared, ClusterView view) {
+    String conflict = view.withoutRemoved().clusterConflict();
+    if (conflict != null) {
+      shared.note(
+          "warning: " + conflict + "; correct --endpoints, or see recovery.md#two-clusters");
+    }
+  }
+
   /** One round of requests. The health is fetched once, so that output and exit code agree. */
   private static final class Attempt {
     final ClusterView view;
@@ -139,6 +147,9 @@ final class StatusCommand implements Callable<Integer> {
       // The other members may run on other machines. The health report covers them.
       view = view.without(Objects::isNull);
     }
+    if (awaited != Awaited.LEADER && view.clusterConflict() != null) {
+      return "the endpoints belong to different clusters";
+    }
     if (!view.hasSettledLeader()) {
       return "there is no stable leader";
     }
@@ -169,6 +180,7 @@ final class StatusCommand implements Callable<Integer> {
   }
 
   private static void print(RootCommand shared, Attempt attempt) {
+    warnOfSeveralClusters(shared, attempt.view);
     // With --port only that node is shown, not its view of the others.
     List<StatusRows.Row> rows =
         StatusRows.of(

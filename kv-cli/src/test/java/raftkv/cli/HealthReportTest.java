@@ -7,6 +7,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.cli.CallFixture.Call;
+import raftkv.cli.common.ExitCode;
 import raftkv.cli.member.MemberText;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
@@ -49,6 +50,21 @@ class HealthReportTest {
                 .setDescription("node 3 is odd")
                 .setRunbook("the runbook"))
         .build();
+  }
+
+  @Test
+  void endpointsOfTwoClustersAreNamedAndNeverHealthy() {
+    report(HEALTHY);
+    assertThat(fixture.call("status").err()).doesNotContain("different clusters");
+    fixture.cluster().node(3).moveToAnotherCluster();
+
+    Call status = fixture.call("status");
+    Call wait = fixture.timeOutAfter("waiting: the endpoints belong", "status --wait healthy");
+
+    assertThat(status.code()).isEqualTo(ExitCode.DONE);
+    assertThat(status.err())
+        .contains("different clusters", fixture.cluster().node(3).endpoint() + " to ffff");
+    assertThat(wait.code()).isEqualTo(ExitCode.UNAVAILABLE);
   }
 
   @Test
