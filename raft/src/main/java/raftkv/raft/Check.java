@@ -3,10 +3,15 @@ package raftkv.raft;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assertions that stay on in production. A failed check is a bug, not an operating error. The
- * process ends with exit code 14, because going on could lose what was promised.
+ * Assertions that stay on in production. A failed check is a bug, unless it names another cause.
+ * The process ends with exit code 14, because going on could lose what was promised.
  */
 public final class Check {
+  /** Ends the text of a rule that also breaks if voters forget what they have acknowledged. */
+  static final String UNLESS_ROLLED_BACK =
+      ", unless members were started from older copies of their data or their disks ignore fsync;"
+          + " keep this node's data directory, which may have writes that they lost";
+
   private Check() {}
 
   /**

@@ -404,7 +404,7 @@ final class Leader extends Role {
 
   @Override
   void onTimeoutNow(NodeId from, RaftMessage.TimeoutNow message) {
-    Check.that(false, "no other node leads this leader's term");
+    Check.that(false, "no other node leads this leader's term" + Check.UNLESS_ROLLED_BACK);
   }
 
   @Override

@@ -161,7 +161,11 @@ final class RaftLog {
 
   /** Cuts the log from that index on. Committed entries are never cut. */
   void truncateFrom(long index) {
-    Check.that(index > commitIndex, "committed entries are never cut", index, commitIndex);
+    Check.that(
+        index > commitIndex,
+        "committed entries are never cut" + Check.UNLESS_ROLLED_BACK,
+        index,
+        commitIndex);
     if (index > lastIndex()) {
       return;
     }

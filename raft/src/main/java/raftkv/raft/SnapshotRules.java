@@ -69,7 +69,9 @@ final class SnapshotRules {
     }
     ready.restore(meta);
     boolean replaced = node.stable().install(meta);
-    Check.that(!replaced || !node.isLeader(), "a leader's log has all committed entries");
+    Check.that(
+        !replaced || !node.isLeader(),
+        "a leader's log has all committed entries" + Check.UNLESS_ROLLED_BACK);
     if (node.role() instanceof Follower follower) {
       follower.onSnapshotInstalled(meta.lastIncluded().index());
     }

@@ -93,7 +93,8 @@ class Section54SafetyTest {
     node.hearAppend(2, 2, at(2, 2), 2);
 
     assertThatThrownBy(() -> node.hearAppend(3, 5, at(1, 1), 1, 5))
-        .isInstanceOf(Check.InvariantBroken.class);
+        .isInstanceOf(Check.InvariantBroken.class)
+        .hasMessageContaining("older copies of their data");
   }
 
   /** Raft §5.4.2 with the leader's own disk: the leader counts itself only with durable entries. */
