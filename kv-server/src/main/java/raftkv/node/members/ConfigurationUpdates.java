@@ -13,6 +13,7 @@ import raftkv.raft.HardState;
 import raftkv.raft.Incarnation;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
+import raftkv.raft.Standing;
 import raftkv.raft.Write;
 
 /**
@@ -89,6 +90,7 @@ public final class ConfigurationUpdates {
         learners.isEmpty() ? "" : "; learners " + TextFormat.list(learners),
         context.self(),
         context.raft.term());
+    warnOfTwoVoters(membership);
     boolean isSoleFounder =
         context.config.raft().founders().equals(List.of(context.self()))
             && context.config.join().addresses().isEmpty();
@@ -98,6 +100,17 @@ public final class ConfigurationUpdates {
       LOG.warn(
           "the cluster has grown: start this node with --join from now on, or it will form a new"
               + " cluster if it loses its data node={}",
+          context.self());
+    }
+  }
+
+  /** Not on the way to three voters, and not while a new node replays old configurations. */
+  private void warnOfTwoVoters(Membership membership) {
+    boolean grows = !membership.learners().stream().allMatch(membership::isReplica);
+    if (membership.voters().size() == 2 && !grows && context.raft.standing() == Standing.VOTER) {
+      LOG.warn(
+          "two voters tolerate no failure: writes stop if either node is down; add a third voter"
+              + " node={}",
           context.self());
     }
   }
