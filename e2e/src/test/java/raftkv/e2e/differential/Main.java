@@ -20,6 +20,8 @@ final class Main {
         --right SERVER     what to test: ours (default: starts one), etcd, or HOST:PORT
         --json             use HTTP/JSON instead of gRPC
         --users            add random users, roles and permissions; deletes all existing ones
+        --watches          only watches that resume from headers, or are not waited for
+        --new-store        only reads and watches of revision 1; the servers must be new
         --programs N       how many programs to run (default: 10000)
         --seed N           seed of the first one (default: 1)
         --jobs N           how many run at a time (default: 16)
@@ -29,7 +31,7 @@ final class Main {
 
   private static final Set<String> OPTIONS =
       Set.of("--left", "--right", "--programs", "--seed", "--jobs", "--without", "--write");
-  private static final Set<String> FLAGS = Set.of("--json", "--users");
+  private static final Set<String> FLAGS = Set.of("--json", "--users", "--watches", "--new-store");
 
   private Main() {}
 
@@ -59,13 +61,22 @@ final class Main {
     return options;
   }
 
+  private static LongFunction<Program> generator(Map<String, String> options) {
+    if (options.containsKey("--users")) {
+      return UserGenerator::generate;
+    } else if (options.containsKey("--watches")) {
+      return WatchGenerator::generate;
+    } else if (options.containsKey("--new-store")) {
+      return WatchGenerator::generateForNewStore;
+    }
+    return ProgramGenerator::generate;
+  }
+
   private static boolean run(Map<String, String> options) throws IOException {
     long programs = Long.parseLong(options.getOrDefault("--programs", "10000"));
     long seed = Long.parseLong(options.getOrDefault("--seed", "1"));
     int jobs = Integer.parseInt(options.getOrDefault("--jobs", "16"));
     Protocol protocol = options.containsKey("--json") ? Protocol.JSON : Protocol.GRPC;
-    LongFunction<Program> generator =
-        options.containsKey("--users") ? UserGenerator::generate : ProgramGenerator::generate;
     Set<String> refused = new TreeSet<>();
     if (options.containsKey("--without")) {
       Files.readAllLines(Path.of(options.get("--without"))).stream()
@@ -77,7 +88,7 @@ final class Main {
         Server right = Server.open(options.getOrDefault("--right", "ours"))) {
       Difference found =
           new ServerComparison(left.over(protocol), right.over(protocol), refused)
-              .search(generator, seed, programs, jobs);
+              .search(generator(options), seed, programs, jobs);
       if (found == null) {
         System.out.println("no difference in " + programs + " programs from seed " + seed);
         return true;

@@ -12,6 +12,7 @@ import java.util.Set;
 import raftkv.proto.etcd.AuthUserGetRequest;
 import raftkv.proto.etcd.DeleteRangeRequest;
 import raftkv.proto.etcd.DeleteRangeResponse;
+import raftkv.proto.etcd.Event;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.LeaseGrantRequest;
 import raftkv.proto.etcd.LeaseGrantResponse;
@@ -22,7 +23,9 @@ import raftkv.proto.etcd.PutResponse;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.TxnResponse;
+import raftkv.proto.etcd.WatchCreateRequest;
 import raftkv.proto.etcd.WatchRequest;
+import raftkv.proto.etcd.WatchResponse;
 import raftkv.proto.etcd.election.LeaderRequest;
 
 /**
@@ -61,7 +64,9 @@ final class ProgramRun {
       List<String> lines = new ArrayList<>();
       answers.add(lines);
       try {
-        if (step.request() instanceof WatchRequest request) {
+        if (step.method().equals(Step.RESUME)) {
+          resume(step, lines);
+        } else if (step.request() instanceof WatchRequest request) {
           watch(step, request, lines);
         } else if (step.isAuth()) {
           manage(step, lines);
@@ -204,7 +209,18 @@ final class ProgramRun {
     streams.get(streams.size() - 1).send(step, (WatchRequest) names.toServer(request), lines);
   }
 
+  private void resume(Step step, List<String> lines) {
+    WatchCreateRequest watch = ((WatchRequest) names.toServer(step.request())).getCreateRequest();
+    PutRequest put = PutRequest.newBuilder().setKey(watch.getKey()).build();
+    long revision = server.call(KVGrpc.getPutMethod(), put).getHeader().getRevision();
+    names.sawWrite(step.number(), revision);
+    List<Event> events = WatchClient.resumingFromHeaders(server, watch, revision);
+    lines.addAll(
+        Messages.toLines(names.toNames(WatchResponse.newBuilder().addAllEvents(events).build())));
+  }
+
   private void end() {
+    streams.forEach(WatchStream::awaitCreated);
     elections.close();
     if (program.hasUsers()) {
       callers.reset();

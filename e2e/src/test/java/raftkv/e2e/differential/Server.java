@@ -51,6 +51,7 @@ final class Server implements AutoCloseable {
     JSON
   }
 
+  private final String address;
   private final ManagedChannel connection;
   private final JsonChannel gateway;
   private final Protocol protocol;
@@ -66,6 +67,7 @@ final class Server implements AutoCloseable {
             .usePlaintext()
             .maxInboundMessageSize(MAX_ANSWER_BYTES)
             .build();
+    this.address = address;
     this.gateway = new JsonChannel(address);
     this.protocol = Protocol.GRPC;
     this.isOurs = isOurs;
@@ -75,6 +77,7 @@ final class Server implements AutoCloseable {
   }
 
   private Server(Server other, Protocol protocol, Channel channel) {
+    address = other.address;
     connection = other.connection;
     gateway = other.gateway;
     isOurs = other.isOurs;
@@ -90,12 +93,38 @@ final class Server implements AutoCloseable {
    * @param what {@code etcd} or {@code ours} for a new one; otherwise {@code HOST:PORT}
    */
   static Server open(String what) {
-    Server server =
+    return whenServing(
         switch (what) {
           case "etcd" -> startEtcd();
           case "ours" -> startOurs();
           default -> new Server(what, false, null, null);
-        };
+        });
+  }
+
+  /** Connects to a running node of the product. */
+  static Server ofOurs(String address) {
+    return whenServing(new Server(address, true, null, null));
+  }
+
+  /** Starts etcd's gRPC proxy in front of this server, and connects to it. */
+  Server behindProxy() {
+    int port = Installation.freePorts(1).get(0);
+    return whenServing(
+        start(
+            port,
+            false,
+            data ->
+                List.of(
+                    requireEtcd().toString(),
+                    "grpc-proxy",
+                    "start",
+                    "--endpoints=" + address,
+                    "--listen-addr=127.0.0.1:" + port,
+                    "--advertise-client-url=127.0.0.1:" + port,
+                    "--data-dir=" + data.resolve("data"))));
+  }
+
+  private static Server whenServing(Server server) {
     try {
       CallOptions patient =
           CallOptions.DEFAULT.withWaitForReady().withDeadlineAfter(START_SECONDS, TimeUnit.SECONDS);
@@ -121,11 +150,16 @@ final class Server implements AutoCloseable {
     return Files.isExecutable(binary) ? binary : null;
   }
 
-  private static Server startEtcd() {
+  private static Path requireEtcd() {
     Path binary = etcdBinary();
     if (binary == null) {
       throw new IllegalStateException("no etcd: run bench/peers.sh etcd, or set ETCD_BIN");
     }
+    return binary;
+  }
+
+  private static Server startEtcd() {
+    Path binary = requireEtcd();
     List<Integer> ports = Installation.freePorts(2);
     String clients = "http://127.0.0.1:" + ports.get(0);
     String peers = "http://127.0.0.1:" + ports.get(1);
@@ -201,7 +235,7 @@ final class Server implements AutoCloseable {
     return new Server(this, chosen, chosen == Protocol.JSON ? gateway : connection);
   }
 
-  /** Whether it is a node of the product that was started here. */
+  /** Whether it is known to be a node of the product. */
   boolean isOurs() {
     return isOurs;
   }

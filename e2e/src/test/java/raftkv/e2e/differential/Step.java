@@ -25,6 +25,12 @@ record Step(int number, String method, Message request) {
   /** Not a method of the API: the client half-closes its watch stream. */
   static final String HALF_CLOSE = "HalfClose";
 
+  /** A watch after whose request the next step is sent at once, on the same connection. */
+  static final String WATCH_NO_WAIT = "WatchNoWait";
+
+  /** A put of the watch's key, then {@link WatchClient#resumingFromHeaders} up to that put. */
+  static final String RESUME = "Resume";
+
   /** Not a method of the API: the named user makes the following calls. */
   static final String AS = "As";
 
@@ -42,6 +48,8 @@ record Step(int number, String method, Message request) {
         .map(ServiceDescriptor::getMethods)
         .forEach(all -> all.forEach(one -> methods.put(one.getBareMethodName(), ofMessages(one))));
     methods.put(HALF_CLOSE, ofMessages(WatchGrpc.getWatchMethod()));
+    methods.put(WATCH_NO_WAIT, ofMessages(WatchGrpc.getWatchMethod()));
+    methods.put(RESUME, ofMessages(WatchGrpc.getWatchMethod()));
     methods.put(AS, ofMessages(AuthGrpc.getUserGetMethod()));
     return methods;
   }

@@ -40,7 +40,11 @@ final class WatchStream implements StreamObserver<WatchResponse> {
   private final Dictionary names;
   private final List<String> problems;
   private final StreamObserver<WatchRequest> requests;
+  private final Server server;
   private boolean isHalfClosed;
+
+  /** Waits for the {@code created} of a step that has not done so itself. */
+  private @Nullable Runnable unawaited;
 
   // Guarded by this.
   private final List<Watch> watches = new ArrayList<>();
@@ -65,6 +69,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
    * @param problems gets what is wrong with the stream, not with one of its watches
    */
   WatchStream(Server server, Dictionary names, List<String> problems) {
+    this.server = server;
     this.names = names;
     this.problems = problems;
     this.requests = server.watch(this);
@@ -81,6 +86,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
     private long lastRevision;
     private long lastHeader;
     private long mark;
+    private long resumesAfter;
 
     Watch(WatchCreateRequest request, List<String> lines) {
       this.request = request;
@@ -98,7 +104,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
           && !request.getFiltersList().containsAll(List.of(FilterType.NOPUT, FilterType.NODELETE));
     }
 
-    void take(WatchResponse response) {
+    void take(WatchResponse response, boolean canResumeAfterCreated) {
       long revision = response.getHeader().getRevision();
       if (response.getEventsCount() == 0 && !response.getCreated() && !response.getCanceled()) {
         mark = Math.max(mark, revision);
@@ -109,6 +115,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
       for (Event event : response.getEventsList()) {
         long changed = event.getKv().getModRevision();
         problem(changed <= mark, "an event comes after a mark for its revision");
+        problem(changed <= resumesAfter, "an event comes after a header with its revision");
         problem(changed > revision, "the header is older than the events");
         problem(changed < lastRevision, "events are out of order");
       }
@@ -121,6 +128,9 @@ final class WatchStream implements StreamObserver<WatchResponse> {
         lastRevision = response.getEvents(response.getEventsCount() - 1).getKv().getModRevision();
         isWithinRevision = response.getFragment();
       }
+      if (response.getEventsCount() > 0 ? !response.getFragment() : canResumeAfterCreated) {
+        resumesAfter = Math.max(resumesAfter, revision);
+      }
     }
 
     private void problem(boolean isThere, String sentence) {
@@ -132,6 +142,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
 
   /** Sends a request and waits for its answer, if it gets one. */
   void send(Step step, WatchRequest request, List<String> lines) {
+    awaitCreated();
     if (isHalfClosed) {
       lines.add("not sent: the stream is half-closed");
     } else if (step.method().equals(Step.HALF_CLOSE)) {
@@ -156,13 +167,34 @@ final class WatchStream implements StreamObserver<WatchResponse> {
       watches.add(watch);
     }
     requests.onNext(request);
+    // etcd usually keeps the order of a connection, but does not guarantee it. So it shows what a
+    // client gets that waits. Over JSON, each call has a connection of its own.
+    if (step.method().equals(Step.WATCH_NO_WAIT)
+        && server.isOurs()
+        && server.protocol() == Server.Protocol.GRPC) {
+      unawaited = () -> awaitCreated(step, watch);
+    } else {
+      awaitCreated(step, watch);
+    }
+  }
+
+  /** Waits until every watch has been created. */
+  void awaitCreated() {
+    Runnable wait = unawaited;
+    unawaited = null;
+    if (wait != null) {
+      wait.run();
+    }
+  }
+
+  private void awaitCreated(Step step, Watch watch) {
     if (await(PATIENCE_MILLIS, () -> !watch.responses.isEmpty())) {
       long id = watch.responses.get(0).getWatchId();
       if (watch.request.getWatchId() == 0 && id >= 0) {
         names.sawNumber(Name.WATCH, step.number(), id);
       }
     } else {
-      lines.add("! not answered");
+      watch.lines.add("! not answered");
     }
   }
 
@@ -296,7 +328,7 @@ final class WatchStream implements StreamObserver<WatchResponse> {
       }
     }
     if (watch != null) {
-      watch.take(response);
+      watch.take(response, server.isOurs());
     } else if (response.getWatchId() == -1 && response.getEventsCount() == 0) {
       marks++;
       long revision = response.getHeader().getRevision();

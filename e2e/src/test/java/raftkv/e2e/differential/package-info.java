@@ -17,6 +17,9 @@
  * program that compacts, reads all keys or has users runs alone, without a prefix. Only then are
  * the revisions in the headers of answers compared, because nobody else moves them.
  *
+ * <p>{@code WatchGenerator} adds clients that resume from the revision in a header, clients that do
+ * not wait for {@code created}, and the first revision of a new store.
+ *
  * <p>Files in {@code src/test/resources/etcd} are transcripts of a real etcd. They are replayed
  * against the product in ordinary tests.
  */
