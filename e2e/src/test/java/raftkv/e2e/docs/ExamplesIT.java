@@ -171,9 +171,8 @@ final class ExamplesIT extends ExamplesFixture {
     shell.export("KV_ID", "1");
     shell.run(block("kubernetes#backup-and-restore/2").only(" *kv-server .*").with("/data", "pod"));
 
-    shell.run("mkdir -p rebuilt/survivor && cp -R data/node1 rebuilt/survivor/node");
     Block fromPod = block("kubernetes#recover-from-one-surviving-pod").only(" *kv-server .*");
-    shell.run(fromPod.with("/data", "rebuilt"));
+    shell.run(fromPod.with("/data/survivor/node", "data/node1").with("/data/node", "rebuilt"));
   }
 
   @Test
