@@ -1,11 +1,16 @@
 package raftkv.server;
 
 import java.io.IOException;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.api.ApiServer;
 import raftkv.api.CallMetrics;
@@ -13,14 +18,17 @@ import raftkv.api.etcd.EtcdServices;
 import raftkv.api.json.Gateway;
 import raftkv.api.kv.KvServices;
 import raftkv.api.kv.StatusPoller;
+import raftkv.boot.Node;
+import raftkv.boot.Platform;
+import raftkv.boot.Platform.Job;
 import raftkv.health.Observation;
 import raftkv.net.NettyLoop;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.ports.Causes;
+import raftkv.ports.EventLoop;
 import raftkv.ports.ExitCode;
-import raftkv.ports.FenceStore;
-import raftkv.ports.SnapshotStore;
+import raftkv.ports.Transport;
 import raftkv.ports.ValueStore;
 import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
@@ -35,17 +43,14 @@ import raftkv.service.auth.AuthMonitor;
 import raftkv.service.auth.Authenticator;
 import raftkv.service.auth.RebuildMonitor;
 import raftkv.state.KvStateMachine;
-import raftkv.storage.snapshot.FileSnapshotStore;
-import raftkv.storage.snapshot.StoredSnapshot;
-import raftkv.storage.snapshot.WriteThrottle;
-import raftkv.storage.values.FileValueStore;
+import raftkv.storage.wal.DamagedLog;
 import raftkv.tls.NodeCertificate;
 
 /**
- * What both a {@link Server} and a {@link HealingServer} run on: the event loop, the port, the
- * links to the other members and the threads for snapshots and large reads.
+ * What a node or the repair of its log runs on: the event loop, the port, the links to the other
+ * members and the worker threads.
  */
-final class NodeHost implements AutoCloseable {
+final class NodeHost implements Platform.Host {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
   private static final long CERTIFICATE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -53,13 +58,15 @@ final class NodeHost implements AutoCloseable {
   final ExecutorEventLoop loop;
   final GrpcTransport transport;
   final KvStateMachine machine;
-  final ValueStore values;
   private final Startup startup;
   private final ServerConfig config;
-  private final ThreadWorker snapshotWorker;
   private final ThreadWorker readWorker;
-  private final ThreadWorker loadWorker;
   private final ThreadWorker authWorker;
+  private final Map<Job, ThreadWorker> workers = new EnumMap<>(Job.class);
+  private @Nullable Node node;
+  private @Nullable ApiServer api;
+  private boolean listens;
+  private boolean isClosed;
 
   /**
    * Starts the threads, but does not open the port.
@@ -75,11 +82,12 @@ final class NodeHost implements AutoCloseable {
     this.machine = machine;
     this.netty = new NettyLoop("kv-" + config.self() + "-loop", NodeSettings.security(config));
     this.loop = new ExecutorEventLoop(netty.executor(), dependencies.fatalListener());
-    this.snapshotWorker = dependencies.startWorker(config, "snapshot");
     this.readWorker = dependencies.startWorker(config, "read");
-    this.loadWorker = dependencies.startWorker(config, "load");
     this.authWorker = dependencies.startWorker(config, "auth");
-    this.values = new FileValueStore(startup.directory().values(), loadWorker);
+    for (Job job : Job.values()) {
+      String name = job.name().toLowerCase(Locale.ROOT).replace('_', '-');
+      workers.put(job, dependencies.startWorker(config, name));
+    }
     this.transport =
         new GrpcTransport(
             NodeSettings.peerSettings(config, dependencies.version(), machine.newestLevel(), run),
@@ -107,8 +115,8 @@ final class NodeHost implements AutoCloseable {
   }
 
   private void checkCertificates(CertificateWatch files) {
-    snapshotWorker.execute(files::check);
-    snapshotWorker.execute(netty::closeUntrusted);
+    worker(Job.SNAPSHOT).execute(files::check);
+    worker(Job.SNAPSHOT).execute(netty::closeUntrusted);
     loop.schedule(() -> checkCertificates(files), CERTIFICATE_CHECK_NANOS);
   }
 
@@ -117,47 +125,73 @@ final class NodeHost implements AutoCloseable {
     startup.monitoring().renew(own);
   }
 
-  SnapshotStore snapshots(List<StoredSnapshot> stored) {
-    return new FileSnapshotStore(
-        startup.directory().values(),
-        snapshotWorker,
-        WriteThrottle.of(loop),
-        new FileSnapshotStore.Readers(machine::reader, machine::checker),
-        stored,
-        LOG::warn);
+  @Override
+  public EventLoop loop() {
+    return loop;
   }
 
-  /** Starts to track how far the node has rebuilt its state from what it found on disk. */
-  RebuildMonitor monitor(Requests requests, DurableState found, FenceStore fences) {
-    RebuildMonitor monitor = new RebuildMonitor(machine, found, fences.isPartial(), loop);
-    monitor.start(requests, startup.secret() != null || netty.usesNodeCertificates());
-    return monitor;
+  @Override
+  public Transport transport() {
+    return transport;
+  }
+
+  @Override
+  public ThreadWorker worker(Job job) {
+    return Objects.requireNonNull(workers.get(job));
+  }
+
+  @Override
+  public void repairs(DamagedLog log, Requests requests, ValueStore values) {
+    api = newApi(requests, values, () -> RebuildMonitor.Phase.EMPTY);
+    listen();
+    startup.health().follow(loop, requests);
+  }
+
+  @Override
+  public void opened(Node opened, DurableState found) {
+    node = opened;
+    RebuildMonitor monitor = new RebuildMonitor(machine, found, opened.isPartial(), loop);
+    monitor.start(opened.requests(), startup.secret() != null || netty.usesNodeCertificates());
+    api = newApi(opened.requests(), opened.values(), monitor::phase);
+  }
+
+  boolean hasNode() {
+    return node != null;
+  }
+
+  Node node() {
+    return Objects.requireNonNull(node);
+  }
+
+  ApiServer api() {
+    return Objects.requireNonNull(api);
   }
 
   /** Creates the server that passes gRPC and JSON calls to these requests. */
-  ApiServer api(Requests requests, Supplier<RebuildMonitor.Phase> rebuild) {
+  private ApiServer newApi(
+      Requests requests, ValueStore values, Supplier<RebuildMonitor.Phase> rebuild) {
     Monitoring monitoring = startup.monitoring();
     var builder = netty.server(NodeSettings.listenAddress(config));
-    ApiServer api =
+    ApiServer created =
         new ApiServer(
             monitoring.calls.counting(builder),
             transport.service(),
-            node(requests),
-            services(requests, rebuild),
+            apiNode(requests),
+            services(requests, values, rebuild),
             List.of(KvServices::of, EtcdServices::of));
     netty.serveHttp(
         new Gateway(
             new Gateway.Node(
-                api.methods(),
+                created.methods(),
                 requests,
                 netty.inbound(),
                 readWorker,
                 monitoring.calls,
                 monitoring.clientPortPages)));
-    return api;
+    return created;
   }
 
-  private ApiServer.Node node(Requests requests) {
+  private ApiServer.Node apiNode(Requests requests) {
     String version = startup.dependencies().version();
     Monitoring monitoring = startup.monitoring();
     return new ApiServer.Node(
@@ -176,11 +210,13 @@ final class NodeHost implements AutoCloseable {
 
   /** Polls the members' status over the links to them. */
   Observation.Source statusPoller(Requests requests) {
-    return new StatusPoller(node(requests), transport.channels(), startup.monitoring().calls.peers);
+    return new StatusPoller(
+        apiNode(requests), transport.channels(), startup.monitoring().calls.peers);
   }
 
-  private ApiServer.Services services(Requests requests, Supplier<RebuildMonitor.Phase> rebuild) {
-    KvService data = service(requests);
+  private ApiServer.Services services(
+      Requests requests, ValueStore values, Supplier<RebuildMonitor.Phase> rebuild) {
+    KvService data = service(requests, values);
     Authenticator authenticator =
         new Authenticator(
             machine,
@@ -197,7 +233,7 @@ final class NodeHost implements AutoCloseable {
   }
 
   /** Responses get half of the direct memory. Requests, peers and the log share the rest. */
-  private KvService service(Requests requests) {
+  private KvService service(Requests requests, ValueStore values) {
     OutboundBudget budget =
         new OutboundBudget(loop, OutboundBudget.Limits.of(NettyLoop.directMemoryBytes() / 2));
     return new KvService(
@@ -213,15 +249,16 @@ final class NodeHost implements AutoCloseable {
    *
    * @throws StartFailure if it cannot be used
    */
-  void listen(ApiServer api) {
+  void listen() {
     ClientLimit.start(this, config.peers().size(), startup.directory().values());
     CallMetrics calls = startup.monitoring().calls;
-    calls.register(api);
+    calls.register(api());
     calls.setWarmingUp(true);
     try {
       String host = NodeAddress.isWildcard(config.listen()) ? Addresses.LOOPBACK : config.listen();
-      api.start(netty.channelTo(config.self(), new NodeAddress(host, config.port())));
+      api().start(netty.channelTo(config.self(), new NodeAddress(host, config.port())));
       calls.setWarmingUp(false);
+      listens = true;
     } catch (IOException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new StartFailure(
@@ -235,19 +272,28 @@ final class NodeHost implements AutoCloseable {
     }
   }
 
-  /** Closes the links to the other members, and the port. */
-  void disconnect(ApiServer api) {
-    loop.execute(transport::close);
-    api.stop();
-  }
-
+  /** Closes the links to the other members, the port and the log, and ends the threads. */
   @Override
   public void close() {
+    if (isClosed) {
+      return;
+    }
+    isClosed = true;
+    if (listens) {
+      loop.execute(transport::close);
+      api().stop();
+    }
     loop.close();
-    snapshotWorker.close();
+    worker(Job.SNAPSHOT).close();
     readWorker.close();
-    loadWorker.close();
+    worker(Job.LOAD).close();
     authWorker.close();
     netty.close();
+    worker(Job.LOG_READ).close();
+    if (node != null) {
+      node.log().close();
+    }
+    worker(Job.FILE).close();
+    worker(Job.DISK).close();
   }
 }

@@ -1,6 +1,5 @@
 package raftkv.server;
 
-import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -10,43 +9,17 @@ import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.admin.http.NodeSource;
-import raftkv.api.ApiServer;
+import raftkv.boot.Node;
 import raftkv.net.NettyLoop;
-import raftkv.node.NodeAssembly;
-import raftkv.node.RaftRuntime;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
-import raftkv.node.recovery.RepairSources;
-import raftkv.node.turn.NodePorts;
-import raftkv.node.turn.TokenKeySource;
-import raftkv.ports.EventLoop;
 import raftkv.ports.ExitCode;
-import raftkv.ports.FenceStore;
-import raftkv.ports.LogStore;
-import raftkv.ports.SnapshotFile;
-import raftkv.ports.StateImage;
 import raftkv.ports.StorageFailure;
-import raftkv.raft.DurableState;
-import raftkv.raft.Incarnation;
-import raftkv.raft.SnapshotMeta;
-import raftkv.raft.Xoshiro256;
 import raftkv.server.runtime.FatalListener;
 import raftkv.server.runtime.MachineClock;
-import raftkv.server.runtime.MachineRandom;
 import raftkv.server.runtime.ThreadWorker;
-import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileDisk;
-import raftkv.storage.FileFenceStore;
-import raftkv.storage.snapshot.FileSnapshotStore;
-import raftkv.storage.snapshot.SnapshotRecovery;
-import raftkv.storage.snapshot.StoredSnapshot;
-import raftkv.storage.wal.DamagedLog;
-import raftkv.storage.wal.LogRecovery;
-import raftkv.storage.wal.RecoveredLog;
-import raftkv.storage.wal.SegmentedWal;
-import raftkv.storage.wal.WalConfig;
-import raftkv.storage.wal.WalTimer;
 import raftkv.tls.ClusterSecret;
 
 /** A running node: creates all its parts, starts and stops them. */
@@ -57,13 +30,7 @@ public final class Server {
   private static final long DRAIN_MILLIS = 1_200;
 
   private final NodeHost host;
-  private final EventLoop loop;
-  private final ThreadWorker diskWorker;
-  private final ThreadWorker logReadWorker;
-  private final ThreadWorker fileWorker;
-  private final LogStore log;
-  private final RaftRuntime runtime;
-  private final ApiServer api;
+  private final Node node;
   private final HealthFile health;
   private final Monitoring monitoring;
 
@@ -96,81 +63,11 @@ public final class Server {
     }
   }
 
-  /** The log's clock and timer, which are the loop's. */
-  private record LoopTimer(EventLoop loop) implements WalTimer {
-    @Override
-    public long nowNanos() {
-      return loop.nowNanos();
-    }
-
-    @Override
-    public void schedule(Runnable task, long delayNanos) {
-      loop.execute(() -> loop.schedule(task, delayNanos));
-    }
-  }
-
-  /** What was read from this node's log and snapshots. */
-  private record Storage(
-      RecoveredLog recovered,
-      DurableState durable,
-      KvStateMachine machine,
-      List<StoredSnapshot> snapshots) {
-    Incarnation incarnation() {
-      return recovered.hardState().incarnation();
-    }
-
-    long lastIndex() {
-      return durable.base().index() + durable.entries().size();
-    }
-  }
-
-  private Server(Startup startup, Storage storage) {
-    ServerConfig config = startup.config();
-    Dependencies dependencies = startup.dependencies();
-    KvStateMachine machine = storage.machine();
-    Xoshiro256 random = new Xoshiro256(dependencies.seed());
+  private Server(Startup startup, NodeHost host) {
+    this.host = host;
+    this.node = host.node();
     this.health = startup.health();
     this.monitoring = startup.monitoring();
-    this.host =
-        new NodeHost(
-            startup, machine, storage.incarnation(), random.nextLong(), storage.lastIndex());
-    this.loop = host.loop;
-    this.diskWorker = dependencies.startWorker(config, "disk");
-    this.logReadWorker = dependencies.startWorker(config, "log-read");
-    this.fileWorker = dependencies.startWorker(config, "file");
-    NodeAssembly assembly = new NodeAssembly(NodeSettings.nodeConfig(config), loop);
-    this.log =
-        storage
-            .recovered()
-            .start(
-                new SegmentedWal.Dependencies(
-                    diskWorker, fileWorker, logReadWorker, new LoopTimer(loop), LOG::warn),
-                assembly.completions());
-    FenceStore fences = fences(startup.directory());
-    this.runtime =
-        assembly.assemble(
-            storage.durable(),
-            new NodePorts(
-                log,
-                host.transport,
-                machine,
-                fences,
-                host.snapshots(storage.snapshots()),
-                host.values,
-                NodeSettings.valueCacheBytes(),
-                TokenKeySource.daily(MachineRandom.secure(), dependencies.wallMillis()),
-                dependencies.failures()),
-            random);
-    this.api = host.api(requests(), host.monitor(requests(), storage.durable(), fences)::phase);
-    loop.execute(new ClusterIdWriter(startup.directory(), machine, loop, fileWorker)::watch);
-  }
-
-  private FenceStore fences(DataDirectory directory) {
-    return FileFenceStore.open(
-        directory.disk(),
-        fileWorker,
-        task -> loop.execute(() -> loop.schedule(task, FileFenceStore.RETRY_NANOS)),
-        LOG::warn);
   }
 
   /**
@@ -217,7 +114,7 @@ public final class Server {
     Server server;
     try {
       Startup startup = new Startup(config, dependencies, directory, health, monitoring, secret);
-      server = new Server(startup, recover(startup));
+      server = new Server(startup, new RealPlatform(startup).open());
     } catch (StorageFailure | StartFailure failure) {
       health.close();
       directory.close();
@@ -230,69 +127,6 @@ public final class Server {
       throw failure;
     }
     return server;
-  }
-
-  private static Storage recover(Startup startup) {
-    Storage storage;
-    do {
-      storage = maybeRecover(startup);
-    } while (storage == null);
-    return storage;
-  }
-
-  /**
-   * Reads snapshots and log. Returns null if a peer has sent a snapshot that covers what the log
-   * has lost: then both have to be read again.
-   */
-  private static @Nullable Storage maybeRecover(Startup startup) {
-    ServerConfig config = startup.config();
-    KvStateMachine machine = NodeSettings.machine(config);
-    SnapshotRecovery.Found found =
-        SnapshotRecovery.recover(
-            startup.directory(),
-            new FileSnapshotStore.Readers(machine::reader, machine::checker),
-            LOG::warn);
-    SnapshotFile newest = found.newest();
-    StateImage image = found.image();
-    SnapshotMeta snapshot = newest == null ? null : newest.meta();
-    RecoveredLog recovered = healed(startup, found.stored());
-    if (recovered == null) {
-      return null;
-    }
-    LOG.info(StartupLog.log(config, recovered.facts()));
-    DurableState durable = recovered.startingFrom(snapshot);
-    if (newest != null && image != null) {
-      machine.restore(image);
-      LOG.info(StartupLog.snapshot(config, newest, machine.summary(), durable));
-    }
-    ClusterSettings.check(machine, recovered.entries().controlEntries(), config, LOG::warn);
-    return new Storage(recovered, durable, machine, found.stored());
-  }
-
-  /**
-   * Reads the log. Asks the peers for what a damaged log has lost; if neither the options nor the
-   * intact data name any, damage ends the start (safety rule 13.18).
-   */
-  private static @Nullable RecoveredLog healed(Startup startup, List<StoredSnapshot> snapshots) {
-    DataDirectory directory = startup.directory();
-    SnapshotFile newest = snapshots.isEmpty() ? null : snapshots.get(0).file();
-    SnapshotMeta snapshot = newest == null ? null : newest.meta();
-    try {
-      RecoveredLog found = LogRecovery.recover(directory, WalConfig.DEFAULT, LOG::warn);
-      found.checkReaches(snapshot);
-      return found;
-    } catch (StorageFailure failure) {
-      if (failure.exitCode() != ExitCode.DAMAGED) {
-        throw failure;
-      }
-      DamagedLog damaged = DamagedLog.examine(directory, WalConfig.DEFAULT, snapshot);
-      if (!RepairSources.exist(
-          NodeSettings.nodeConfig(startup.config()), newest, damaged.fragments())) {
-        throw failure;
-      }
-      LOG.warn("{}; asking the other members for the lost entries", failure.getMessage());
-      return HealingServer.heal(startup, snapshots, damaged);
-    }
   }
 
   private static void warnIfOpen(ServerConfig config) {
@@ -329,20 +163,20 @@ public final class Server {
 
   /** The requests to this node, for tests. */
   Requests requests() {
-    return runtime.requests();
+    return node.requests();
   }
 
   private void serve() {
-    host.listen(api);
-    runtime.start();
-    health.follow(loop, runtime.requests());
-    monitoring.health.follow(host.statusPoller(runtime.requests()));
+    host.listen();
+    node.start();
+    health.follow(host.loop, node.requests());
+    monitoring.health.follow(host.statusPoller(node.requests()));
     monitoring.pages.follow(
         new NodeSource(
-            runtime.requests(),
+            node.requests(),
             host.machine,
             host.netty.connections(),
-            api::watchCount,
+            host.api()::watchCount,
             host.netty::certificateEndMillis));
   }
 
@@ -353,10 +187,10 @@ public final class Server {
    * @return the disk's failure during the stop, or null
    */
   @Nullable NodeFailure stop() {
-    api.announceStop();
-    loop.execute(health::stop);
+    host.api().announceStop();
+    host.loop.execute(health::stop);
     CountDownLatch drained = new CountDownLatch(1);
-    runtime.stop(drained::countDown);
+    node.stop(drained::countDown);
     try {
       if (!drained.await(DRAIN_MILLIS, TimeUnit.MILLISECONDS)) {
         LOG.warn("stopping with requests still in flight");
@@ -364,18 +198,13 @@ public final class Server {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    host.disconnect(api);
     close();
-    return runtime.diskFailure();
+    return node.diskFailure();
   }
 
   /** Ends the threads and closes the files; releases the lock last. */
   private void close() {
     host.close();
-    logReadWorker.close();
-    log.close();
-    fileWorker.close();
-    diskWorker.close();
     health.close();
     monitoring.close();
   }

@@ -14,7 +14,7 @@ enum LayerRule {
   API_KNOWS_WHAT_IT_TRANSLATES(Layers.apiKnowsWhatItTranslates()),
   SERVICE_KNOWS_THE_CONTRACT_AND_THE_STATE(Layers.serviceKnowsTheContractAndTheState()),
   SIMULATION_HAS_NO_EDGES(Layers.simulationHasNoEdges()),
-  ONLY_THE_SERVER_KNOWS_RECOVERY(Layers.onlyTheServerKnowsRecovery()),
+  ONLY_BOOT_KNOWS_RECOVERY(Layers.onlyBootKnowsRecovery()),
   NO_PACKAGE_DEPENDS_ON_THE_SERVER(Layers.noPackageDependsOnTheServer()),
   ONLY_THE_TOP_ENDS_THE_PROCESS(BannedCalls.onlyTheTopEndsTheProcess()),
   NOTHING_DEPENDS_ON_HASH_ORDER(BannedCalls.nothingDependsOnHashOrder()),

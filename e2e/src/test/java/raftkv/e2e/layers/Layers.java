@@ -154,17 +154,17 @@ final class Layers {
   }
 
   /**
-   * Only the server uses the recovery of a damaged log, which happens before the node runs.
-   * Requests never use it.
+   * Only the start uses the recovery of a damaged log, which happens before the node runs. Requests
+   * never use it.
    */
-  static ArchRule onlyTheServerKnowsRecovery() {
+  static ArchRule onlyBootKnowsRecovery() {
     return noClasses()
         .that(
             resideOutsideOfPackages(
-                "raftkv.node.recovery..", "raftkv.server..", "raftkv.simulation.."))
+                "raftkv.node.recovery..", "raftkv.boot..", "raftkv.simulation.."))
         .should()
         .dependOnClassesThat(resideInAPackage("raftkv.node.recovery.."))
-        .as("only the server and the simulation depend on recovery")
+        .as("only boot and the simulation depend on recovery")
         .allowEmptyShould(true);
   }
 

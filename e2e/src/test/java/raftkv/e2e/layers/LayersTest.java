@@ -31,6 +31,7 @@ final class LayersTest {
       strings = {
         "raftkv.raft",
         "raftkv.ports",
+        "raftkv.boot",
         "raftkv.node",
         "raftkv.node.members",
         "raftkv.node.recovery",

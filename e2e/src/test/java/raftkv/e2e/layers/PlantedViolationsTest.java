@@ -151,7 +151,7 @@ final class PlantedViolationsTest {
             package raftkv.simulation.net; class Bad { raftkv.peers.Link link; }
             """),
         arguments(
-            LayerRule.ONLY_THE_SERVER_KNOWS_RECOVERY,
+            LayerRule.ONLY_BOOT_KNOWS_RECOVERY,
             """
             package raftkv.node.recovery; public class Repair {}
             package raftkv.node; class Bad { raftkv.node.recovery.Repair repair; }

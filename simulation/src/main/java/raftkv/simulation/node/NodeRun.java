@@ -1,239 +1,311 @@
 package raftkv.simulation.node;
 
-import java.util.List;
-import java.util.function.Consumer;
-import raftkv.node.NodeAssembly;
-import raftkv.node.RaftRuntime;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import raftkv.boot.Instrumentation;
+import raftkv.boot.Node;
+import raftkv.boot.Platform;
+import raftkv.boot.Platform.Job;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
-import raftkv.node.turn.NodePorts;
+import raftkv.node.recovery.LogRestoration;
 import raftkv.node.turn.TokenKeySource;
+import raftkv.ports.FenceStore;
+import raftkv.ports.LogStore;
+import raftkv.ports.SnapshotFile;
+import raftkv.ports.SnapshotStore;
+import raftkv.ports.StateMachine;
 import raftkv.ports.StorageFailure;
+import raftkv.ports.Transport;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
-import raftkv.raft.ClusterId;
 import raftkv.raft.DurableState;
+import raftkv.raft.Incarnation;
 import raftkv.raft.Xoshiro256;
+import raftkv.simulation.time.HungCall;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.SimThread;
 import raftkv.simulation.time.SimWorker;
 import raftkv.simulation.time.Timeline;
+import raftkv.simulation.values.ValuePlan;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
-import raftkv.storage.FileFenceStore;
-import raftkv.storage.snapshot.StoredSnapshot;
-import raftkv.storage.values.FileValueStore;
+import raftkv.storage.wal.DamagedLog;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.SegmentedWal;
 
-/** One run of the server on a simulated node, like {@code Server} in production. */
-final class NodeRun {
-  private static final long IDENTITY_INTERVAL_NANOS = 50 * Timeline.MILLI;
-  private static final long IDENTITY_RETRY_NANOS = Timeline.SECOND;
+/** One process on a simulated machine: the platform on which the production code opens its node. */
+final class NodeRun implements Platform, Platform.Host, Instrumentation {
   private static final long TOKEN_KEY_NANOS = 7 * Timeline.SECOND;
 
+  private final NodeEnvironment environment;
   private final ProcessLifetime lifetime;
   private final SimEventLoop loop;
-  private final SimThread diskThread;
-  private final SimThread logReadThread;
-  private final SimThread fileThread;
-  private final SimThread snapshotThread;
-  private final SimThread loadThread;
-  private final ValueStore values;
-  private final Storage storage;
-  private final Consumer<NodeFailure> failures;
-  private final SegmentedWal wal;
-  private final ObservedStateMachine machine;
-  private final RaftRuntime runtime;
+  private final long seed;
+  private final RandomGenerator random;
+  private final int newestLevel;
+  private final Listener listener;
+  private final Map<Job, SimThread> threads = new EnumMap<>(Job.class);
+  private @Nullable DataDirectory directory;
+  private @Nullable Transport transport;
+  private @Nullable ObservedStateMachine observedMachine;
+  private RecoveredLog.@Nullable Facts facts;
+  private @Nullable DurableState foundInMemory;
+  private @Nullable Node node;
 
-  /** The locked data directory and its contents, and the newest level that the program knows. */
-  record Storage(
-      DataDirectory directory,
-      RecoveredLog recovered,
-      DurableState durable,
-      KvStateMachine machine,
-      int newestLevel,
-      List<StoredSnapshot> snapshots) {}
+  /** Told how far the start has come. */
+  interface Listener {
+    /** The process answers requests. While it repairs its log, it only refuses them. */
+    void answers(Requests requests, KvStateMachine machine, ValueStore values);
 
-  /** Assembles and starts the node. */
+    /** The node runs. */
+    void runs(NodeRun run);
+
+    /** The node cannot start or go on. */
+    void fails(NodeFailure failure);
+  }
+
+  /**
+   * A process that has not begun yet.
+   *
+   * @param newestLevel the newest level that its program knows
+   */
   NodeRun(
       NodeEnvironment environment,
       ProcessLifetime lifetime,
       SimEventLoop loop,
       long seed,
-      Storage storage,
-      Consumer<NodeFailure> failures) {
-    DurableState found = storage.durable.inMemory();
-    Timeline timeline = environment.timeline();
+      int newestLevel,
+      Listener listener) {
+    this.environment = environment;
     this.lifetime = lifetime;
     this.loop = loop;
-    this.storage = storage;
-    this.failures = failures;
-    this.logReadThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
-    this.diskThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
-    this.fileThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
-    this.snapshotThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
-    this.loadThread = new SimThread(timeline, lifetime, 2 * Timeline.MICRO);
-    this.values = new FileValueStore(storage.directory.values(), new SimWorker(loadThread));
-    environment.values().started(storage.machine, values);
-    Worker fileWorker = new SimWorker(fileThread);
-    NodeAssembly assembly =
-        new NodeAssembly(environment.tuning().node(environment.id(), environment.launch()), loop);
-    this.wal = startLog(environment, assembly, fileWorker);
-    this.machine = new ObservedStateMachine(storage.machine, storage.newestLevel, environment);
-    this.runtime =
-        assembly.assemble(
-            storage.durable, ports(environment, fileWorker, seed), new Xoshiro256(seed));
-    reportStart(environment, found);
-    keepIdentity(fileWorker);
-    runtime.start();
+    this.seed = seed;
+    this.random = new Xoshiro256(seed);
+    this.newestLevel = newestLevel;
+    this.listener = listener;
+    for (Job job : Job.values()) {
+      threads.put(job, new SimThread(environment.timeline(), lifetime, 2 * Timeline.MICRO));
+    }
   }
 
-  private SegmentedWal startLog(
-      NodeEnvironment environment, NodeAssembly assembly, Worker fileWorker) {
-    return storage.recovered.start(
-        new SegmentedWal.Dependencies(
-            new SimWorker(diskThread),
-            fileWorker,
-            new SimWorker(logReadThread),
-            new LoopWalTimer(loop),
-            environment.warnings()),
-        new ObservedLogStore.Completions(
-            assembly.completions(),
-            environment.id(),
-            environment.observer(),
-            environment.timeline(),
-            lifetime,
-            environment.disk()));
+  /** Begins the start, which takes as long as its disk calls. */
+  void begin() {
+    guarded(this::open);
   }
 
-  private NodePorts ports(NodeEnvironment environment, Worker fileWorker, long seed) {
-    return new NodePorts(
-        new ObservedLogStore(
-            wal, environment.id(), environment.observer(), environment.timeline(), lifetime, loop),
-        environment
-            .network()
-            .connect(environment.id(), environment.launch(), storage.newestLevel, lifetime, loop),
-        machine,
-        fences(environment, fileWorker),
-        ObservedSnapshotStore.of(
-            environment,
-            lifetime,
-            loop,
-            snapshotThread,
-            storage.machine,
-            storage.directory.values(),
-            storage.snapshots),
-        values,
-        environment.valuePlan().cacheBytes(),
-        new TokenKeySource(new Xoshiro256(~seed), () -> 0, TOKEN_KEY_NANOS),
-        failures);
+  private void open() {
+    directory = DataDirectory.open(environment.disk(), environment.id(), environment.warnings());
+    environment.reportDurable(DataDirectory.IDENTITY);
+    ValuePlan values = environment.valuePlan();
+    directory.values().configure(values.fileBytes(), values.openFiles());
+    Node.open(
+        this,
+        new Node.Settings(
+            environment.tuning().node(environment.id(), environment.launch()),
+            environment.tuning().wal(),
+            values.cacheBytes(),
+            new TokenKeySource(new Xoshiro256(~seed), () -> 0, TOKEN_KEY_NANOS)));
   }
 
-  /** Reports the start once the disk has finished it, unless the process ends before. */
-  private void reportStart(NodeEnvironment environment, DurableState found) {
+  private void guarded(Runnable step) {
+    try {
+      step.run();
+    } catch (StorageFailure refusal) {
+      fail(new NodeFailure(refusal.exitCode(), String.valueOf(refusal.getMessage()), refusal));
+    } catch (HungCall hung) {
+      // The start hangs until the process is killed.
+      warn("the disk hangs");
+    }
+  }
+
+  /** Runs a task once the disk has finished the calls so far, unless the process ends before. */
+  private void afterDiskCalls(Runnable task) {
     environment
         .timeline()
         .after(
             0,
             () -> {
               if (lifetime.isRunning()) {
-                environment.observer().started(environment.id(), found);
+                task.run();
               }
             });
   }
 
-  private ObservedFenceStore fences(NodeEnvironment environment, Worker fileWorker) {
-    FileFenceStore store =
-        FileFenceStore.open(
-            environment.disk(),
-            fileWorker,
-            task -> loop.execute(() -> loop.schedule(task, FileFenceStore.RETRY_NANOS)),
-            environment.warnings());
-    if (store.raised() == null) {
+  // The platform.
+
+  @Override
+  public DataDirectory directory() {
+    return Objects.requireNonNull(directory);
+  }
+
+  @Override
+  public KvStateMachine newMachine() {
+    return new KvStateMachine();
+  }
+
+  /** Each phase gets new links, and keeps the threads. */
+  @Override
+  public Host newHost(KvStateMachine machine, Incarnation incarnation, long lastIndex) {
+    transport =
+        environment
+            .network()
+            .connect(environment.id(), environment.launch(), newestLevel, lifetime, loop);
+    return this;
+  }
+
+  @Override
+  public void resume(Runnable step) {
+    afterDiskCalls(() -> guarded(step));
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return random;
+  }
+
+  @Override
+  public void recovered(
+      RecoveredLog log,
+      DurableState found,
+      @Nullable SnapshotFile snapshot,
+      KvStateMachine machine) {
+    facts = log.facts();
+    foundInMemory = found.inMemory();
+  }
+
+  @Override
+  public void warn(String line) {
+    environment.warnings().accept(line);
+  }
+
+  @Override
+  public void fail(NodeFailure failure) {
+    listener.fails(failure);
+  }
+
+  @Override
+  public Instrumentation instrumentation() {
+    return this;
+  }
+
+  // The host.
+
+  @Override
+  public SimEventLoop loop() {
+    return loop;
+  }
+
+  @Override
+  public Transport transport() {
+    return Objects.requireNonNull(transport);
+  }
+
+  @Override
+  public Worker worker(Job job) {
+    return new SimWorker(Objects.requireNonNull(threads.get(job)));
+  }
+
+  @Override
+  public void repairs(DamagedLog log, Requests requests, ValueStore values) {
+    if (log.fragments().hardStateLost()) {
+      environment.observer().hardStateLost(environment.id());
+    }
+    listener.answers(requests, new KvStateMachine(), values);
+  }
+
+  @Override
+  public void close() {
+    // The next connection to the network replaces the links.
+  }
+
+  @Override
+  public void opened(Node opened, DurableState found) {
+    node = opened;
+    DurableState reported = Objects.requireNonNull(foundInMemory);
+    foundInMemory = null;
+    environment.values().started(opened.machine(), opened.values());
+    afterDiskCalls(() -> environment.observer().started(environment.id(), reported));
+    opened.start();
+    listener.runs(this);
+    listener.answers(opened.requests(), opened.machine(), opened.values());
+  }
+
+  // What the checkers observe.
+
+  @Override
+  public LogStore log(SegmentedWal log) {
+    return new ObservedLogStore(
+        log, environment.id(), environment.observer(), environment.timeline(), lifetime, loop);
+  }
+
+  @Override
+  public LogStore.Listener completions(LogStore.Listener completions) {
+    return new ObservedLogStore.Completions(
+        completions,
+        environment.id(),
+        environment.observer(),
+        environment.timeline(),
+        lifetime,
+        environment.disk());
+  }
+
+  @Override
+  public StateMachine machine(KvStateMachine machine) {
+    observedMachine = new ObservedStateMachine(machine, newestLevel, environment);
+    return observedMachine;
+  }
+
+  @Override
+  public FenceStore fences(FenceStore fences) {
+    if (fences.raised() == null) {
       environment.observer().fenceLowered(environment.id());
     }
-    return new ObservedFenceStore(store, environment, lifetime);
+    return new ObservedFenceStore(fences, environment, lifetime);
   }
 
-  /** Writes the cluster id to the identity file, once the id is committed (safety rule 5.5). */
-  private void keepIdentity(Worker fileWorker) {
-    ClusterId committed = storage.machine.clusterId();
-    if (committed == null) {
-      loop.schedule(() -> keepIdentity(fileWorker), IDENTITY_INTERVAL_NANOS);
-    } else {
-      fileWorker.execute(() -> writeIdentity(fileWorker, committed));
-    }
+  @Override
+  public SnapshotStore snapshots(SnapshotStore snapshots) {
+    return new ObservedSnapshotStore(snapshots, environment, lifetime);
   }
 
-  private void writeIdentity(Worker fileWorker, ClusterId committed) {
-    try {
-      if (!storage.directory.writeClusterId(committed)) {
-        loop.execute(() -> loop.schedule(() -> keepIdentity(fileWorker), IDENTITY_RETRY_NANOS));
-      }
-    } catch (StorageFailure failure) {
-      String sentence = String.valueOf(failure.getMessage());
-      failures.accept(new NodeFailure(failure.exitCode(), sentence, failure));
-    }
+  @Override
+  public void replacesLog(LogRestoration.Result result) {
+    environment.observer().healed(environment.id(), result instanceof LogRestoration.Result.Healed);
+    environment.disk().logRepaired();
+  }
+
+  // The running node.
+
+  Node node() {
+    return Objects.requireNonNull(node);
+  }
+
+  /** The state machine as the node sees it. */
+  ObservedStateMachine observedMachine() {
+    return Objects.requireNonNull(observedMachine);
   }
 
   /** Transfers leadership, finishes open requests, and closes the log. */
   void stop(Runnable stopped) {
-    runtime.stop(() -> wal.beginClose(stopped));
+    node().stop(() -> node().log().beginClose(() -> afterDiskCalls(stopped)));
   }
 
-  RecoveredLog.Facts facts() {
-    return storage.recovered.facts();
-  }
-
-  Requests requests() {
-    return runtime.requests();
-  }
-
-  int level() {
-    return machine.level();
-  }
-
-  KvStateMachine machine() {
-    return storage.machine;
-  }
-
-  SimEventLoop loop() {
-    return loop;
-  }
-
-  ProcessLifetime lifetime() {
-    return lifetime;
+  RecoveredLog.@Nullable Facts facts() {
+    return facts;
   }
 
   boolean isHung() {
-    return diskThread.isHung()
-        || logReadThread.isHung()
-        || fileThread.isHung()
-        || snapshotThread.isHung()
-        || loadThread.isHung();
-  }
-
-  void flipMemory() {
-    machine.flip();
-  }
-
-  boolean willFlip() {
-    return machine.willFlip();
+    return threads.values().stream().anyMatch(SimThread::isHung);
   }
 
   /** Pauses all threads. Disk calls under way continue. */
   void pause(long nanos) {
     loop.thread().pause(nanos);
-    diskThread.pause(nanos);
-    logReadThread.pause(nanos);
-    fileThread.pause(nanos);
-    snapshotThread.pause(nanos);
-    loadThread.pause(nanos);
-  }
-
-  ValueStore values() {
-    return values;
+    threads.values().forEach(thread -> thread.pause(nanos));
   }
 }

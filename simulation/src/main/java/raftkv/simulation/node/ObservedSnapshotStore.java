@@ -1,6 +1,5 @@
 package raftkv.simulation.node;
 
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.SnapshotFile;
@@ -11,15 +10,7 @@ import raftkv.ports.StateImage;
 import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
 import raftkv.simulation.time.ProcessLifetime;
-import raftkv.simulation.time.SimEventLoop;
-import raftkv.simulation.time.SimThread;
-import raftkv.simulation.time.SimWorker;
-import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
-import raftkv.storage.snapshot.FileSnapshotStore;
-import raftkv.storage.snapshot.StoredSnapshot;
-import raftkv.storage.snapshot.WriteThrottle;
-import raftkv.storage.values.ValueFiles;
 
 /** Reports calls to the production snapshot store, and delivers results at its worker's clock. */
 final class ObservedSnapshotStore implements SnapshotStore {
@@ -29,31 +20,11 @@ final class ObservedSnapshotStore implements SnapshotStore {
   private final NodeEnvironment environment;
   private final ProcessLifetime lifetime;
 
-  private ObservedSnapshotStore(
+  ObservedSnapshotStore(
       SnapshotStore store, NodeEnvironment environment, ProcessLifetime lifetime) {
     this.store = store;
     this.environment = environment;
     this.lifetime = lifetime;
-  }
-
-  /** Creates the store of one run, on the given thread. */
-  static ObservedSnapshotStore of(
-      NodeEnvironment environment,
-      ProcessLifetime lifetime,
-      SimEventLoop loop,
-      SimThread thread,
-      KvStateMachine machine,
-      ValueFiles values,
-      List<StoredSnapshot> stored) {
-    FileSnapshotStore store =
-        new FileSnapshotStore(
-            values,
-            new SimWorker(thread),
-            WriteThrottle.of(loop),
-            new FileSnapshotStore.Readers(machine::reader, machine::checker),
-            stored,
-            environment.warnings());
-    return new ObservedSnapshotStore(store, environment, lifetime);
   }
 
   /** Runs a callback at the clock of the reporting task, unless the process has ended. */

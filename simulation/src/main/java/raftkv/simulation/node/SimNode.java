@@ -18,8 +18,6 @@ import raftkv.simulation.time.SimWorker;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.values.ValueChecker;
 import raftkv.state.KvStateMachine;
-import raftkv.storage.values.FileValueStore;
-import raftkv.storage.values.ValueFiles;
 import raftkv.storage.wal.RecoveredLog;
 
 /** One machine of the cluster. Its disk survives the processes that run on it. */
@@ -116,7 +114,7 @@ public final class SimNode {
 
   /** The level of the node's state; 0 while no process runs. */
   public int level() {
-    return process == null ? 0 : process.level();
+    return process == null ? 0 : process.observedMachine().level();
   }
 
   /** Starts a process; none may be running. */
@@ -126,19 +124,12 @@ public final class SimNode {
     lifetime = begun;
     SimEventLoop begunLoop = new SimEventLoop(environment.timeline(), begun, drift);
     loop = begunLoop;
-    new NodeStart(
-            environment,
-            begun,
-            begunLoop,
-            seed + starts,
-            newestLevel,
-            failure -> onFailure(begun, failure),
-            new StartProgress(begun))
+    new NodeRun(environment, begun, begunLoop, seed + starts, newestLevel, new StartProgress(begun))
         .begin();
   }
 
   /** Records the progress of a start. */
-  private final class StartProgress implements NodeStart.Progress {
+  private final class StartProgress implements NodeRun.Listener {
     private final ProcessLifetime of;
 
     StartProgress(ProcessLifetime of) {
@@ -146,18 +137,12 @@ public final class SimNode {
     }
 
     @Override
-    public void answers(Requests instead, ValueFiles files) {
-      SimThread loader = new SimThread(environment.timeline(), of, Timeline.MICRO);
-      serve(instead, new KvStateMachine(), new FileValueStore(files, new SimWorker(loader)));
+    public void runs(NodeRun run) {
+      process = run;
     }
 
     @Override
-    public void runs(NodeRun run) {
-      process = run;
-      serve(run.requests(), run.machine(), run.values());
-    }
-
-    private void serve(Requests node, KvStateMachine machine, ValueStore values) {
+    public void answers(Requests node, KvStateMachine machine, ValueStore values) {
       Pressure pressure = environment.tuning().pressure();
       SimEventLoop running = Objects.requireNonNull(loop);
       SimThread reader = new SimThread(environment.timeline(), of, 2 * Timeline.MILLI);
@@ -168,7 +153,7 @@ public final class SimNode {
     }
 
     @Override
-    public void refuses(NodeFailure failure) {
+    public void fails(NodeFailure failure) {
       onFailure(of, failure);
     }
   }
@@ -211,20 +196,8 @@ public final class SimNode {
 
   /** Asks the process to stop, and calls back when it is about to exit. */
   public void stop(Runnable stopped) {
-    NodeRun stopping = process;
-    if (stopping != null) {
-      ProcessLifetime of = stopping.lifetime();
-      stopping.stop(
-          () ->
-              environment
-                  .timeline()
-                  .after(
-                      0,
-                      () -> {
-                        if (of.isRunning()) {
-                          stopped.run();
-                        }
-                      }));
+    if (process != null) {
+      process.stop(stopped);
     }
   }
 
@@ -244,13 +217,13 @@ public final class SimNode {
   /** Flips a bit of a value that the process stores later. */
   public void flipMemory() {
     if (process != null) {
-      process.flipMemory();
+      process.observedMachine().flip();
     }
   }
 
   /** Whether {@link #flipMemory} has not taken effect yet. */
   public boolean willFlip() {
-    return process != null && process.willFlip();
+    return process != null && process.observedMachine().willFlip();
   }
 
   /** Pauses the event loop in the middle of a turn, at the given number of port calls from now. */
@@ -292,7 +265,7 @@ public final class SimNode {
     if (running == null) {
       throw new IllegalStateException("no process runs on this node");
     }
-    return running.machine();
+    return running.node().machine();
   }
 
   /** What the last start found in the log; null until the start is finished. */

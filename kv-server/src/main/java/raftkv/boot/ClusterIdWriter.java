@@ -1,10 +1,12 @@
-package raftkv.server;
+package raftkv.boot;
 
+import raftkv.boot.Platform.Job;
+import raftkv.node.contract.NodeFailure;
 import raftkv.ports.EventLoop;
+import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
 import raftkv.raft.ClusterId;
 import raftkv.state.KvStateMachine;
-import raftkv.storage.DataDirectory;
 
 /**
  * Writes the cluster's id to the identity file once it is committed (safety rule 5.5). That happens
@@ -16,24 +18,28 @@ final class ClusterIdWriter {
   /** After a shortage, the write is tried again; until then only the log has the id. */
   private static final long RETRY_NANOS = 1_000_000_000L;
 
-  private final DataDirectory directory;
+  private final Platform platform;
   private final KvStateMachine machine;
   private final EventLoop loop;
   private final Worker fileWorker;
 
-  ClusterIdWriter(
-      DataDirectory directory, KvStateMachine machine, EventLoop loop, Worker fileWorker) {
-    this.directory = directory;
+  ClusterIdWriter(Platform platform, KvStateMachine machine, Platform.Host host) {
+    this.platform = platform;
     this.machine = machine;
-    this.loop = loop;
-    this.fileWorker = fileWorker;
+    this.loop = host.loop();
+    this.fileWorker = host.worker(Job.FILE);
+  }
+
+  /** Called once, on any thread. */
+  void start() {
+    loop.execute(this::check);
   }
 
   /** Checks repeatedly whether the id is committed, then writes it. Called on the loop. */
-  void watch() {
+  private void check() {
     ClusterId committed = machine.clusterId();
     if (committed == null) {
-      loop.schedule(this::watch, INTERVAL_NANOS);
+      loop.schedule(this::check, INTERVAL_NANOS);
     } else {
       fileWorker.execute(() -> write(committed));
     }
@@ -41,8 +47,13 @@ final class ClusterIdWriter {
 
   /** Called on the file worker. */
   private void write(ClusterId committed) {
-    if (!directory.writeClusterId(committed)) {
-      loop.execute(() -> loop.schedule(this::watch, RETRY_NANOS));
+    try {
+      if (!platform.directory().writeClusterId(committed)) {
+        loop.execute(() -> loop.schedule(this::check, RETRY_NANOS));
+      }
+    } catch (StorageFailure failure) {
+      String sentence = String.valueOf(failure.getMessage());
+      platform.fail(new NodeFailure(failure.exitCode(), sentence, failure));
     }
   }
 }

@@ -1,0 +1,274 @@
+package raftkv.boot;
+
+import org.jspecify.annotations.Nullable;
+import raftkv.boot.Platform.Job;
+import raftkv.node.NodeAssembly;
+import raftkv.node.RaftRuntime;
+import raftkv.node.contract.NodeFailure;
+import raftkv.node.contract.Requests;
+import raftkv.node.recovery.LogRestoration;
+import raftkv.node.recovery.RepairSources;
+import raftkv.node.turn.NodeConfig;
+import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.TokenKeySource;
+import raftkv.ports.EventLoop;
+import raftkv.ports.ExitCode;
+import raftkv.ports.FenceStore;
+import raftkv.ports.LogFragments;
+import raftkv.ports.SnapshotFile;
+import raftkv.ports.SnapshotStore;
+import raftkv.ports.StateImage;
+import raftkv.ports.StorageFailure;
+import raftkv.ports.ValueStore;
+import raftkv.raft.DurableState;
+import raftkv.raft.SnapshotMeta;
+import raftkv.state.KvStateMachine;
+import raftkv.storage.FileFenceStore;
+import raftkv.storage.snapshot.FileSnapshotStore;
+import raftkv.storage.snapshot.SnapshotRecovery;
+import raftkv.storage.snapshot.WriteThrottle;
+import raftkv.storage.values.FileValueStore;
+import raftkv.storage.wal.DamagedLog;
+import raftkv.storage.wal.LogRecovery;
+import raftkv.storage.wal.RecoveredLog;
+import raftkv.storage.wal.SegmentedWal;
+import raftkv.storage.wal.WalConfig;
+import raftkv.storage.wal.WalTimer;
+
+/**
+ * One node: its storage, its state and the loop that drives them.
+ *
+ * <pre>
+ *   read snapshots and log --- intact ---------------------------------> opened
+ *      ^            |                                                      ^
+ *      |         damaged: ask the peers --- they send the lost entries ----+
+ *      |            |
+ *      +--- one sends a snapshot that covers them
+ * </pre>
+ */
+public final class Node {
+  private final SegmentedWal log;
+  private final KvStateMachine machine;
+  private final ValueStore values;
+  private final FenceStore fences;
+  private final RaftRuntime runtime;
+  private final Runnable recordClusterId;
+
+  /**
+   * The settings of all parts.
+   *
+   * @param valueCacheBytes the heap for values that are also on disk
+   */
+  public record Settings(
+      NodeConfig node, WalConfig wal, long valueCacheBytes, TokenKeySource tokenKeys) {}
+
+  /**
+   * Begins to open the node in the platform's directory. It reads the disk, but never waits for
+   * other nodes. The result goes to {@link Platform.Host#opened}: before this method returns if the
+   * log is intact, and otherwise once the peers have repaired it.
+   *
+   * @throws StorageFailure if the directory cannot be used, or is damaged and there is no peer
+   */
+  public static void open(Platform platform, Settings settings) {
+    new Recovery(platform, settings).readLog();
+  }
+
+  private Node(Recovery from, Platform.Host host, RecoveredLog recovered, DurableState found) {
+    Platform platform = from.platform;
+    Instrumentation observed = platform.instrumentation();
+    EventLoop loop = host.loop();
+    NodeAssembly assembly = new NodeAssembly(from.settings.node(), loop);
+    this.machine = from.machine;
+    this.values = from.values(host);
+    this.log =
+        recovered.start(
+            new SegmentedWal.Dependencies(
+                host.worker(Job.DISK),
+                host.worker(Job.FILE),
+                host.worker(Job.LOG_READ),
+                new LoopTimer(loop),
+                platform::warn),
+            observed.completions(assembly.completions()));
+    this.fences = observed.fences(openFences(platform, host));
+    NodePorts ports =
+        new NodePorts(
+            observed.log(log),
+            host.transport(),
+            observed.machine(machine),
+            fences,
+            from.snapshots(host, machine),
+            values,
+            from.settings.valueCacheBytes(),
+            from.settings.tokenKeys(),
+            platform::fail);
+    this.runtime = assembly.assemble(found, ports, platform.random());
+    this.recordClusterId = new ClusterIdWriter(platform, machine, host)::start;
+  }
+
+  private static FenceStore openFences(Platform platform, Platform.Host host) {
+    WalTimer timer = new LoopTimer(host.loop());
+    return FileFenceStore.open(
+        platform.directory().disk(),
+        host.worker(Job.FILE),
+        task -> timer.schedule(task, FileFenceStore.RETRY_NANOS),
+        platform::warn);
+  }
+
+  /** Begins to take part in the cluster. Called once, on any thread. */
+  public void start() {
+    recordClusterId.run();
+    runtime.start();
+  }
+
+  /** Hands over leadership and finishes the open requests, then calls back on the loop. */
+  public void stop(Runnable drained) {
+    runtime.stop(drained);
+  }
+
+  /** The disk's failure during the stop, or null. */
+  public @Nullable NodeFailure diskFailure() {
+    return runtime.diskFailure();
+  }
+
+  public Requests requests() {
+    return runtime.requests();
+  }
+
+  /** The node's replica of the state. Owned by the loop. */
+  public KvStateMachine machine() {
+    return machine;
+  }
+
+  public ValueStore values() {
+    return values;
+  }
+
+  /** Whether the state is marked as partial (safety rule 2.5). Blocks; called before the start. */
+  public boolean isPartial() {
+    return fences.isPartial();
+  }
+
+  /** The platform closes the log after the stop, while its workers still run. */
+  public SegmentedWal log() {
+    return log;
+  }
+
+  /** A clock and timer for other threads, which are the loop's. */
+  private record LoopTimer(EventLoop loop) implements WalTimer {
+    @Override
+    public long nowNanos() {
+      return loop.nowNanos();
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+      loop.execute(() -> loop.schedule(task, delayNanos));
+    }
+  }
+
+  /** One pass over the data directory. It begins with the snapshots. */
+  private static final class Recovery {
+    private final Platform platform;
+    private final Settings settings;
+    private final KvStateMachine machine;
+    private final SnapshotRecovery.Found stored;
+    private final @Nullable SnapshotMeta snapshot;
+
+    Recovery(Platform platform, Settings settings) {
+      this.platform = platform;
+      this.settings = settings;
+      this.machine = platform.newMachine();
+      this.stored =
+          SnapshotRecovery.recover(platform.directory(), readers(machine), platform::warn);
+      SnapshotFile newest = stored.newest();
+      this.snapshot = newest == null ? null : newest.meta();
+    }
+
+    void readLog() {
+      RecoveredLog log;
+      try {
+        log = LogRecovery.recover(platform.directory(), settings.wal(), platform::warn);
+        log.checkReaches(snapshot);
+      } catch (StorageFailure failure) {
+        if (failure.exitCode() != ExitCode.DAMAGED) {
+          throw failure;
+        }
+        repair(failure);
+        return;
+      }
+      finish(log);
+    }
+
+    /**
+     * If neither the options nor the intact data name a peer, the start ends (safety rule 13.18).
+     */
+    private void repair(StorageFailure failure) {
+      DamagedLog damaged = DamagedLog.examine(platform.directory(), settings.wal(), snapshot);
+      LogFragments intact = damaged.fragments();
+      if (!RepairSources.exist(settings.node(), stored.newest(), intact)) {
+        throw failure;
+      }
+      platform.warn(failure.getMessage() + "; asking the other members for the lost entries");
+      damaged.damages().forEach(damage -> platform.warn("damaged: " + damage));
+      KvStateMachine empty = platform.newMachine();
+      Platform.Host host = platform.newHost(empty, intact.hardState().incarnation(), 0);
+      LogRestoration restoration =
+          new LogRestoration(
+              settings.node(),
+              host.loop(),
+              host.transport(),
+              intact,
+              snapshots(host, empty),
+              result -> platform.resume(() -> repaired(host, damaged, result)));
+      host.repairs(damaged, restoration.requests(), values(host));
+      restoration.start();
+    }
+
+    private void repaired(Platform.Host host, DamagedLog damaged, LogRestoration.Result result) {
+      LogFragments whole = result.log();
+      if (whole == null) {
+        host.close();
+        open(platform, settings);
+        return;
+      }
+      platform.instrumentation().replacesLog(result);
+      // The host still answers meanwhile, for peers whose log is damaged too.
+      RecoveredLog log = damaged.replaceBy(whole, platform::warn);
+      host.close();
+      finish(log);
+    }
+
+    private void finish(RecoveredLog log) {
+      DurableState found = log.startingFrom(snapshot);
+      StateImage image = stored.image();
+      if (image != null) {
+        machine.restore(image);
+      }
+      platform.recovered(log, found, stored.newest(), machine);
+      long lastIndex = found.base().index() + found.entries().size();
+      Platform.Host host = platform.newHost(machine, log.hardState().incarnation(), lastIndex);
+      host.opened(new Node(this, host, log, found), found);
+    }
+
+    private ValueStore values(Platform.Host host) {
+      return new FileValueStore(platform.directory().values(), host.worker(Job.LOAD));
+    }
+
+    private SnapshotStore snapshots(Platform.Host host, KvStateMachine reader) {
+      return platform
+          .instrumentation()
+          .snapshots(
+              new FileSnapshotStore(
+                  platform.directory().values(),
+                  host.worker(Job.SNAPSHOT),
+                  WriteThrottle.of(host.loop()),
+                  readers(reader),
+                  stored.stored(),
+                  platform::warn));
+    }
+
+    private static FileSnapshotStore.Readers readers(KvStateMachine machine) {
+      return new FileSnapshotStore.Readers(machine::reader, machine::checker);
+    }
+  }
+}
