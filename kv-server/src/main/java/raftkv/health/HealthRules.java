@@ -138,6 +138,12 @@ public final class HealthRules {
     }
     checkCondition(listed, report, available);
     checkCertificate(listed, report.certificateEndMillis());
+    if (member.movedTo() != null) {
+      add(
+          Kind.MEMBER_MOVED,
+          listed,
+          " runs at " + member.movedTo() + ", but is recorded at " + listed.address());
+    }
     if (!available) {
       return;
     }

@@ -19,8 +19,14 @@ public record Observation(NodeId observer, String condition, List<Member> member
    * A member and its response.
    *
    * @param report null if it did not respond in time
+   * @param movedTo where it runs, if it is not found at its recorded address; else null
    */
-  public record Member(MemberStatus listed, @Nullable NodeReport report) {}
+  public record Member(MemberStatus listed, @Nullable NodeReport report, @Nullable String movedTo) {
+    /** A member that is not known to have moved. */
+    public Member(MemberStatus listed, @Nullable NodeReport report) {
+      this(listed, report, null);
+    }
+  }
 
   /** Polls the members. */
   public interface Source {

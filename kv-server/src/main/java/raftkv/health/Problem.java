@@ -25,6 +25,8 @@ public record Problem(Kind kind, @Nullable NodeId member, String description) {
     MEMBER_LAGGING(HealthState.DEGRADED),
     /** A learner, or a voter that lost its data. */
     MEMBER_NOT_VOTING(HealthState.DEGRADED),
+    /** The member works, but not at the address that the membership records. */
+    MEMBER_MOVED(HealthState.HEALTHY),
     CERTIFICATE_EXPIRING(HealthState.HEALTHY),
     AUTH_WITHOUT_TLS(HealthState.HEALTHY);
 

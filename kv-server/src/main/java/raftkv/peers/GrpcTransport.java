@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.ServerServiceDefinition;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -144,8 +145,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
       List<NodeAddress> own = context.addresses().ownReached();
       return own.isEmpty() ? null : own.get(0).toString();
     }
-    OutboundLinks.Peer known = outbound.find(peer);
-    Remote reached = known == null ? null : known.link.remote();
+    Remote reached = outbound.remote(peer);
     if (reached == null || !inbound.hasDeliveredFrom(reached)) {
       return null;
     }
@@ -285,6 +285,11 @@ public final class GrpcTransport implements Transport, AutoCloseable {
       OutboundLinks.Peer known = outbound.find(peer);
       return known == null ? null : known.link.channel();
     };
+  }
+
+  /** Where a member runs, if it is not found at its recorded address; else null. On the loop. */
+  public @Nullable String movedTo(NodeId member) {
+    return Objects.toString(outbound.moved.movedTo(member), null);
   }
 
   /** Closes all links in both directions. Called on the loop. */

@@ -7,7 +7,6 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.ports.EventLoop;
-import raftkv.ports.Probe;
 import raftkv.ports.Transport;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
@@ -23,6 +22,7 @@ final class OutboundLinks {
   private final InboundLinks inbound;
   private final MemberClient calls;
   private final SortedMap<NodeId, Peer> peers = new TreeMap<>();
+  final MovedMembers moved;
 
   /** Null until the start. */
   private Transport.@Nullable Receiver receiver;
@@ -64,6 +64,7 @@ final class OutboundLinks {
     this.members = context.members();
     this.inbound = inbound;
     this.calls = calls;
+    this.moved = new MovedMembers(context, calls, this::remote);
   }
 
   void start(Transport.Receiver target) {
@@ -114,6 +115,12 @@ final class OutboundLinks {
     return peers.get(node);
   }
 
+  /** The process that the link to a node leads to; null if there is no link. */
+  @Nullable Remote remote(NodeId node) {
+    Peer peer = peers.get(node);
+    return peer == null ? null : peer.link.remote();
+  }
+
   void forEach(Consumer<PeerLink> action) {
     List.copyOf(peers.values()).forEach(peer -> action.accept(peer.link));
   }
@@ -125,6 +132,7 @@ final class OutboundLinks {
   private void check() {
     redialIfStricter();
     giveUpIfCopy();
+    moved.check();
     for (NodeId node : List.copyOf(peers.keySet())) {
       Peer peer = Check.present(peers.get(node), "only this loop removes links");
       if (peer.link.isConnected()
@@ -187,10 +195,7 @@ final class OutboundLinks {
         recorded,
         probe -> {
           peer.probing = false;
-          if (probe instanceof Probe.Answered found
-              && found.node().equals(node)
-              && context.handshake().clusterRefusal(node.value(), found.clusterId()) == null
-              && isElsewhere(peer.link.remote(), recorded)) {
+          if (moved.isMember(node, probe) && isElsewhere(peer.link.remote(), recorded)) {
             peer.link.fail("moved to " + recorded);
           }
         });

@@ -211,7 +211,10 @@ final class NodeHost implements Platform.Host {
   /** Polls the members' status over the links to them. */
   Observation.Source statusPoller(Requests requests) {
     return new StatusPoller(
-        apiNode(requests), transport.channels(), startup.monitoring().calls.peers);
+        apiNode(requests),
+        transport.channels(),
+        transport::movedTo,
+        startup.monitoring().calls.peers);
   }
 
   private ApiServer.Services services(

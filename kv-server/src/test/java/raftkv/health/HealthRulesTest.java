@@ -61,6 +61,13 @@ class HealthRulesTest {
   }
 
   @Test
+  void movedMemberIsAWarning() {
+    cluster.node(3).movedTo = "kv9";
+
+    assertHealth(HEALTHY, 1, "member_moved: node 3 runs at kv9, but is recorded at kv3");
+  }
+
+  @Test
   void memberThatOnlyAcceptsConnectionsIsStalled() {
     cluster.node(3).fail(Transport.CONNECTED);
     assertHealth(DEGRADED, 0, "member_down: node 3 does not respond");

@@ -29,6 +29,7 @@ final class ObservationFixture {
     long certificateEndMillis;
     long lastBackupMillis;
     boolean acceptsPlaintextPasswords;
+    @Nullable String movedTo;
 
     void fail(String linkState) {
       responds = false;
@@ -84,6 +85,6 @@ final class ObservationFixture {
             "kv" + id,
             node.role,
             MemberProgress.UNKNOWN);
-    return new Observation.Member(listed, node.report());
+    return new Observation.Member(listed, node.report(), node.movedTo);
   }
 }

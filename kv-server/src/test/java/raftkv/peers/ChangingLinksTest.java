@@ -105,6 +105,36 @@ final class ChangingLinksTest {
   }
 
   @Test
+  void swappedMembersAreReportedAsMovedUntilTheirAddressesAreRecorded() throws Exception {
+    TestLink one = hosts.node(1, port2).peers(Map.of(2, port1)).data(pair).start();
+    hosts.node(2, port1).peers(Map.of(1, port2)).data(pair).start();
+
+    until(
+        () -> movedTo(one, ONE).equals(address(port2)) && movedTo(one, TWO).equals(address(port1)));
+
+    Hosts.append(one, listing(pair, 8, Map.of(1, port2, 2, port2)));
+    assertThat(movedTo(one, ONE)).isEqualTo("null");
+    assertThat(movedTo(one, TWO)).isEqualTo(address(port1));
+  }
+
+  /** A second listener stands for a second address of the same machine. */
+  @Test
+  void memberThatAlsoRespondsAtItsRecordedAddressHasNotMoved() throws Exception {
+    TestLink one = hosts.node(1, port1).peers(Map.of(2, spare)).data(pair).start();
+    hosts.node(2, spare).data(pair).start();
+    until(() -> movedTo(one, TWO).equals(address(spare)));
+
+    hosts.node(2, port2).start();
+
+    until(() -> movedTo(one, TWO).equals("null"));
+    assertThat(one.events).containsExactly("established 2");
+  }
+
+  private static String movedTo(TestLink viewer, NodeId member) throws Exception {
+    return viewer.onLoop(() -> String.valueOf(viewer.transport.movedTo(member)));
+  }
+
+  @Test
   void linkFollowsAMemberToItsNewAddress() throws Exception {
     TestLink one = hosts.node(1, port1).data(pair).start();
     TestLink successor = hosts.node(2, spare).start();

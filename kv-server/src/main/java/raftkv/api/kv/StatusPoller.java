@@ -28,17 +28,23 @@ public final class StatusPoller implements Observation.Source {
 
   private final ApiServer.Node node;
   private final Function<NodeId, @Nullable Channel> channels;
+  private final Function<NodeId, @Nullable String> movedTo;
   private final PeerMetrics metrics;
 
   /**
    * Creates the poller.
    *
    * @param channels finds the channel of a link, on the loop; null if there is no link
+   * @param movedTo finds where a member runs, on the loop; null if at its recorded address
    */
   public StatusPoller(
-      ApiServer.Node node, Function<NodeId, @Nullable Channel> channels, PeerMetrics metrics) {
+      ApiServer.Node node,
+      Function<NodeId, @Nullable Channel> channels,
+      Function<NodeId, @Nullable String> movedTo,
+      PeerMetrics metrics) {
     this.node = node;
     this.channels = channels;
+    this.movedTo = movedTo;
     this.metrics = metrics;
   }
 
@@ -69,7 +75,10 @@ public final class StatusPoller implements Observation.Source {
   private CompletableFuture<Observation.Member> pollMember(NodeStatus own, MemberStatus member) {
     if (member.node().equals(own.self())) {
       return CompletableFuture.completedFuture(
-          new Observation.Member(member, HealthMessages.report(new StatusMessages(node).of(own))));
+          new Observation.Member(
+              member,
+              HealthMessages.report(new StatusMessages(node).of(own)),
+              movedTo.apply(member.node())));
     }
     Poll poll = new Poll(member);
     Channel link = channels.apply(member.node());
@@ -87,10 +96,12 @@ public final class StatusPoller implements Observation.Source {
   private final class Poll implements StreamObserver<StatusResponse> {
     final CompletableFuture<Observation.Member> result = new CompletableFuture<>();
     private final MemberStatus member;
+    private final @Nullable String address;
     private final long startNanos = node.requests().nowNanos();
 
     Poll(MemberStatus member) {
       this.member = member;
+      this.address = movedTo.apply(member.node());
     }
 
     /** If the link's connection has just broken, the channel may have reached another process. */
@@ -98,7 +109,7 @@ public final class StatusPoller implements Observation.Source {
     public void onNext(StatusResponse response) {
       if (response.getHeader().getNodeId() == member.node().value()) {
         metrics.peer(member.node()).roundTrips.record(node.requests().nowNanos() - startNanos);
-        result.complete(new Observation.Member(member, HealthMessages.report(response)));
+        result.complete(new Observation.Member(member, HealthMessages.report(response), address));
       }
     }
 
