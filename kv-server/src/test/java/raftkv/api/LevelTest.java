@@ -116,7 +116,7 @@ class LevelTest {
       held.remove().run();
     }
 
-    assertThat(reason(count)).isEqualTo("COMPACTED");
+    assertThat(count.getValues()).extracting(CountResponse::getCount).containsExactly(0L);
     assertThat(reason(keepAlive)).isEqualTo("LEASE_NOT_FOUND");
     assertThat(watch.getError()).isNull();
     assertThat(watch.getValues()).isNotEmpty();
