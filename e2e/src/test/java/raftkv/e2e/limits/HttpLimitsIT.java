@@ -49,7 +49,7 @@ class HttpLimitsIT {
     String header = "GET /version HTTP/1.1\r\nHost: " + "a".repeat(MAX_HEADER_BYTES - 6);
 
     assertThat(statusOf(line + " HTTP/1.1\r\nHost: a\r\n\r\n")).isEqualTo(200);
-    assertThat(statusOf(line + "a HTTP/1.1\r\nHost: a\r\n\r\n")).isEqualTo(431);
+    assertThat(statusOf(line + "a HTTP/1.1\r\nHost: a\r\n\r\n")).isEqualTo(414);
     assertThat(statusOf(header + "\r\n\r\n")).isEqualTo(200);
     assertThat(statusOf(header + "a\r\n\r\n")).isEqualTo(431);
   }

@@ -40,7 +40,7 @@ record JsonError(int httpStatus, Status.Code code, String text, @Nullable ErrorI
       case 404 -> rejection(httpStatus, Status.Code.NOT_FOUND, "METHOD_UNKNOWN", text);
       case 405 -> rejection(httpStatus, Status.Code.UNIMPLEMENTED, "METHOD_UNKNOWN", text);
       case 408 -> rejection(httpStatus, Status.Code.DEADLINE_EXCEEDED, "TIMEOUT", text);
-      case 413, 431 ->
+      case 413, 414, 431 ->
           rejection(httpStatus, Status.Code.RESOURCE_EXHAUSTED, "MESSAGE_TOO_LARGE", text);
       case 429 -> rejection(httpStatus, Status.Code.RESOURCE_EXHAUSTED, "OVERLOADED", text);
       default -> rejection(httpStatus, Status.Code.INVALID_ARGUMENT, "MALFORMED_MESSAGE", text);

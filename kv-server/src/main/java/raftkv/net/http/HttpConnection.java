@@ -6,13 +6,14 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.DecoderException;
-import io.grpc.netty.shaded.io.netty.handler.codec.TooLongFrameException;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpContent;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObject;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpUtil;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.TooLongHttpLineException;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
@@ -111,8 +112,11 @@ final class HttpConnection extends ChannelDuplexHandler {
     if (part instanceof HttpRequest head) {
       unanswered = head;
     }
-    if (part.decoderResult().cause() instanceof TooLongFrameException) {
-      reject(431, "the request line or the headers exceed " + limits.headerBytes() + " bytes");
+    Throwable cause = part.decoderResult().cause();
+    if (cause instanceof TooLongHttpHeaderException) {
+      reject(431, "the headers exceed " + limits.headerBytes() + " bytes");
+    } else if (cause instanceof TooLongHttpLineException && part instanceof HttpRequest) {
+      reject(414, "the request line exceeds " + limits.headerBytes() + " bytes");
     } else if (part.decoderResult().isFailure()) {
       reject(400, "malformed HTTP request");
     } else if (part instanceof HttpRequest head) {

@@ -66,7 +66,7 @@ class HttpFuzzTest {
               return whole.get(0).contains(" ") ? "handled" : whole.get(0);
             });
 
-    assertThat(outcomes).contains("400", "408", "413", "431", "handled");
+    assertThat(outcomes).contains("400", "408", "413", "414", "431", "handled");
   }
 
   /** Sends the pieces, waits for the time limit, and returns what the handler has seen. */

@@ -153,6 +153,16 @@ class HttpServerTest {
   }
 
   @Test
+  void requestLineIsBounded() {
+    String atLimit = "GET /" + "a".repeat(LIMITS.headerBytes() - 14);
+    String rest = " HTTP/1.1\r\nHost: a\r\n\r\n";
+
+    assertThat(send(client, atLimit + rest)).isEmpty();
+    assertThat(send(connect(), atLimit + "a" + rest)).startsWith("HTTP/1.1 414");
+    assertThat(exchanges).hasSize(1);
+  }
+
+  @Test
   void headersAreBounded() {
     String atLimit = "GET / HTTP/1.1\r\nHost: " + "a".repeat(LIMITS.headerBytes() - 6);
 
