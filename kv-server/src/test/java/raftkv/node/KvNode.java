@@ -4,29 +4,40 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
 import java.io.ByteArrayOutputStream;
+import java.util.EnumMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import raftkv.boot.Instrumentation;
+import raftkv.boot.Node;
+import raftkv.boot.Platform;
+import raftkv.boot.Platform.Job;
 import raftkv.node.contract.Backup;
+import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.turn.NodeConfig;
-import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TokenKeySource;
+import raftkv.ports.EventLoop;
+import raftkv.ports.Fence;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Transport;
 import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueLocation;
+import raftkv.ports.ValueStore;
 import raftkv.ports.ValueUnavailable;
 import raftkv.ports.Worker;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.raft.DurableState;
+import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
 import raftkv.service.auth.RebuildMonitor;
@@ -34,28 +45,23 @@ import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvCommand;
 import raftkv.storage.DataDirectory;
+import raftkv.storage.FileFenceStore;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.PowerCutOutcome;
-import raftkv.storage.snapshot.FileSnapshotStore;
-import raftkv.storage.snapshot.SnapshotRecovery;
-import raftkv.storage.values.FileValueStore;
-import raftkv.storage.values.ValueFiles;
-import raftkv.storage.wal.LogRecovery;
+import raftkv.storage.wal.DamagedLog;
 import raftkv.storage.wal.RecoveredLog;
-import raftkv.storage.wal.SegmentedWal;
+import raftkv.storage.wal.WalConfig;
 
 /**
- * A node with the production state machine and storage, on a disk in memory and without a value
- * cache.
+ * The platform of a node in tests: a disk in memory, workers in virtual time, and no value cache.
+ * Everything else is the production node.
  */
-final class KvNode {
+public final class KvNode implements Platform {
   static final long TOKEN_KEY_NANOS = 10_000 * MILLI;
 
-  final NodeId id;
-  final MemoryFence fence = new MemoryFence();
-  MemoryDisk disk = new MemoryDisk();
+  public final NodeId id;
+  public MemoryDisk disk = new MemoryDisk();
   KvStateMachine machine = new KvStateMachine();
-  int newestLevel = 3;
 
   /** The latency of a task on the loader, and on the snapshot worker. */
   long loadNanos = MILLI;
@@ -66,12 +72,16 @@ final class KvNode {
   /** The options of the next start. */
   String address;
 
+  int newestLevel = 3;
+  WalConfig wal = segmentsOf(64 << 10);
   UnaryOperator<NodeConfig> tuning = UnaryOperator.identity();
 
   private final KvCluster cluster;
-  private ValueFiles files = new ValueFiles(disk);
+  private DataDirectory directory;
+  private NodeConfig config;
   private VirtualTime.Loop loop;
-  private @Nullable RaftRuntime runtime;
+  private @Nullable Node node;
+  private @Nullable Requests requests;
   private DurableState durable = DurableState.BLANK;
 
   KvNode(KvCluster cluster, NodeId id) {
@@ -81,61 +91,144 @@ final class KvNode {
     this.loop = cluster.time.new Loop();
   }
 
+  static WalConfig segmentsOf(int bytes) {
+    return new WalConfig(bytes, 4 << 10, 20 * MILLI, 1_000 * MILLI);
+  }
+
   void start() {
-    VirtualTime.Loop on = cluster.time.new Loop();
-    loop = on;
-    machine = new KvStateMachine(newestLevel, 16 << 20);
-    DataDirectory directory = DataDirectory.open(disk, id, warning -> {});
-    files = directory.values();
-    files.configure(64 << 10, 0);
-    var readers = new FileSnapshotStore.Readers(machine::reader, machine::checker);
-    SnapshotRecovery.Found found = SnapshotRecovery.recover(directory, readers, warning -> {});
-    Optional.ofNullable(found.image()).ifPresent(machine::restore);
-    RecoveredLog recovered = LogRecovery.recover(directory, DiskNode.WAL, warning -> {});
-    SnapshotFile newest = found.newest();
-    durable = recovered.startingFrom(newest == null ? null : newest.meta());
-    NodeConfig config = tuning.apply(cluster.configOf(id));
-    NodeAssembly assembly = new NodeAssembly(config, on);
-    Worker io = task -> on.schedule(task, MILLI / 5);
-    Worker saver = task -> on.schedule(task, snapshotNanos);
-    var dependencies = new SegmentedWal.Dependencies(io, io, DiskNode.timer(on), warning -> {});
-    NodePorts ports =
-        new NodePorts(
-            recovered.start(dependencies, assembly.completions()),
-            connect(config),
-            machine,
-            fence,
-            new FileSnapshotStore(files, saver, Runnable::run, readers, found.stored(), line -> {}),
-            new FileValueStore(files, this::load),
-            0,
-            new TokenKeySource(new Xoshiro256(id.value()), cluster::wallMillis, TOKEN_KEY_NANOS),
-            cluster.failures::add);
-    runtime = assembly.assemble(durable, ports, new Xoshiro256(on.nowNanos() + id.value()));
-    runtime.start();
+    directory = DataDirectory.open(disk, id, this::warn);
+    directory.values().configure(64 << 10, 0);
+    config = tuning.apply(cluster.configOf(id));
+    TokenKeySource tokenKeys =
+        new TokenKeySource(new Xoshiro256(id.value()), cluster::wallMillis, TOKEN_KEY_NANOS);
+    Node.open(this, new Node.Settings(config, wal, 0, tokenKeys));
+  }
+
+  @Override
+  public DataDirectory directory() {
+    return directory;
+  }
+
+  @Override
+  public KvStateMachine newMachine() {
+    return new KvStateMachine(newestLevel, 16 << 20);
+  }
+
+  @Override
+  public Host newHost(KvStateMachine state, Incarnation incarnation, long lastIndex) {
+    machine = state;
+    loop = cluster.time.new Loop();
+    MemoryHost.Options options =
+        new MemoryHost.Options(
+            id, address, config.raft().founders(), newestLevel, config.snapshots().heapBytes());
+    return new VirtualHost(loop, cluster.network.connect(options));
+  }
+
+  @Override
+  public void resume(Runnable step) {
+    loop.execute(step);
+  }
+
+  @Override
+  public RandomGenerator random() {
+    return new Xoshiro256(cluster.time.nowNanos() + id.value());
+  }
+
+  @Override
+  public void recovered(
+      RecoveredLog log, DurableState found, @Nullable SnapshotFile snapshot, KvStateMachine state) {
+    durable = found;
+  }
+
+  @Override
+  public void warn(String line) {}
+
+  @Override
+  public void fail(NodeFailure failure) {
+    cluster.failures.add(failure);
+  }
+
+  @Override
+  public Instrumentation instrumentation() {
+    return Instrumentation.NONE;
+  }
+
+  private final class VirtualHost implements Host {
+    private final VirtualTime.Loop on;
+    private final Transport transport;
+    private final Map<Job, Worker> workers = new EnumMap<>(Job.class);
+
+    VirtualHost(VirtualTime.Loop on, Transport transport) {
+      this.on = on;
+      this.transport = transport;
+    }
+
+    @Override
+    public EventLoop loop() {
+      return on;
+    }
+
+    @Override
+    public Transport transport() {
+      return transport;
+    }
+
+    @Override
+    public Worker worker(Job job) {
+      return workers.computeIfAbsent(job, missing -> task -> submit(job, task));
+    }
+
+    private void submit(Job job, Runnable task) {
+      loads += job == Job.LOAD ? 1 : 0;
+      long latencyNanos =
+          switch (job) {
+            case DISK, FILE, LOG_READ -> MILLI / 5;
+            case LOAD -> loadNanos;
+            case SNAPSHOT -> snapshotNanos;
+          };
+      on.schedule(task, latencyNanos);
+    }
+
+    @Override
+    public void repairs(DamagedLog log, Requests meanwhile, ValueStore values) {
+      requests = meanwhile;
+    }
+
+    @Override
+    public void close() {
+      on.kill();
+      cluster.network.gone(address);
+    }
+
+    @Override
+    public void opened(Node opened, DurableState found) {
+      node = opened;
+      requests = opened.requests();
+      opened.start();
+    }
+  }
+
+  /** The fence on the disk, or null. */
+  @Nullable Fence storedFence() {
+    return FileFenceStore.find(disk);
+  }
+
+  boolean isPartial() {
+    return FileFenceStore.isPartial(disk);
   }
 
   /** Called directly after {@link #start}. Returns once the monitor has seen the node's status. */
   RebuildMonitor monitorRebuild(boolean provesMembership) {
-    RebuildMonitor monitor = new RebuildMonitor(machine, durable, fence.isPartial(), loop);
+    RebuildMonitor monitor = new RebuildMonitor(machine, durable, isPartial(), loop);
     monitor.start(requests(), provesMembership);
     status();
     return monitor;
   }
 
-  private Transport connect(NodeConfig config) {
-    return cluster.network.connect(
-        new MemoryHost.Options(
-            id, address, config.raft().founders(), newestLevel, config.snapshots().heapBytes()));
-  }
-
-  private void load(Runnable task) {
-    loads++;
-    loop.schedule(task, loadNanos);
-  }
-
   void kill() {
     loop.kill();
-    runtime = null;
+    node = null;
+    requests = null;
     cluster.network.gone(address);
     disk = disk.crash(PowerCutOutcome.none());
   }
@@ -143,13 +236,13 @@ final class KvNode {
   /** Stops the node as SIGTERM does. */
   void stop() {
     Answer<Boolean> stopped = new Answer<>();
-    Objects.requireNonNull(runtime).stop(() -> stopped.accept(true));
+    Objects.requireNonNull(node).stop(() -> stopped.accept(true));
     cluster.await(stopped);
     kill();
   }
 
   boolean isUp() {
-    return runtime != null;
+    return requests != null;
   }
 
   void restart() {
@@ -158,7 +251,7 @@ final class KvNode {
   }
 
   Requests requests() {
-    return Objects.requireNonNull(runtime).requests();
+    return Objects.requireNonNull(requests, "the node is down");
   }
 
   NodeStatus status() {
@@ -236,13 +329,13 @@ final class KvNode {
   }
 
   String fileOf(ValueHandle handle) {
-    return files.nameOf(ValueLocation.file(handle.location()));
+    return directory.values().nameOf(ValueLocation.file(handle.location()));
   }
 
   /** Reads as a client would, which reports any damage. Returns null if that fails. */
   byte @Nullable [] read(ValueHandle handle) {
     try {
-      return files.read(handle);
+      return directory.values().read(handle);
     } catch (ValueUnavailable damaged) {
       return null;
     }

@@ -2,6 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,6 +17,7 @@ import raftkv.ports.PeerMessage;
 import raftkv.ports.Refusal;
 import raftkv.raft.RaftMessage;
 import raftkv.service.auth.RebuildMonitor;
+import raftkv.storage.FileFenceStore;
 import raftkv.storage.MemoryDisk;
 
 /** A node that began without data serves nothing until it has caught up (safety rule 2.5). */
@@ -46,10 +48,10 @@ final class PartialStateTest extends MemberCluster {
   }
 
   @Test
-  void aDirectoryOfAnEarlierReleaseIsMarkedIfItsNodeAwaitsAdmission() {
+  void aDirectoryOfAnEarlierReleaseIsMarkedIfItsNodeAwaitsAdmission() throws IOException {
     KvNode node = wipeAndCatchUpHalfway(Past.FOUNDER);
     node.kill();
-    node.fence.clearPartial(failure -> {});
+    node.disk.delete(FileFenceStore.PARTIAL);
 
     node.start();
 
@@ -74,7 +76,7 @@ final class PartialStateTest extends MemberCluster {
     KvNode node = wipeAndCatchUpHalfway(Past.REPLICA);
     long committed = node(1).machine.appliedIndex();
     network.loses = (from, message) -> false;
-    until(() -> !node.fence.isPartial());
+    until(() -> !node.isPartial());
     running().toList().forEach(KvNode::kill);
 
     node.start();

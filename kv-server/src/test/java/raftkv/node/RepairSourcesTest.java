@@ -104,8 +104,7 @@ final class RepairSourcesTest extends MemberCluster {
   private static List<LogEntry> storedLog(KvNode node) {
     node.kill();
     DataDirectory directory = DataDirectory.open(node.disk, node.id, warning -> {});
-    List<LogEntry> log =
-        LogRecovery.recover(directory, DiskNode.WAL, warning -> {}).entries().toList();
+    List<LogEntry> log = LogRecovery.recover(directory, node.wal, warning -> {}).entries().toList();
     directory.close();
     return log;
   }

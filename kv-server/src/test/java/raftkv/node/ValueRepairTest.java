@@ -29,7 +29,7 @@ import raftkv.state.model.TxnStep;
 class ValueRepairTest extends ValueCluster {
   @AfterEach
   void noNodeIsFenced() {
-    assertThat(nodes).allMatch(node -> node.fence.raised() == null);
+    assertThat(nodes).allMatch(node -> node.storedFence() == null);
   }
 
   @Test
@@ -255,8 +255,8 @@ class ValueRepairTest extends ValueCluster {
     start("a");
     Objects.requireNonNull(third.machine.get(key("a"))).keyArray()[0] = 'b';
 
-    until(() -> third.fence.raised() != null);
-    until(() -> third.fence.raised() == null);
+    until(() -> third.storedFence() != null);
+    until(() -> third.storedFence() == null);
 
     assertThat(third.read(third.handle("a"))).isEqualTo(valueOf("a"));
   }
