@@ -36,7 +36,7 @@ record StoredData(int keys) {
       }
     } catch (CompletionException rejected) {
       // Release 1.0.0 reports a full store as OVERLOADED, so only the message identifies it.
-      assertThat(rejected).cause().hasMessageContaining("only deletes");
+      assertThat(rejected).cause().hasMessageFindingMatch("only deletes|the store is full");
     }
     return new StoredData(keys);
   }

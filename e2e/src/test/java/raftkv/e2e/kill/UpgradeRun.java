@@ -8,19 +8,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.e2e.cluster.ClosedPort;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.Program;
+import raftkv.e2e.cluster.Waiting;
 import raftkv.proto.kv.v1.StatusResponse;
 import raftkv.state.model.RaiseLevel;
 
@@ -32,15 +36,20 @@ import raftkv.state.model.RaiseLevel;
  * on the same directory. After each replacement the leader is killed once, so that nodes of both
  * releases vote and get elected. The first node is also downgraded for a while. The level stays
  * until the last node is replaced; then it rises, and the earlier program is refused. Finally two
- * nodes join. If the earlier release has leases, watches and transactions, a {@link FeatureLoad}
- * uses them throughout.
+ * nodes join. A release that has the newest level can still be rolled back to after that. If the
+ * earlier release has leases, watches and transactions, a {@link FeatureLoad} uses them throughout.
  *
  * <p>The release first writes {@link StoredData}, which every node must hold at the end. With the
  * system property {@code full}, it does so until its store is full and takes a backup, which the
  * current version must restore.
+ *
+ * <p>With the system property {@code advertise}, each founder advertises an address for clients
+ * only, as behind a NAT. A closed port stands for it: nodes cannot connect there, and the clients
+ * use their own endpoints. One founder also loses its disk after the joins.
  */
 class UpgradeRun {
   private static final boolean FULL = Boolean.getBoolean("full");
+  private static final boolean ADVERTISE = Boolean.getBoolean("advertise");
   private static final int STORED_KEYS = 500;
 
   /** The first release has no limit but its heap. This is about half of the test nodes' heap. */
@@ -59,6 +68,14 @@ class UpgradeRun {
   Path directory;
 
   private Path released;
+  private final Map<NodeProcess, ClosedPort> advertised = new HashMap<>();
+
+  @AfterEach
+  void releasePorts() throws IOException {
+    for (ClosedPort port : advertised.values()) {
+      port.close();
+    }
+  }
 
   static Stream<Path> releases() {
     return Stream.of(System.getProperty("released", "released").split(File.pathSeparator, -1))
@@ -71,10 +88,7 @@ class UpgradeRun {
     released = release;
     long start = System.nanoTime();
     try (Cluster cluster = Cluster.of(3, directory)) {
-      cluster.nodes().forEach(node -> node.install(released));
-      cluster.startAll();
-      cluster.awaitHealthy();
-      int level = initialLevel(cluster);
+      int level = startRelease(cluster);
       StoredData written = StoredData.write(cluster, keysToStore(level));
       if (FULL) {
         backUp(cluster, level);
@@ -86,8 +100,7 @@ class UpgradeRun {
           FeatureLoad features = level == 1 ? null : new FeatureLoad(cluster)) {
         upgrade(cluster, load, level);
         assertNeverFenced(cluster);
-        assertEarlierNodeIsRefused(cluster, load, cluster.node(2));
-        grow(cluster, load);
+        afterUpgrade(cluster, load, level);
         featureReport = features == null ? "not in the earlier release" : features.stopAndCheck();
         verdict = Verdict.of(cluster, load);
       }
@@ -102,6 +115,24 @@ class UpgradeRun {
         assertBackupHolds(written);
       }
     }
+  }
+
+  /** Starts the founders with the release's programs, and returns their level. */
+  private int startRelease(Cluster cluster) throws IOException {
+    for (NodeProcess node : cluster.nodes()) {
+      if (ADVERTISE) {
+        advertised.put(node, new ClosedPort());
+      }
+      install(node, released);
+    }
+    cluster.startAll();
+    cluster.awaitHealthy();
+    int level = initialLevel(cluster);
+    if (FULL && level >= 3) {
+      // Values are on disk, and the default quota would take too long to fill.
+      assertSucceeded(earlier(cluster, "limits", "--data-quota", "100MiB"));
+    }
+    return level;
   }
 
   private static int keysToStore(int level) {
@@ -166,6 +197,43 @@ class UpgradeRun {
     assertThat(leaseRefusal(cluster)).isEmpty();
   }
 
+  private void afterUpgrade(Cluster cluster, Load load, int level) {
+    if (level < RaiseLevel.NEWEST) {
+      assertEarlierNodeIsRefused(cluster, load, cluster.node(2));
+    }
+    grow(cluster, load);
+    if (ADVERTISE) {
+      loseDisk(cluster, load, cluster.node(1));
+      assertClientsAreSentToAdvertisedAddress(cluster);
+    }
+    if (level == RaiseLevel.NEWEST) {
+      replace(cluster, load, cluster.node(2), released);
+      replace(cluster, load, cluster.node(2), null);
+    }
+  }
+
+  private static void loseDisk(Cluster cluster, Load load, NodeProcess node) {
+    node.kill();
+    node.wipe();
+    node.start();
+    // Until the node has connected, the leader still lists it as a voter that counts.
+    cluster.awaitHealthy();
+    cluster.awaitVoters();
+    load.awaitProgress(WRITES_BETWEEN);
+  }
+
+  private void assertClientsAreSentToAdvertisedAddress(Cluster cluster) {
+    NodeProcess founder = cluster.node(1);
+    String expected = advertised.get(founder).endpoint();
+    Waiting.eventually(founder + " leads at its advertised address")
+        .until(
+            () -> {
+              cluster.makeLeader(founder);
+              return statusOf(cluster, founder).getLeaderEndpoint();
+            },
+            expected::equals);
+  }
+
   /** The founders keep their {@code --peers}, also when the verdict restarts them. */
   private static void grow(Cluster cluster, Load load) {
     cluster.join(cluster.newNode(4));
@@ -176,8 +244,7 @@ class UpgradeRun {
   }
 
   /** Stops a node with SIGTERM and starts it with the programs of another source tree. */
-  private static void replace(
-      Cluster cluster, Load load, NodeProcess node, @Nullable Path programs) {
+  private void replace(Cluster cluster, Load load, NodeProcess node, @Nullable Path programs) {
     node.terminate();
     assertThat(node.exitCode()).isZero();
     load.awaitProgress(WRITES_BETWEEN);
@@ -187,8 +254,15 @@ class UpgradeRun {
     load.awaitProgress(WRITES_BETWEEN);
   }
 
-  private static void install(NodeProcess node, @Nullable Path programs) {
-    node.install(programs, programs == null ? new String[] {DELAY} : new String[0]);
+  private void install(NodeProcess node, @Nullable Path programs) {
+    List<String> options = new ArrayList<>();
+    if (programs == null) {
+      options.add(DELAY);
+    }
+    if (ADVERTISE) {
+      options.add("--advertise=" + advertised.get(node).endpoint());
+    }
+    node.install(programs, options.toArray(String[]::new));
   }
 
   /** The first release reports no level. A new cluster of a later one leaves level 1 at once. */
@@ -274,8 +348,9 @@ class UpgradeRun {
   }
 
   private Program earlier(Cluster cluster, String... words) {
+    // Without a class archive, a busy machine can use up the default timeout just to connect.
     List<String> command =
-        new ArrayList<>(List.of(released.resolve("bin").resolve("kv-cli").toString()));
+        new ArrayList<>(List.of("env", "KV_TIMEOUT=50s", released + "/bin/kv-cli"));
     command.addAll(List.of(words));
     return run(cluster, command);
   }
