@@ -1,0 +1,29 @@
+# Sourced by the CI scripts, not run.
+
+ci_started=$(date +%s)
+step_name=
+
+# Prints the time since the given second as M:SS.
+time_since() {
+  set -- $(($(date +%s) - $1))
+  printf '%d:%02d' $(($1 / 60)) $(($1 % 60))
+}
+
+# Prints how long the current step took, if there is one. `grep '^-- '` on a log lists all times.
+end_step() {
+  [ -z "$step_name" ] || printf -- '-- %s %s\n' "$(time_since "$step_started")" "$step_name"
+  step_name=
+}
+
+step() {
+  end_step
+  step_name=$*
+  step_started=$(date +%s)
+  printf '\n== %s\n' "$step_name"
+}
+
+# For the exit trap, so that a failed step has its time too.
+end_steps() {
+  end_step
+  printf -- '-- %s all of %s\n' "$(time_since "$ci_started")" "$0"
+}
