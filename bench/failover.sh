@@ -74,6 +74,7 @@ if [ $inside = no ]; then
       break
     fi
   done
+  "$home/bin/make-archives" --if-missing
   case $contenders in *etcd*) "$home/bench/peers.sh" etcd >&2 ;; esac
   for tool in unshare ip; do command -v $tool >/dev/null || die "needs $tool (util-linux, iproute2)"; done
   if [ "$(id -u)" = 0 ]; then own=(unshare --net --mount); else own=(unshare --user --map-root-user --net --mount); fi

@@ -19,6 +19,7 @@ for module in kv-server bench; do
     break
   fi
 done
+"$home/bin/make-archives" --if-missing
 
 find_java
 set -- --home "$home" "$@"

@@ -102,3 +102,12 @@ find_archive() {
   fi
   archive=
 }
+
+# Whether both programs have a valid class archive.
+has_archives() (
+  for program in kv-server kv-cli; do
+    find_jar "$program"
+    find_archive
+    [ -n "$archive" ] || exit 1
+  done
+)

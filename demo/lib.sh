@@ -77,9 +77,10 @@ build_if_missing() {
       command -v mvn >/dev/null || fail "not built yet, and no mvn found to build it"
       echo "building (once, about a minute)"
       (cd "$home" && mvn -B -q -Dmaven.test.skip -pl kv-server,kv-cli -am package)
-      return
+      break
     fi
   done
+  "$home/bin/make-archives" --if-missing
 }
 
 # --- the cluster. docker.sh and partition.sh replace some of these functions.

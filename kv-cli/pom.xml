@@ -13,6 +13,8 @@
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
     <main.class>raftkv.cli.Main</main.class>
     <test.forks>3</test.forks>
+    <!-- Class archives take longer to make than they save the default tests. Two profiles need them. -->
+    <exec.skip>true</exec.skip>
   </properties>
 
   <dependencies>
@@ -73,6 +75,18 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>dist</id>
+      <properties>
+        <exec.skip>false</exec.skip>
+      </properties>
+    </profile>
+    <profile>
+      <id>long</id>
+      <properties>
+        <exec.skip>false</exec.skip>
+      </properties>
+    </profile>
     <profile>
       <!-- With -Dmaven.test.skip, as bin/kv-cluster builds, there is no such jar. -->
       <id>tests</id>

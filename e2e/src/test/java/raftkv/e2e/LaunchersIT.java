@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.HashMap;
@@ -126,7 +127,9 @@ class LaunchersIT {
     assertThat(javaArguments(launcher, Map.of())).contains("-Xmx750m");
   }
 
+  /** Only the build for the long tests makes archives. */
   @Test
+  @Tag("long")
   void archiveIsUsedOnlyWithItsOwnJar() throws IOException {
     for (String program : List.of("kv-cli", "kv-server")) {
       Path copy = copied(program, directory.resolve(program + " copy"));
@@ -152,7 +155,11 @@ class LaunchersIT {
         Map.of("TMPDIR", temporary.toString(), "KV_ENDPOINTS", "localhost:1", "KV_OUTPUT", "none");
 
     Program made =
-        Program.run(directory, environment, Duration.ofMinutes(5), List.of(makes.toString()));
+        Program.run(
+            directory,
+            environment,
+            Duration.ofMinutes(5),
+            List.of(makes.toString(), "--if-missing"));
 
     assertThat(made.exitCode()).as("%s", made).isZero();
     assertThat(made.err()).isEmpty();
@@ -160,6 +167,10 @@ class LaunchersIT {
       assertThat(javaArguments(makes.resolveSibling(program), Map.of()))
           .anyMatch(LaunchersIT::isArchive);
     }
+    Path archives = home.resolve("lib");
+    FileTime madeAt = Files.getLastModifiedTime(archives);
+    assertThat(run(environment, makes.toString(), "--if-missing").exitCode()).isZero();
+    assertThat(Files.getLastModifiedTime(archives)).isEqualTo(madeAt);
     assertThat(temporary).isEmptyDirectory();
     Stream<String> running =
         ProcessHandle.allProcesses().flatMap(process -> process.info().commandLine().stream());
