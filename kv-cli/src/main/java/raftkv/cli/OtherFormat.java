@@ -45,7 +45,7 @@ enum OtherFormat {
       "[^ \\t]+[ \\t].*[^ \\t][ \\t]+$"),
   OLD_LINE_ENDS("lines that end in a bare CR", "lines must end in LF or CRLF", "[^\\r]*\\r"),
   NO_PROPERTY(
-      "another format than KEY=VALUE",
+      "a format other than KEY=VALUE",
       "the first space, = or : ends the key, and only # and ! start a comment",
       "\\s*+(;|//|[\\[{\"']|(?!(\\\\.|[^\\s=:\\\\])++\\s*[=:]))"),
   QUOTED_PROPERTY(
