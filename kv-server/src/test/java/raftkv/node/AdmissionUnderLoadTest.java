@@ -15,12 +15,14 @@ class AdmissionUnderLoadTest {
   @ParameterizedTest
   @ValueSource(longs = {20, 200, 500, 1_000})
   void aWipedNodeIsAdmittedUnderSteadyLoad(long forceMillis) {
-    MemoryCluster cluster = MemoryCluster.formed(3, 400 + forceMillis);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode wiped = cluster.otherThan(leader);
+    FixedCluster cluster = FixedCluster.formed(3, 400 + forceMillis);
+    KvNode leader = cluster.leaderNow();
+    KvNode wiped = cluster.otherThan(leader);
     wiped.kill();
     wiped.wipe();
-    wiped.log.forceNanos = forceMillis * VirtualTime.MILLI;
+    // The log grows during each force, so the node is never durable up to its end.
+    wiped.probe.forces = done -> cluster.time.after(forceMillis * VirtualTime.MILLI, done);
+    wiped.forceNanos = forceMillis * VirtualTime.MILLI;
     wiped.start();
 
     int writes = 0;

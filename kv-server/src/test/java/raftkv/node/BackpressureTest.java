@@ -11,6 +11,7 @@ import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.Written;
+import raftkv.state.model.RequestIdentity;
 
 /** Writes that reach a leader whose snapshot is overdue (ADR 53). */
 class BackpressureTest {
@@ -20,24 +21,29 @@ class BackpressureTest {
   private static final Outcome<Written> OVERLOADED =
       Outcome.refused(Refusal.overloaded("log behind the last snapshot"));
 
-  private final MemoryCluster cluster =
-      SnapshotFixture.formed(
-          214,
-          new SnapshotPolicy(
-              1_000,
-              1_000,
-              2_000,
-              1 << 30,
-              HEAP_BYTES,
-              8,
-              500_000_000,
-              100_000_000,
-              new SnapshotPolicy.Checkpoints(1_000, 2)));
-  private final ClusterNode leader = cluster.leaderNow();
+  private FixedCluster cluster;
+  private KvNode leader;
 
   @BeforeEach
   void fallBehind() {
-    leader.snapshots.full = true;
+    fallBehind(HEAP_BYTES);
+  }
+
+  private void fallBehind(long heapBytes) {
+    SnapshotPolicy policy =
+        new SnapshotPolicy(
+            1_000,
+            1_000,
+            2_000,
+            1 << 30,
+            heapBytes,
+            8,
+            500_000_000,
+            100_000_000,
+            new SnapshotPolicy.Checkpoints(1_000, 2));
+    cluster = SnapshotFixture.formed(214, policy, 128 << 10);
+    leader = cluster.leaderNow();
+    leader.rejectSnapshots();
     cluster.await(leader.write("k=" + "x".repeat(2_000)));
   }
 
@@ -49,16 +55,16 @@ class BackpressureTest {
     cluster.pass(500);
     assertThat(answers).noneMatch(Answer::isThere);
 
-    leader.snapshots.full = false;
+    leader.acceptSnapshots();
 
     assertThat(cluster.await(forwarded)).matches(Outcome::isDone);
     assertThat(answers).allMatch(answer -> answer.get().isDone());
-    assertThat(leader.machine.commands).containsSequence(commands).endsWith("k=last");
+    assertThat(leader.commands()).containsSequence(commands).endsWith("k=last");
   }
 
   @Test
   void valuesThatOnlyASnapshotInProgressHoldsStillCount() {
-    MemoryCluster large =
+    FixedCluster large =
         SnapshotFixture.formed(
             215,
             new SnapshotPolicy(
@@ -70,17 +76,19 @@ class BackpressureTest {
                 1,
                 500_000_000,
                 100_000_000,
-                new SnapshotPolicy.Checkpoints(900_000, 2)));
-    ClusterNode node = large.leaderNow();
-    node.snapshots.stepNanos = 1_000_000_000;
+                new SnapshotPolicy.Checkpoints(900_000, 2)),
+            512 << 10);
+    KvNode node = large.leaderNow();
+    node.snapshotNanos = 1_000_000_000;
     for (int i = 0; i < 8; i++) {
       large.await(node.write("k" + i + "=" + "x".repeat(100_000)));
     }
     for (int i = 0; i < 8; i++) {
-      large.await(node.write("k" + i + "="));
+      large.await(node.write("k" + i + "=", false, Routing.ANY, 5_000));
     }
-    large.await(node.write("new=" + "x".repeat(250_000)));
-    large.await(node.write("new=" + "x".repeat(250_000)));
+    large.await(node.write("new=" + "x".repeat(150_000)));
+    large.await(node.write("new=" + "x".repeat(300_000)));
+    assertThat(node.probe.taken).isZero();
 
     assertThat(large.await(node.write("late=1", true, Routing.ANY, 100))).isEqualTo(OVERLOADED);
   }
@@ -94,16 +102,20 @@ class BackpressureTest {
     Answer<Outcome<Written>> next = leader.write("next=" + large);
     cluster.pass(1);
 
-    leader.snapshots.full = false;
+    leader.acceptSnapshots();
 
     assertThat(cluster.await(patient)).matches(Outcome::isDone);
     assertThat(cluster.await(next)).matches(Outcome::isDone);
-    assertThat(leader.machine.get("expired")).isNull();
+    assertThat(leader.value("expired")).isNull();
   }
 
   @Test
   void largeWritesAboveTheLimitAreRejectedWhileSmallOnesStillWait() {
-    String half = "k=" + "x".repeat(50_000 - 2);
+    String half =
+        "k="
+            + "x"
+                .repeat(
+                    50_000 - TextCommands.encode("k=x", RequestIdentity.of("c0", 1)).length() + 1);
     List<Answer<Outcome<Written>>> fitting = List.of(leader.write(half), leader.write(half));
     Answer<Outcome<Written>> excess = leader.write(half);
     Answer<Outcome<Written>> small = leader.write("small=1");
@@ -116,6 +128,7 @@ class BackpressureTest {
 
   @Test
   void heldWritesDoNotCrowdOutReads() {
+    fallBehind(10 * HEAP_BYTES); // so that their number is the limit, not their size
     for (int i = 0; i < 17_000; i++) {
       leader.write("k=1");
       cluster.time.pass(1);
@@ -141,7 +154,7 @@ class BackpressureTest {
     cluster.pass(1);
     cluster.cutOff(leader);
 
-    leader.runtime().stop(() -> {});
+    leader.stop(() -> {});
 
     assertThat(cluster.await(answer)).isEqualTo(Outcome.refused(Refusal.notReady("stopping")));
   }

@@ -12,12 +12,12 @@ import raftkv.ports.SnapshotFile;
 
 /** Which snapshot a client gets as a backup. */
 class BackupTest {
-  private final MemoryCluster cluster = SnapshotFixture.formed(221, SnapshotPolicy.DEFAULT);
+  private final FixedCluster cluster = SnapshotFixture.formed(221, SnapshotPolicy.DEFAULT);
 
-  private Answer<Outcome<Backup>> backup(ClusterNode node) {
+  private Answer<Outcome<Backup>> backup(KvNode node) {
     Answer<Outcome<Backup>> answer = new Answer<>();
     long deadline = cluster.time.nowNanos() + 5_000 * VirtualTime.MILLI;
-    node.runtime().requests().backup(new SnapshotRequest(deadline), answer);
+    node.requests().backup(new SnapshotRequest(deadline), answer);
     return answer;
   }
 
@@ -28,8 +28,8 @@ class BackupTest {
   @Test
   void aFollowersBackupHasWhatTheLeaderHasAcknowledged() {
     SnapshotFixture.fill(cluster, 5);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
     long acknowledged = cluster.await(leader.write("k=late")).get().position().index();
 
     assertThat(index(cluster.await(backup(follower)))).isGreaterThanOrEqualTo(acknowledged);
@@ -39,8 +39,8 @@ class BackupTest {
   @Test
   void aSnapshotThatWasBegunBeforeIsTooOld() {
     SnapshotFixture.fill(cluster, 5);
-    ClusterNode leader = cluster.leaderNow();
-    leader.snapshots.stepNanos = 500 * VirtualTime.MILLI;
+    KvNode leader = cluster.leaderNow();
+    leader.snapshotNanos = 500 * VirtualTime.MILLI;
     Answer<Outcome<SnapshotFile>> before = leader.snapshot(5_000);
     cluster.pass(100);
     long acknowledged = cluster.await(leader.write("k=late")).get().position().index();
@@ -55,7 +55,7 @@ class BackupTest {
   @Test
   void twoBackupsAreOpenAtATime() {
     SnapshotFixture.fill(cluster, 5);
-    ClusterNode node = cluster.leaderNow();
+    KvNode node = cluster.leaderNow();
     Outcome<Backup> first = cluster.await(backup(node));
     cluster.await(backup(node));
 
@@ -69,8 +69,8 @@ class BackupTest {
   @Test
   void withoutAMajorityThereIsNoBackup() {
     SnapshotFixture.fill(cluster, 5);
-    ClusterNode node = cluster.leaderNow();
-    cluster.running().stream().filter(other -> other != node).toList().forEach(ClusterNode::kill);
+    KvNode node = cluster.leaderNow();
+    cluster.running().stream().filter(other -> other != node).toList().forEach(KvNode::kill);
 
     assertThat(cluster.await(backup(node)).isDone()).isFalse();
   }

@@ -12,10 +12,12 @@ import raftkv.ports.Refusal;
 import raftkv.ports.Refusal.Reason;
 import raftkv.ports.StateHash;
 import raftkv.ports.Written;
+import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.Put;
 
 /** Forming of a cluster, replication, failures and catching up, in one thread. */
 class ClusterTest {
-  private static void assertEqualStates(MemoryCluster cluster) {
+  private static void assertEqualStates(FixedCluster cluster) {
     cluster.await(
         "equal states",
         () -> {
@@ -23,14 +25,14 @@ class ClusterTest {
           return cluster.running().stream().allMatch(n -> n.machine.appliedIndex() == index);
         });
     StateHash hash = cluster.leaderNow().machine.hash();
-    for (ClusterNode node : cluster.running()) {
+    for (KvNode node : cluster.running()) {
       assertThat(node.machine.hash()).isEqualTo(hash);
     }
   }
 
   @Test
   void threeNodesElectAndReplicate() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 1);
+    FixedCluster cluster = FixedCluster.formed(3, 1);
 
     List<Answer<Outcome<Written>>> answers = new ArrayList<>();
     for (int i = 1; i <= 100; i++) {
@@ -41,7 +43,7 @@ class ClusterTest {
     }
 
     assertEqualStates(cluster);
-    for (ClusterNode node : cluster.running()) {
+    for (KvNode node : cluster.running()) {
       assertThat(node.read("key100").isThere()).isFalse();
       ReadOf read = node.read("key100");
       cluster.await(read);
@@ -51,7 +53,7 @@ class ClusterTest {
 
   @Test
   void clusterOfOneServesAtOnce() {
-    MemoryCluster cluster = MemoryCluster.formed(1, 2);
+    FixedCluster cluster = FixedCluster.formed(1, 2);
 
     assertThat(cluster.await(cluster.node(1).write("a=1"))).matches(Outcome::isDone);
     ReadOf read = cluster.node(1).read("a");
@@ -62,19 +64,21 @@ class ClusterTest {
 
   @Test
   void writeThroughFollowerIsForwarded() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 3);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 3);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
 
     Outcome<Written> outcome = cluster.await(follower.write("a=1"));
 
     assertThat(outcome).matches(Outcome::isDone);
-    assertThat(TextMachine.text(outcome.get().answer())).startsWith("set a at ");
+    long index = outcome.get().position().index();
+    assertThat(AnswerCodec.decode(outcome.get().answer()))
+        .isEqualTo(new Put.Done(index, index, 1, false));
   }
 
   @Test
   void leaderOnlyWriteIsRefusedByFollowerWithHint() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 4);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 4);
+    KvNode leader = cluster.leaderNow();
 
     Outcome<Written> outcome =
         cluster.await(cluster.otherThan(leader).write("a=1", true, Routing.LEADER_ONLY, 1_000));
@@ -85,13 +89,13 @@ class ClusterTest {
 
   @Test
   void lossOfTheLeaderLosesNoAcknowledgedWrite() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 5);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 5);
+    KvNode old = cluster.leaderNow();
     cluster.await(old.write("before=1"));
 
     long killed = cluster.time.nowNanos();
     old.kill();
-    ClusterNode leader = cluster.awaitLeader();
+    KvNode leader = cluster.awaitLeader();
     long electedMillis = (cluster.time.nowNanos() - killed) / VirtualTime.MILLI;
     cluster.await(leader.write("after=2"));
     ReadOf read = cluster.otherThan(leader).read("before");
@@ -102,15 +106,15 @@ class ClusterTest {
 
     old.start();
     assertEqualStates(cluster);
-    assertThat(old.machine.get("after")).isEqualTo("2");
+    assertThat(old.value("after")).isEqualTo("2");
     assertThat(old.status().raft().leader()).isEqualTo(leader.id);
   }
 
   @Test
   void brokenLinkToTheLeaderStartsAnElectionWithoutWaitingForTheTimeout() {
     for (int seed = 110; seed < 120; seed++) {
-      MemoryCluster cluster = MemoryCluster.formed(3, seed);
-      ClusterNode old = cluster.leaderNow();
+      FixedCluster cluster = FixedCluster.formed(3, seed);
+      KvNode old = cluster.leaderNow();
       cluster.pass(200);
       long killed = cluster.time.nowNanos();
       old.kill();
@@ -122,8 +126,8 @@ class ClusterTest {
 
   @Test
   void offlineFollowerCatchesUp() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 6);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 6);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     follower.kill();
 
     for (int i = 0; i < 100; i++) {
@@ -132,14 +136,14 @@ class ClusterTest {
     follower.start();
 
     assertEqualStates(cluster);
-    assertThat(follower.machine.get("k99")).isEqualTo("99");
+    assertThat(follower.value("k99")).isEqualTo("99");
   }
 
   @Test
   void partitionedFollowerCatchesUpAndDoesNotDisturb() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 7);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
+    FixedCluster cluster = FixedCluster.formed(3, 7);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
     long term = leader.status().raft().term();
     cluster.cutOff(follower);
 
@@ -156,13 +160,13 @@ class ClusterTest {
 
   @Test
   void partitionedLeaderServesNoStaleReadAndCatchesUp() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 8);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 8);
+    KvNode old = cluster.leaderNow();
     cluster.await(old.write("x=1"));
     cluster.cutOff(old);
     ReadOf early = old.read("x", new ReadRequest.Linearizable(), 3_000);
 
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
     cluster.await(leader.write("x=2"));
     ReadOf late = old.read("x", new ReadRequest.Linearizable(), 1_000);
     cluster.await(late);
@@ -181,8 +185,8 @@ class ClusterTest {
 
   @Test
   void pausedLeaderServesNoStaleReadFromOldAcks() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 9);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 9);
+    KvNode old = cluster.leaderNow();
     cluster.await(old.write("x=1"));
 
     old.pause();
@@ -196,12 +200,12 @@ class ClusterTest {
 
   @Test
   void keepsAcknowledgedWritesWhenAllNodesAreKilled() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 10);
+    FixedCluster cluster = FixedCluster.formed(3, 10);
     for (int i = 0; i < 20; i++) {
       cluster.await(cluster.leaderNow().write("k" + i + "=" + i));
     }
 
-    cluster.running().forEach(ClusterNode::kill);
+    cluster.running().forEach(KvNode::kill);
     cluster.startAll();
     cluster.awaitLeader();
 

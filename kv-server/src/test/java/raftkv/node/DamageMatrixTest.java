@@ -8,9 +8,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import raftkv.node.contract.WriteRequest;
 import raftkv.node.recovery.LogRestoration;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.PowerCutOutcome;
@@ -27,8 +29,10 @@ final class DamageMatrixTest {
   private static final int MARKER_KIND = 2;
   private static final int ENTRIES = 4;
   private static final int NODES = 3;
-  private static final List<String> COMMANDS = List.of("a=1", "b=2", "c=3", "d=4");
-  private static final List<String> ALL = List.of("a=1", "b=2", "c=3", "d=4", "e=5");
+  private static final List<String> COMMANDS =
+      List.of("a=value1", "b=value2", "c=value3", "d=value4");
+  private static final List<String> ALL =
+      List.of("a=value1", "b=value2", "c=value3", "d=value4", "e=value5");
 
   /** The files of each node after it was switched off. */
   private static final List<Map<String, byte[]>> DISKS = new ArrayList<>();
@@ -47,16 +51,16 @@ final class DamageMatrixTest {
 
   @BeforeAll
   static void writeFourEntriesToThreeNodes() throws Exception {
-    DiskCluster cluster = new DiskCluster(1);
+    FixedCluster cluster = new FixedCluster(NODES, 1);
     cluster.startAll();
     for (int entry = 0; entry < ENTRIES; entry++) {
       if (entry == ENTRIES / 2) {
         elect(cluster);
       }
-      assertThat(cluster.serves(COMMANDS.get(entry), 5_000)).isTrue();
+      assertThat(serves(cluster, COMMANDS.get(entry), 5_000)).isTrue();
     }
     cluster.time.pass(500 * VirtualTime.MILLI);
-    for (DiskNode node : cluster.nodes()) {
+    for (KvNode node : cluster.running()) {
       node.kill();
       Map<String, byte[]> files = new TreeMap<>();
       for (String name : node.disk.list()) {
@@ -70,18 +74,19 @@ final class DamageMatrixTest {
   }
 
   /** Elects another leader, so that the four entries have two terms. */
-  private static void elect(DiskCluster cluster) {
-    DiskNode old = cluster.nodes().stream().filter(DiskNode::isLeading).findFirst().orElseThrow();
+  private static void elect(FixedCluster cluster) {
+    KvNode old =
+        cluster.running().stream().filter(DamageMatrixTest::isLeading).findFirst().orElseThrow();
     long term = old.status().raft().term();
     old.kill();
     old.start();
-    assertThat(cluster.passUntil(() -> hasLeaderBehind(cluster, term), 5_000)).isTrue();
+    assertThat(passUntil(cluster, () -> hasLeaderBehind(cluster, term), 5_000)).isTrue();
     cluster.time.pass(500 * VirtualTime.MILLI);
   }
 
-  private static boolean hasLeaderBehind(DiskCluster cluster, long term) {
-    return cluster.nodes().stream()
-        .anyMatch(node -> node.isLeading() && node.status().raft().term() > term);
+  private static boolean hasLeaderBehind(FixedCluster cluster, long term) {
+    return cluster.running().stream()
+        .anyMatch(node -> isLeading(node) && node.status().raft().term() > term);
   }
 
   /** Runs one of 67 cases. */
@@ -138,26 +143,30 @@ final class DamageMatrixTest {
 
   private static void checkAnew(int bits, boolean serves) {
     String what = "case " + Integer.toBinaryString(bits) + ", markers too";
-    DiskCluster cluster = started(bits, Damage.SECTOR_AND_MARKER);
-    assertThat(cluster.serves("e=5", serves ? 10_000 : 2_000)).as(what).isEqualTo(serves);
-    cluster.passUntil(
-        () -> serves && cluster.nodes().stream().allMatch(DamageMatrixTest::isBack), 5_000);
-    for (DiskNode node : cluster.nodes()) {
+    FixedCluster cluster = started(bits, Damage.SECTOR_AND_MARKER);
+    assertThat(serves(cluster, "e=value5", serves ? 10_000 : 2_000)).as(what).isEqualTo(serves);
+    passUntil(
+        cluster,
+        () -> serves && cluster.running().stream().allMatch(DamageMatrixTest::isBack),
+        5_000);
+    for (KvNode node : cluster.running()) {
       boolean damaged = ((bits >>> ((node.id.value() - 1) * ENTRIES)) & ((1 << ENTRIES) - 1)) != 0;
-      assertThat(node.outcomes).as(what).hasSize(damaged ? 1 : 0);
-      assertThat(node.outcomes).as(what).allMatch(LogRestoration.Result.Anew.class::isInstance);
+      assertThat(node.probe.repairs).as(what).hasSize(damaged ? 1 : 0);
+      assertThat(node.probe.repairs)
+          .as(what)
+          .allMatch(LogRestoration.Result.Anew.class::isInstance);
       if (serves) {
-        assertThat(node.counts()).as(what).isTrue();
-        assertThat(node.machine.commands).as(what).isEqualTo(ALL);
+        assertThat(counts(node)).as(what).isTrue();
+        assertThat(node.commands()).as(what).isEqualTo(ALL);
       } else {
-        List<String> known = node.machine.commands;
+        List<String> known = node.commands();
         assertThat(known).as(what).isEqualTo(COMMANDS.subList(0, known.size()));
       }
     }
   }
 
-  private static boolean isBack(DiskNode node) {
-    return node.counts() && node.machine.commands.size() == ALL.size();
+  private static boolean isBack(KvNode node) {
+    return counts(node) && node.commands().size() == ALL.size();
   }
 
   private static boolean isPossible(int bits) {
@@ -179,22 +188,25 @@ final class DamageMatrixTest {
 
   private static void check(int bits, Damage damage, boolean possible) {
     String what = "case " + Integer.toBinaryString(bits) + ", " + damage;
-    DiskCluster cluster = started(bits, damage);
+    FixedCluster cluster = started(bits, damage);
     if (possible) {
-      assertThat(cluster.serves("e=5", 10_000)).as(what).isTrue();
-      cluster.passUntil(
-          () -> cluster.nodes().stream().allMatch(node -> node.machine.commands.size() == 5),
+      assertThat(serves(cluster, "e=value5", 10_000)).as(what).isTrue();
+      passUntil(
+          cluster,
+          () -> cluster.running().stream().allMatch(node -> node.commands().size() == 5),
           5_000);
-      for (DiskNode node : cluster.nodes()) {
-        assertThat(node.machine.commands).as(what).isEqualTo(ALL);
-        assertThat(node.outcomes).as(what).allMatch(LogRestoration.Result.Healed.class::isInstance);
+      for (KvNode node : cluster.running()) {
+        assertThat(node.commands()).as(what).isEqualTo(ALL);
+        assertThat(node.probe.repairs)
+            .as(what)
+            .allMatch(LogRestoration.Result.Healed.class::isInstance);
       }
     } else {
       cluster.time.pass(3_000 * VirtualTime.MILLI);
-      for (DiskNode node : cluster.nodes()) {
-        assertThat(node.isRestoring()).as(what).isTrue();
+      for (KvNode node : cluster.running()) {
+        assertThat(node.isRepairingLog()).as(what).isTrue();
         assertThat(node.status().condition()).as(what).startsWith("recovering: entries ");
-        assertThat(node.writes("x=0")).as(what).isFalse();
+        assertThat(writes(cluster, node, "x=0")).as(what).isFalse();
         assertThat(node.disk.trace())
             .as(what)
             .noneMatch(call -> call.startsWith("write") && !call.contains(".fetched"));
@@ -202,8 +214,8 @@ final class DamageMatrixTest {
     }
   }
 
-  private static DiskCluster started(int bits, Damage damage) {
-    DiskCluster cluster = new DiskCluster(2 + bits);
+  private static FixedCluster started(int bits, Damage damage) {
+    FixedCluster cluster = new FixedCluster(NODES, 2 + bits);
     for (int node = 0; node < NODES; node++) {
       cluster.node(node + 1).disk = disk(bits, node, damage);
     }
@@ -248,15 +260,37 @@ final class DamageMatrixTest {
     return files.getOrDefault("segment-0000000001.wal", new byte[0]);
   }
 
-  /** The offset of the command's text. */
+  /** The offset of the command's value. */
   private static int offsetOf(Map<String, byte[]> files, int entry) {
-    byte[] file = segment(files);
-    byte[] text = COMMANDS.get(entry).getBytes(StandardCharsets.UTF_8);
-    for (int at = SECTOR; at + text.length <= file.length; at++) {
-      if (file[at] == text[0] && file[at + 1] == '=' && file[at + 2] == text[2]) {
-        return at;
-      }
+    return new String(segment(files), StandardCharsets.ISO_8859_1)
+        .indexOf(COMMANDS.get(entry).substring(2));
+  }
+
+  private static boolean passUntil(FixedCluster cluster, BooleanSupplier holds, long millis) {
+    for (long passed = 0; passed < millis && !holds.getAsBoolean(); passed += 5) {
+      cluster.pass(5);
     }
-    return -1;
+    return holds.getAsBoolean();
+  }
+
+  /** Whether a write is committed within the given time. */
+  private static boolean serves(FixedCluster cluster, String command, long millis) {
+    return passUntil(
+            cluster, () -> cluster.running().stream().anyMatch(DamageMatrixTest::isLeading), millis)
+        && writes(cluster, cluster.leaderNow(), command);
+  }
+
+  private static boolean writes(FixedCluster cluster, KvNode node, String command) {
+    return cluster.await(node.write(command, false, WriteRequest.Routing.ANY, 5_000)).isDone();
+  }
+
+  private static boolean counts(KvNode node) {
+    return !node.isRepairingLog() && node.status().raft().counts();
+  }
+
+  private static boolean isLeading(KvNode node) {
+    return !node.isRepairingLog()
+        && node.id.equals(node.status().raft().leader())
+        && node.status().condition().isEmpty();
   }
 }

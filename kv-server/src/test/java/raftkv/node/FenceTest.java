@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.ReadRequest.Linearizable;
 import raftkv.node.contract.ReadRequest.Stale;
@@ -18,8 +19,8 @@ import raftkv.ports.Written;
 
 /** Replicas whose states differ (safety rule 7.1). */
 class FenceTest {
-  private static MemoryCluster withSomeData(long seed) {
-    MemoryCluster cluster = MemoryCluster.formed(3, seed);
+  private static FixedCluster withSomeData(long seed) {
+    FixedCluster cluster = FixedCluster.formed(3, seed);
     for (int i = 0; i < 5; i++) {
       cluster.await(cluster.leaderNow().write("k" + i + "=1"));
     }
@@ -29,10 +30,10 @@ class FenceTest {
 
   @Test
   void equalReplicasAreNeverFenced() {
-    MemoryCluster cluster = withSomeData(81);
+    FixedCluster cluster = withSomeData(81);
     cluster.pass(5_000);
 
-    for (ClusterNode node : cluster.running()) {
+    for (KvNode node : cluster.running()) {
       assertThat(node.status().condition()).isEmpty();
       assertThat(node.status().fence()).isNull();
     }
@@ -40,10 +41,10 @@ class FenceTest {
 
   @Test
   void followerInTheMinorityFencesItselfAndGivesNoResults() {
-    MemoryCluster cluster = withSomeData(82);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = withSomeData(82);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
 
-    follower.machine.flip();
+    follower.diverge("k1");
     cluster.await("the fence", () -> follower.status().fence() != null);
 
     assertThat(follower.status().condition()).isEqualTo("fenced");
@@ -60,11 +61,11 @@ class FenceTest {
 
   @Test
   void leaderInTheMinorityFencesItselfAndTransfers() {
-    MemoryCluster cluster = withSomeData(83);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = withSomeData(83);
+    KvNode old = cluster.leaderNow();
 
-    old.machine.flip();
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    old.diverge("k1");
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
 
     assertThat(old.status().condition()).isEqualTo("fenced");
     assertThat(cluster.await(leader.write("x=1"))).matches(Outcome::isDone);
@@ -75,11 +76,11 @@ class FenceTest {
 
   @Test
   void fenceIsDurableBeforeItIsReportedAndNoResultIsGivenMeanwhile() {
-    MemoryCluster cluster = withSomeData(84);
-    ClusterNode old = cluster.leaderNow();
-    old.fence.slow = true;
-    old.machine.flip();
-    cluster.await("the fence is being written", old.fence::isWaiting);
+    FixedCluster cluster = withSomeData(84);
+    KvNode old = cluster.leaderNow();
+    old.hang(Job.FILE);
+    old.diverge("k1");
+    cluster.await("the fence is being written", () -> old.isWaitingFor(Job.FILE));
     ReadOf read = old.read("k1", new Linearizable(), 2_000);
     ReadOf stale = old.read("k1", new Stale(0, 0), 2_000);
     Answer<Outcome<Written>> write = old.write("x=1", false, Routing.ANY, 3_000);
@@ -93,33 +94,33 @@ class FenceTest {
     assertThat(hash.get()).isEqualTo(Outcome.refused(Refusal.notReady("comparing its state")));
     assertThat(hashOfBefore.get()).isEqualTo(hash.get());
 
-    old.fence.force();
+    old.unhang(Job.FILE);
     assertThat(cluster.await(read)).matches(outcome -> outcome.isRefusedFor(Reason.STATE_DIVERGED));
     assertThat(cluster.await(stale))
         .matches(outcome -> outcome.isRefusedFor(Reason.STATE_DIVERGED));
-    assertThat(old.status().fence()).isEqualTo(old.fence.raised());
+    assertThat(old.status().fence()).isEqualTo(old.storedFence());
     assertThat(cluster.await(write)).matches(Outcome::isDone);
   }
 
   @Test
   void openWritesAreUnknownWhenTheReplicaIsFenced() {
-    MemoryCluster cluster = withSomeData(85);
-    ClusterNode old = cluster.leaderNow();
-    cluster.running().stream().filter(n -> n != old).forEach(n -> n.log.hangs = true);
+    FixedCluster cluster = withSomeData(85);
+    KvNode old = cluster.leaderNow();
+    cluster.running().stream().filter(n -> n != old).forEach(n -> n.hang(Job.DISK));
     Answer<Outcome<Written>> write = old.write("x=1", true, Routing.ANY, 3_000);
     cluster.pass(1);
-    old.machine.flip();
+    old.diverge("k1");
 
     assertThat(cluster.await(write))
         .isEqualTo(Outcome.refused(Refusal.unknown(Refusal.Cause.FENCED, true)));
-    cluster.running().forEach(node -> node.log.unhang());
+    cluster.running().forEach(node -> node.unhang(Job.DISK));
   }
 
   @Test
   void fenceSurvivesARestart() {
-    MemoryCluster cluster = withSomeData(86);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
-    follower.machine.flip();
+    FixedCluster cluster = withSomeData(86);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
+    follower.diverge("k1");
     cluster.await("the fence", () -> follower.status().fence() != null);
     follower.kill();
     follower.start();
@@ -133,10 +134,10 @@ class FenceTest {
   /** A fenced node still appends entries and votes. */
   @Test
   void fencedFollowerStillHelpsToCommit() {
-    MemoryCluster cluster = withSomeData(87);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
-    follower.machine.flip();
+    FixedCluster cluster = withSomeData(87);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
+    follower.diverge("k1");
     cluster.await("the fence", () -> follower.status().fence() != null);
 
     cluster.otherThan(leader, follower).kill();
@@ -147,16 +148,17 @@ class FenceTest {
   /** If a third replica runs, the correct replicas are in doubt only for a round trip. */
   @Test
   void doubtEndsWhenTheThirdReplicaAnswers() {
-    MemoryCluster cluster = new MemoryCluster(3, 90);
+    FixedCluster cluster = new FixedCluster(3, 90);
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).start();
       // Otherwise all replicas would send their hashes at the same time anyway.
       cluster.pass(310);
     }
-    ClusterNode leader = cluster.awaitLeader();
-    ClusterNode follower = cluster.otherThan(leader);
+    KvNode leader = cluster.awaitLeader();
+    KvNode follower = cluster.otherThan(leader);
     cluster.await(leader.write("x=1"));
-    follower.machine.flip();
+    cluster.await("the write", () -> follower.value("x") != null);
+    follower.diverge("x");
     int doubtful = 0;
     boolean fenced = false;
     for (int i = 0; i < 2_500; i++) {
@@ -171,12 +173,12 @@ class FenceTest {
 
   @Test
   void noReplicaServesWhileHashesDifferWithoutAMajority() {
-    MemoryCluster cluster = withSomeData(88);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
-    ClusterNode third = cluster.otherThan(leader, follower);
+    FixedCluster cluster = withSomeData(88);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
+    KvNode third = cluster.otherThan(leader, follower);
     third.kill();
-    follower.machine.flip();
+    follower.diverge("k1");
     cluster.await("the doubt", () -> leader.status().condition().equals("diverged"));
 
     assertThat(cluster.await(leader.read("k1")))
@@ -195,13 +197,13 @@ class FenceTest {
   /** The lagging replica confirms a state from before the difference. */
   @Test
   void agreementAtALowerIndexDoesNotEndTheDoubt() {
-    MemoryCluster cluster = withSomeData(91);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
-    ClusterNode third = cluster.otherThan(leader, follower);
+    FixedCluster cluster = withSomeData(91);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
+    KvNode third = cluster.otherThan(leader, follower);
     cluster.cutOff(third);
     cluster.await(leader.write("x=1"));
-    follower.machine.flip();
+    follower.diverge("k1");
     cluster.await("the doubt", () -> leader.status().condition().equals("diverged"));
 
     cluster.network.loses = (from, message) -> message instanceof PeerMessage.Core;
@@ -233,16 +235,16 @@ class FenceTest {
   /** The two equal replicas must not answer each other again and again. */
   @Test
   void differencesAtTwoIndexesCauseFewMessages() {
-    MemoryCluster cluster = withSomeData(93);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode wrong = cluster.otherThan(leader);
-    ClusterNode third = cluster.otherThan(leader, wrong);
+    FixedCluster cluster = withSomeData(93);
+    KvNode leader = cluster.leaderNow();
+    KvNode wrong = cluster.otherThan(leader);
+    KvNode third = cluster.otherThan(leader, wrong);
     long last = leader.machine.appliedIndex();
     int[] told = new int[1];
     cluster.network.tap = message -> told[0] += message instanceof PeerMessage.Digest ? 1 : 0;
 
     for (long index = last - 1; index <= last; index++) {
-      for (ClusterNode other : List.of(leader, third)) {
+      for (KvNode other : List.of(leader, third)) {
         PeerMessage differs = new PeerMessage.Digest(index, new StateHash(1, index));
         cluster.network.connected(wrong.id).send(other.id, differs);
       }
@@ -258,28 +260,28 @@ class FenceTest {
    */
   @Test
   void aLeaderInDoubtSendsItsStoredSnapshotToTheThirdReplica() {
-    MemoryCluster cluster = SnapshotFixture.formed(92);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
-    ClusterNode third = cluster.otherThan(leader, follower);
+    FixedCluster cluster = SnapshotFixture.formed(92);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
+    KvNode third = cluster.otherThan(leader, follower);
     third.kill();
     SnapshotFixture.fill(cluster, 150);
-    follower.machine.flip();
+    follower.diverge("k1");
     cluster.await("the doubt", () -> leader.status().condition().equals("diverged"));
-    int taken = leader.snapshots.taken;
+    int taken = leader.probe.taken;
 
     third.start();
     cluster.await("the majority", () -> leader.status().condition().isEmpty());
 
-    assertThat(third.snapshots.arrived).isPositive();
-    assertThat(leader.snapshots.taken).as("no snapshot of a state in doubt").isEqualTo(taken);
+    assertThat(third.probe.arrived).isPositive();
+    assertThat(leader.probe.taken).as("no snapshot of a state in doubt").isEqualTo(taken);
     cluster.await("the fence", () -> follower.status().fence() != null);
   }
 
   @Test
   void stateHashIsAnsweredFromTheRingOrWaitedFor() {
-    MemoryCluster cluster = withSomeData(89);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = withSomeData(89);
+    KvNode leader = cluster.leaderNow();
     long index = leader.machine.appliedIndex();
     HashAnswer now = cluster.await(leader.stateHash(0, 500)).get();
     Answer<Outcome<HashAnswer>> future = leader.stateHash(index + 1, 2_000);

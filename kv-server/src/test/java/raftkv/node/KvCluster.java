@@ -12,12 +12,18 @@ import raftkv.node.turn.NodeConfig;
 import raftkv.raft.NodeId;
 
 /** The base of tests with {@link KvNode}s, in virtual time. */
-abstract class KvCluster {
-  final VirtualTime time = new VirtualTime();
+public abstract class KvCluster {
+  public final VirtualTime time = new VirtualTime();
   final MemoryNetwork network = new MemoryNetwork(time);
   final List<NodeFailure> failures = new ArrayList<>();
+  final TextCommands clients = new TextCommands();
 
   abstract NodeConfig configOf(NodeId self);
+
+  /** The seed of the election timeouts and identities in one run of a node, counted from 1. */
+  long seedOf(NodeId node, int run) {
+    return time.nowNanos() + node.value();
+  }
 
   @AfterEach
   void noNodeHasFailed() {
@@ -32,7 +38,7 @@ abstract class KvCluster {
     return time.nowNanos() / MILLI;
   }
 
-  void pass(long millis) {
+  public void pass(long millis) {
     time.pass(millis * MILLI);
   }
 
@@ -42,7 +48,7 @@ abstract class KvCluster {
         .isTrue();
   }
 
-  <T> T await(Answer<T> answer) {
+  public <T> T await(Answer<T> answer) {
     until(answer::isThere);
     return answer.get();
   }

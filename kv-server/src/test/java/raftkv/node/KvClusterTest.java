@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,43 +14,25 @@ import raftkv.ports.Refusal;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
-import raftkv.raft.NodeId;
-import raftkv.state.KvStateMachine;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.CommandCodec;
-import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RequestIdentity;
 
-/**
- * Nodes with the real state machine: each write takes effect once despite forwarding, a new leader
- * or a restart.
- */
+/** Each write takes effect once despite forwarding, a new leader or a restart. */
 class KvClusterTest {
-  private final MemoryCluster cluster = new MemoryCluster(3, 101);
-  private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
+  private final FixedCluster cluster = new FixedCluster(3, 101);
 
   KvClusterTest() {
-    cluster.limits = KvLimits.DEFAULTS.encode();
-    cluster.machines =
-        node -> {
-          machines.put(node.id, new KvStateMachine());
-          return machine(node);
-        };
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();
     cluster.awaitLeader();
-  }
-
-  private KvStateMachine machine(ClusterNode node) {
-    KvStateMachine machine = machines.get(node.id);
-    assertThat(machine).isNotNull();
-    return machine;
   }
 
   private static Bytes key(String name) {
@@ -75,36 +55,36 @@ class KvClusterTest {
     for (int i = 1; i <= 100; i++) {
       done(cluster.leaderNow().command(put("key" + i, "value" + i, "client", i)));
     }
-    long index = machine(cluster.leaderNow()).appliedIndex();
+    long index = cluster.leaderNow().machine.appliedIndex();
     cluster.await(
         "all applied",
-        () -> machines.values().stream().allMatch(machine -> machine.appliedIndex() == index));
+        () -> cluster.running().stream().allMatch(node -> node.machine.appliedIndex() == index));
 
-    for (ClusterNode node : cluster.running()) {
-      assertThat(machine(node).keyCount()).isEqualTo(100);
-      assertThat(machine(node).hash()).isEqualTo(machine(cluster.node(1)).hash());
-      assertThat(machine(node).recomputeHash()).isEqualTo(machine(node).hash());
+    for (KvNode node : cluster.running()) {
+      assertThat(node.machine.keyCount()).isEqualTo(100);
+      assertThat(node.machine.hash()).isEqualTo(cluster.node(1).machine.hash());
+      assertThat(node.machine.recomputeHash()).isEqualTo(node.machine.hash());
     }
   }
 
   @Test
   void duplicateAfterLeaderChangeAndRestartGetsTheFirstAnswer() {
-    ClusterNode old = cluster.leaderNow();
+    KvNode old = cluster.leaderNow();
     Put.Done first = done(old.command(put("a", "1", "client", 1)));
     done(old.command(put("a", "2", "other", 1)));
     old.kill();
-    ClusterNode leader = cluster.awaitLeader();
+    KvNode leader = cluster.awaitLeader();
 
     Put.Done again = done(leader.command(put("a", "1", "client", 1)));
-    cluster.running().forEach(ClusterNode::kill);
+    cluster.running().forEach(KvNode::kill);
     cluster.startAll();
     Put.Done afterRestart = done(cluster.awaitLeader().command(put("a", "1", "client", 1)));
 
     assertThat(again.deduplicated()).isTrue();
     assertThat(again.index()).isEqualTo(first.index());
     assertThat(afterRestart).isEqualTo(again);
-    assertThat(machine(cluster.leaderNow()).get(key("a"))).isNotNull();
-    assertThat(machine(cluster.leaderNow()).get(key("a")).value().text()).isEqualTo("2");
+    assertThat(cluster.leaderNow().machine.get(key("a"))).isNotNull();
+    assertThat(cluster.leaderNow().machine.get(key("a")).value().text()).isEqualTo("2");
   }
 
   /**
@@ -113,8 +93,8 @@ class KvClusterTest {
    */
   @Test
   void writeThatIsSentTwiceByTheForwarderIsAppliedOnce() {
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
     Answer<Outcome<Written>> answer = follower.command(put("a", "1", "client", 1));
     // Forwarded, appended at the followers, not yet answered.
     cluster.time.pass(750_000);
@@ -137,8 +117,8 @@ class KvClusterTest {
     RaiseLevel raise = new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 20));
     cluster.await(cluster.leaderNow().command(CommandCodec.encode(raise)));
     cluster.pass(200);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
     List<Answer<Outcome<Written>>> answers = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       Answer<Outcome<Written>> answer = new Answer<>();
@@ -146,7 +126,6 @@ class KvClusterTest {
       long deadline = cluster.time.nowNanos() + 5_000 * VirtualTime.MILLI;
       Bytes command = CommandCodec.encode(new Put(null, key("a"), KvValue.text("" + i)));
       follower
-          .runtime()
           .requests()
           .write(new WriteRequest(command, false, WriteRequest.Routing.ANY, deadline), answer);
     }
@@ -156,17 +135,17 @@ class KvClusterTest {
     for (Answer<Outcome<Written>> answer : answers) {
       assertThat(cluster.await(answer)).matches(Outcome::isDone);
     }
-    assertThat(cluster.await(follower.read("")).isDone()).isTrue();
-    assertThat(machine(follower).get(key("a")).version()).isEqualTo(5);
+    assertThat(cluster.await(follower.read("a")).isDone()).isTrue();
+    assertThat(follower.machine.get(key("a")).version()).isEqualTo(5);
   }
 
   /** Its sender counts it as dropped as soon as the later term has an entry, and sends it again. */
   @Test
   void aCopyThatArrivesInALaterTermIsNotProposed() {
-    ClusterNode old = cluster.leaderNow();
+    KvNode old = cluster.leaderNow();
     long term = old.status().raft().term();
     old.kill();
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
     Bytes command = CommandCodec.encode(new Put(null, key("a"), KvValue.text("late")));
     Answer<Outcome<Written>> answer = new Answer<>();
 

@@ -4,208 +4,138 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
 import java.io.ByteArrayOutputStream;
-import java.util.EnumMap;
-import java.util.Map;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import raftkv.boot.Instrumentation;
-import raftkv.boot.Node;
-import raftkv.boot.Platform;
-import raftkv.boot.Platform.Job;
 import raftkv.node.contract.Backup;
-import raftkv.node.contract.NodeFailure;
+import raftkv.node.contract.HashAnswer;
+import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.NodeStatus;
-import raftkv.node.contract.Requests;
+import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.SnapshotRequest;
+import raftkv.node.contract.TransferRequest;
 import raftkv.node.contract.WriteRequest;
-import raftkv.node.turn.NodeConfig;
-import raftkv.node.turn.TokenKeySource;
+import raftkv.ports.EntryCodec;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Fence;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
-import raftkv.ports.Transport;
+import raftkv.ports.SnapshotStore;
+import raftkv.ports.StateReader;
 import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueLocation;
-import raftkv.ports.ValueStore;
 import raftkv.ports.ValueUnavailable;
-import raftkv.ports.Worker;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.raft.DurableState;
-import raftkv.raft.Incarnation;
+import raftkv.raft.EntryKind;
+import raftkv.raft.LogEntry;
 import raftkv.raft.NodeId;
-import raftkv.raft.Xoshiro256;
 import raftkv.service.auth.RebuildMonitor;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvCommand;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.Put;
+import raftkv.state.model.RequestIdentity;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileFenceStore;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.PowerCutOutcome;
-import raftkv.storage.wal.DamagedLog;
-import raftkv.storage.wal.RecoveredLog;
-import raftkv.storage.wal.WalConfig;
+import raftkv.storage.snapshot.FileSnapshotStore;
+import raftkv.storage.snapshot.SnapshotRecovery;
+import raftkv.storage.snapshot.StoredStates;
+import raftkv.storage.values.ValueFiles;
+import raftkv.storage.wal.LogRecovery;
 
-/**
- * The platform of a node in tests: a disk in memory, workers in virtual time, and no value cache.
- * Everything else is the production node.
- */
-public final class KvNode implements Platform {
-  static final long TOKEN_KEY_NANOS = 10_000 * MILLI;
-
-  public final NodeId id;
-  public MemoryDisk disk = new MemoryDisk();
-  KvStateMachine machine = new KvStateMachine();
-
-  /** The latency of a task on the loader, and on the snapshot worker. */
-  long loadNanos = MILLI;
-
-  long snapshotNanos = MILLI;
-  int loads;
-
-  /** The options of the next start. */
-  String address;
-
-  int newestLevel = 3;
-  WalConfig wal = segmentsOf(64 << 10);
-  UnaryOperator<NodeConfig> tuning = UnaryOperator.identity();
-
-  private final KvCluster cluster;
-  private DataDirectory directory;
-  private NodeConfig config;
-  private VirtualTime.Loop loop;
-  private @Nullable Node node;
-  private @Nullable Requests requests;
-  private DurableState durable = DurableState.BLANK;
-
+/** A node on a {@link MemoryPlatform}, with the requests and inspections that tests need. */
+public final class KvNode extends MemoryPlatform {
   KvNode(KvCluster cluster, NodeId id) {
-    this.cluster = cluster;
-    this.id = id;
-    this.address = MemoryHost.addressOf(id);
-    this.loop = cluster.time.new Loop();
+    super(cluster, id);
   }
 
-  static WalConfig segmentsOf(int bytes) {
-    return new WalConfig(bytes, 4 << 10, 20 * MILLI, 1_000 * MILLI);
-  }
-
-  void start() {
-    directory = DataDirectory.open(disk, id, this::warn);
-    directory.values().configure(64 << 10, 0);
-    config = tuning.apply(cluster.configOf(id));
-    TokenKeySource tokenKeys =
-        new TokenKeySource(new Xoshiro256(id.value()), cluster::wallMillis, TOKEN_KEY_NANOS);
-    Node.open(this, new Node.Settings(config, wal, 0, tokenKeys));
-  }
-
-  @Override
-  public DataDirectory directory() {
-    return directory;
-  }
-
-  @Override
-  public KvStateMachine newMachine() {
-    return new KvStateMachine(newestLevel, 16 << 20);
-  }
-
-  @Override
-  public Host newHost(KvStateMachine state, Incarnation incarnation, long lastIndex) {
-    machine = state;
-    loop = cluster.time.new Loop();
-    MemoryHost.Options options =
-        new MemoryHost.Options(
-            id, address, config.raft().founders(), newestLevel, config.snapshots().heapBytes());
-    return new VirtualHost(loop, cluster.network.connect(options));
-  }
-
-  @Override
-  public void resume(Runnable step) {
-    loop.execute(step);
-  }
-
-  @Override
-  public RandomGenerator random() {
-    return new Xoshiro256(cluster.time.nowNanos() + id.value());
-  }
-
-  @Override
-  public void recovered(
-      RecoveredLog log, DurableState found, @Nullable SnapshotFile snapshot, KvStateMachine state) {
-    durable = found;
-  }
-
-  @Override
-  public void warn(String line) {}
-
-  @Override
-  public void fail(NodeFailure failure) {
-    cluster.failures.add(failure);
-  }
-
-  @Override
-  public Instrumentation instrumentation() {
-    return Instrumentation.NONE;
-  }
-
-  private final class VirtualHost implements Host {
-    private final VirtualTime.Loop on;
-    private final Transport transport;
-    private final Map<Job, Worker> workers = new EnumMap<>(Job.class);
-
-    VirtualHost(VirtualTime.Loop on, Transport transport) {
-      this.on = on;
-      this.transport = transport;
+  /** Gives the node the state that it would have if it had applied the puts of a key wrongly. */
+  void diverge(String key) {
+    KvStateMachine wrong = newMachine();
+    for (LogEntry entry : probe.applied) {
+      Bytes body = entry.body();
+      if (entry.kind() == EntryKind.COMMAND
+          && CommandCodec.decode(body) instanceof Put put
+          && put.key().equals(ValueCluster.key(key))) {
+        body = TextCommands.encode(key + "=wrong", put.identity());
+      }
+      wrong.apply(new EntryCodec().encode(entry.position(), entry.kind(), body));
     }
+    assertThat(wrong.appliedIndex()).isEqualTo(machine.appliedIndex());
+    assertThat(wrong.hash()).isNotEqualTo(machine.hash());
+    StateReader reader = machine.reader();
+    wrong.captureState().pieces().forEachRemaining(reader::take);
+    machine.restore(reader.finish());
+  }
 
-    @Override
-    public EventLoop loop() {
-      return on;
+  /** Flips a bit of a log entry on the disk. */
+  void corruptEntry(long index) {
+    LogEntry entry =
+        storedLog().entries().toList().stream()
+            .filter(one -> one.index() == index)
+            .findAny()
+            .orElseThrow();
+    String body = new String(entry.body().toByteArray(), StandardCharsets.ISO_8859_1);
+    for (String name : files(".wal")) {
+      byte[] contents = disk.contents(name);
+      int at = new String(contents, StandardCharsets.ISO_8859_1).indexOf(body);
+      if (at >= 0) {
+        contents[at] ^= 1;
+        disk.damage(name, contents);
+        return;
+      }
     }
+    throw new AssertionError("entry " + index + " is in no segment");
+  }
 
-    @Override
-    public Transport transport() {
-      return transport;
+  List<String> files(String suffix) {
+    try {
+      return disk.list().stream().filter(name -> name.endsWith(suffix)).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
+  }
 
-    @Override
-    public Worker worker(Job job) {
-      return workers.computeIfAbsent(job, missing -> task -> submit(job, task));
-    }
+  /** The log that the node would find after a power cut now. */
+  DurableState storedLog() {
+    DataDirectory copy =
+        DataDirectory.open(disk.afterPowerCut(PowerCutOutcome.none()), id, this::warn);
+    SnapshotFile newest =
+        SnapshotRecovery.recover(copy, StoredStates.readers(), this::warn).newest();
+    return LogRecovery.recover(copy, wal, this::warn)
+        .startingFrom(newest == null ? null : newest.meta());
+  }
 
-    private void submit(Job job, Runnable task) {
-      loads += job == Job.LOAD ? 1 : 0;
-      long latencyNanos =
-          switch (job) {
-            case DISK, FILE, LOG_READ -> MILLI / 5;
-            case LOAD -> loadNanos;
-            case SNAPSHOT -> snapshotNanos;
-          };
-      on.schedule(task, latencyNanos);
-    }
+  /** A store without snapshots, for tests of a log repair without a node. */
+  public static SnapshotStore emptySnapshotStore(MemoryDisk disk, EventLoop loop) {
+    return new FileSnapshotStore(
+        new ValueFiles(disk),
+        task -> loop.schedule(task, MILLI),
+        Runnable::run,
+        StoredStates.readers(),
+        List.of(),
+        warning -> {});
+  }
 
-    @Override
-    public void repairs(DamagedLog log, Requests meanwhile, ValueStore values) {
-      requests = meanwhile;
-    }
+  /** The commands that the present process has applied, as {@link TextCommands}. */
+  public List<String> commands() {
+    return probe.applied.stream().flatMap(entry -> TextCommands.describe(entry).stream()).toList();
+  }
 
-    @Override
-    public void close() {
-      on.kill();
-      cluster.network.gone(address);
-    }
-
-    @Override
-    public void opened(Node opened, DurableState found) {
-      node = opened;
-      requests = opened.requests();
-      opened.start();
-    }
+  /** The text of a small value, or null. */
+  @Nullable String value(String key) {
+    KvEntry entry = machine.get(ValueCluster.key(key));
+    return entry == null ? null : entry.value().text();
   }
 
   /** The fence on the disk, or null. */
@@ -225,36 +155,15 @@ public final class KvNode implements Platform {
     return monitor;
   }
 
-  void kill() {
-    loop.kill();
-    node = null;
-    requests = null;
-    cluster.network.gone(address);
-    disk = disk.crash(PowerCutOutcome.none());
-  }
-
   /** Stops the node as SIGTERM does. */
   void stop() {
     Answer<Boolean> stopped = new Answer<>();
-    Objects.requireNonNull(node).stop(() -> stopped.accept(true));
+    stop(() -> stopped.accept(true));
     cluster.await(stopped);
     kill();
   }
 
-  boolean isUp() {
-    return requests != null;
-  }
-
-  void restart() {
-    kill();
-    start();
-  }
-
-  Requests requests() {
-    return Objects.requireNonNull(requests, "the node is down");
-  }
-
-  NodeStatus status() {
+  public NodeStatus status() {
     Answer<NodeStatus> answer = new Answer<>();
     requests().status(answer);
     return cluster.await(answer);
@@ -267,6 +176,69 @@ public final class KvNode implements Platform {
             new WriteRequest(
                 CommandCodec.encode(command), false, WriteRequest.Routing.ANY, cluster.deadline()),
             answer);
+    return answer;
+  }
+
+  /** Sends one of the {@link TextCommands}. The test reads the answer later. */
+  public Answer<Outcome<Written>> write(String command) {
+    return write(command, true, WriteRequest.Routing.ANY, 5_000);
+  }
+
+  public Answer<Outcome<Written>> write(
+      String command, boolean identified, WriteRequest.Routing routing, long millis) {
+    RequestIdentity identity = identified ? cluster.clients.begin() : null;
+    Answer<Outcome<Written>> answer = new Answer<>();
+    long deadline = cluster.time.nowNanos() + millis * MILLI;
+    requests()
+        .write(
+            new WriteRequest(TextCommands.encode(command, identity), identified, routing, deadline),
+            outcome -> {
+              if (identified && outcome.isDone()) {
+                cluster.clients.end(identity);
+              }
+              answer.accept(outcome);
+            });
+    return answer;
+  }
+
+  /** Sends an encoded command, which the node may send again. */
+  Answer<Outcome<Written>> command(Bytes command) {
+    Answer<Outcome<Written>> answer = new Answer<>();
+    long deadline = cluster.time.nowNanos() + 5_000 * MILLI;
+    requests().write(new WriteRequest(command, true, WriteRequest.Routing.ANY, deadline), answer);
+    return answer;
+  }
+
+  /** A linearizable read. The answer keeps the value that the state machine had at that moment. */
+  public ReadOf read(String key) {
+    return read(key, new ReadRequest.Linearizable(), 5_000);
+  }
+
+  public ReadOf read(String key, ReadRequest.Consistency consistency, long millis) {
+    ReadOf read = new ReadOf(this, key);
+    long deadline = cluster.time.nowNanos() + millis * MILLI;
+    requests().read(new ReadRequest(consistency, deadline), read);
+    return read;
+  }
+
+  Answer<Outcome<HashAnswer>> stateHash(long index, long millis) {
+    Answer<Outcome<HashAnswer>> answer = new Answer<>();
+    long deadline = cluster.time.nowNanos() + millis * MILLI;
+    requests().stateHash(new HashRequest(index, deadline), answer);
+    return answer;
+  }
+
+  public Answer<Outcome<NodeId>> transfer(@Nullable NodeId target) {
+    Answer<Outcome<NodeId>> answer = new Answer<>();
+    long deadline = cluster.time.nowNanos() + 2_000 * MILLI;
+    requests().transfer(new TransferRequest(target, deadline), answer);
+    return answer;
+  }
+
+  Answer<Outcome<SnapshotFile>> snapshot(long millis) {
+    Answer<Outcome<SnapshotFile>> answer = new Answer<>();
+    long deadline = cluster.time.nowNanos() + millis * MILLI;
+    requests().snapshot(new SnapshotRequest(deadline), answer);
     return answer;
   }
 
@@ -329,13 +301,13 @@ public final class KvNode implements Platform {
   }
 
   String fileOf(ValueHandle handle) {
-    return directory.values().nameOf(ValueLocation.file(handle.location()));
+    return directory().values().nameOf(ValueLocation.file(handle.location()));
   }
 
   /** Reads as a client would, which reports any damage. Returns null if that fails. */
   byte @Nullable [] read(ValueHandle handle) {
     try {
-      return directory.values().read(handle);
+      return directory().values().read(handle);
     } catch (ValueUnavailable damaged) {
       return null;
     }

@@ -16,8 +16,8 @@ class LeaderEndTest {
    */
   @Test
   void grantsAPreVoteInTheTurnInWhichTheLeadersLinkBreaks() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 91);
-    ClusterNode leader = cluster.node(3);
+    FixedCluster cluster = FixedCluster.formed(3, 91);
+    KvNode leader = cluster.node(3);
     cluster.await(cluster.leaderNow().transfer(leader.id));
     cluster.pass(200);
     List<RaftMessage.PreVoteReply> replies = new ArrayList<>();
@@ -28,7 +28,7 @@ class LeaderEndTest {
             replies.add(reply);
           }
         };
-    ClusterNode late = cluster.node(2);
+    KvNode late = cluster.node(2);
 
     late.pause();
     leader.kill();

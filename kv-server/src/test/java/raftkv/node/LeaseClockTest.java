@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -14,12 +12,9 @@ import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
-import raftkv.raft.NodeId;
-import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KvCommand;
-import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.RaiseLevel;
@@ -34,18 +29,12 @@ import raftkv.state.model.TxnStep.LeaseChange;
 class LeaseClockTest {
   private static final long TTL = 3_000;
 
-  private final MemoryCluster cluster = new MemoryCluster(3, 7);
-  private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
+  private final FixedCluster cluster = new FixedCluster(3, 7);
 
   LeaseClockTest(int level) {
-    cluster.limits = KvLimits.DEFAULTS.encode();
-    cluster.machines =
-        node -> {
-          machines.put(node.id, new KvStateMachine());
-          return machines.get(node.id);
-        };
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();
     cluster.awaitLeader();
@@ -62,17 +51,17 @@ class LeaseClockTest {
   }
 
   private long keys() {
-    return machines.get(cluster.leaderNow().id).keyCount();
+    return cluster.leaderNow().machine.keyCount();
   }
 
-  private Answer<Outcome<LeaseTime>> ask(ClusterNode node, boolean renew) {
+  private Answer<Outcome<LeaseTime>> ask(KvNode node, boolean renew) {
     Answer<Outcome<LeaseTime>> answer = new Answer<>();
     long deadline = cluster.time.nowNanos() + 4_000 * VirtualTime.MILLI;
-    node.runtime().requests().lease(new LeaseRequest(7, renew, deadline), answer);
+    node.requests().lease(new LeaseRequest(7, renew, deadline), answer);
     return answer;
   }
 
-  private LeaseTime renew(ClusterNode node) {
+  private LeaseTime renew(KvNode node) {
     return cluster.await(ask(node, true)).get();
   }
 
@@ -132,11 +121,11 @@ class LeaseClockTest {
   void aDeadHolderLosesItsLeaseThoughLeadersChangeOften() {
     apply(new GrantLease(null, 8, 20_000));
     int changes = 0;
-    while (machines.get(cluster.leaderNow().id).leases().get(8) != null) {
+    while (cluster.leaderNow().machine.leases().get(8) != null) {
       changes++;
       assertThat(changes).isLessThan(20);
       cluster.pass(6_000);
-      ClusterNode old = cluster.leaderNow();
+      KvNode old = cluster.leaderNow();
       cluster.await(old.transfer(null));
       cluster.awaitLeaderOtherThan(old);
     }
@@ -147,21 +136,21 @@ class LeaseClockTest {
   @Test
   void aKeepAliveIsWorthItsFullTimeUnderTheNextLeaderToo() {
     apply(new GrantLease(null, 8, 20_000));
-    ClusterNode old = cluster.leaderNow();
+    KvNode old = cluster.leaderNow();
     cluster.await(old.transfer(null));
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
     cluster.pass(15_000);
-    assertThat(machines.get(leader.id).leaseBook().find(8).leftMillis()).isLessThan(10_000);
+    assertThat(leader.machine.leaseBook().find(8).leftMillis()).isLessThan(10_000);
     Answer<Outcome<LeaseTime>> answer = new Answer<>();
     long deadline = cluster.time.nowNanos() + 4_000 * VirtualTime.MILLI;
-    leader.runtime().requests().lease(new LeaseRequest(8, true, deadline), answer);
+    leader.requests().lease(new LeaseRequest(8, true, deadline), answer);
     assertThat(cluster.await(answer).get().leftMillis()).isEqualTo(20_000);
 
     leader.kill();
     cluster.awaitLeader();
     cluster.pass(18_000);
 
-    assertThat(machines.get(cluster.leaderNow().id).leases().get(8)).isNotNull();
+    assertThat(cluster.leaderNow().machine.leases().get(8)).isNotNull();
   }
 
   /**
@@ -171,19 +160,19 @@ class LeaseClockTest {
   @Test
   void aKeepAliveWaitsWhileAShorterTimeIsStored() {
     apply(new GrantLease(null, 8, 20_000));
-    ClusterNode old = cluster.leaderNow();
+    KvNode old = cluster.leaderNow();
     cluster.await(old.transfer(null));
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
     cluster.pass(1_500);
-    cluster.running().forEach(node -> node.log.forceNanos = 400 * VirtualTime.MILLI);
+    cluster.running().forEach(node -> node.forceNanos = 400 * VirtualTime.MILLI);
     cluster.pass(700);
     Answer<Outcome<LeaseTime>> answer = new Answer<>();
     long deadline = cluster.time.nowNanos() + 4_000 * VirtualTime.MILLI;
-    leader.runtime().requests().lease(new LeaseRequest(8, true, deadline), answer);
+    leader.requests().lease(new LeaseRequest(8, true, deadline), answer);
     assertThat(cluster.await(answer).get().leftMillis()).isEqualTo(20_000);
 
     cluster.pass(1_000);
-    assertThat(machines.get(leader.id).leaseBook().find(8).leftMillis()).isEqualTo(20_000);
+    assertThat(leader.machine.leaseBook().find(8).leftMillis()).isEqualTo(20_000);
   }
 
   /** The leader's answer takes longer than the time after which it is asked again. */
@@ -198,8 +187,8 @@ class LeaseClockTest {
   /** A pause of the leader's process does not count, because no keep-alive could reach it. */
   @Test
   void aPauseOfTheOnlyReachableLeaderEndsNoLease() {
-    ClusterNode leader = cluster.leaderNow();
-    cluster.running().stream().filter(node -> node != leader).forEach(ClusterNode::pause);
+    KvNode leader = cluster.leaderNow();
+    cluster.running().stream().filter(node -> node != leader).forEach(KvNode::pause);
     leader.pause();
     cluster.pass(10_000);
     leader.resume();

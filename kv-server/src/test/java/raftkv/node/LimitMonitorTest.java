@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.node.contract.NodeStatus;
@@ -13,12 +12,10 @@ import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.StateReader;
 import raftkv.ports.Written;
-import raftkv.raft.NodeId;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
-import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Limit;
 import raftkv.state.model.OnlineLimits;
@@ -34,21 +31,18 @@ class LimitMonitorTest {
   private static final long MIB = 1 << 20;
   private static final long AGE_MILLIS = 20_000;
 
-  private final MemoryCluster cluster = new MemoryCluster(3, 11);
-  private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
+  private final FixedCluster cluster = new FixedCluster(3, 11);
 
   /** The heap of the next node to start. */
   private long heap = 8 * MIB;
 
   LimitMonitorTest() {
-    cluster.limits = KvLimits.DEFAULTS.encode();
     cluster.tuning = config -> config.withSnapshots(SnapshotPolicy.DEFAULT.withinHeap(heap));
-    cluster.machines =
-        node ->
-            machines.compute(node.id, (id, old) -> new KvStateMachine(RaiseLevel.NEWEST, 1_000));
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).historyBytes = 1_000;
     }
+    cluster.segmentsOf(128 << 10);
     cluster.startAll();
     cluster.awaitLeader();
     cluster.await("all reports", () -> state().onlineLimits().heaps().size() == 3);
@@ -57,7 +51,7 @@ class LimitMonitorTest {
 
   @Test
   void theCapFollowsTheSmallestMemberEvenIfItIsSilent() {
-    ClusterNode small = cluster.otherThan(cluster.leaderNow());
+    KvNode small = cluster.otherThan(cluster.leaderNow());
     heap = 4 * MIB;
     restart(small);
     small.kill();
@@ -91,7 +85,7 @@ class LimitMonitorTest {
   void historyCountsAsNewAfterAllNodesRestart() {
     long first = overwrite(100, 10_000);
     cluster.pass(AGE_MILLIS / 2);
-    cluster.running().forEach(ClusterNode::kill);
+    cluster.running().forEach(KvNode::kill);
     cluster.startAll();
     cluster.pass(AGE_MILLIS - 1_000);
     assertThat(state().history().oldest).isLessThanOrEqualTo(first);
@@ -119,12 +113,13 @@ class LimitMonitorTest {
   @Test
   void historyYieldsToAFollowersDisk() {
     heap = 1_024 * MIB;
+    cluster.segmentsOf(1 << 20);
     cluster.running().forEach(this::restart);
     overwrite(36, 1_000_000);
     cluster.pass(500);
     assertThat(state().historyBytes()).isGreaterThan(32 * MIB);
 
-    cluster.otherThan(cluster.leaderNow()).log.freeDiskBytes = 200 * MIB;
+    cluster.otherThan(cluster.leaderNow()).probe.freeDiskBytes = 200 * MIB;
     cluster.pass(500);
     assertThat(state().historyBytes()).isBetween(31 * MIB, 32 * MIB);
   }
@@ -132,6 +127,7 @@ class LimitMonitorTest {
   @Test
   void deletingEverythingAtOnceFreesAFullDisk() {
     heap = 1_024 * MIB;
+    cluster.segmentsOf(1 << 20);
     cluster.running().forEach(this::restart);
     for (int i = 0; i < 34; i++) {
       put("key" + i, 1_000_000);
@@ -142,7 +138,7 @@ class LimitMonitorTest {
     cluster.pass(500);
     assertThat(state().storedValueBytes()).isEqualTo(34_000_000);
 
-    cluster.leaderNow().log.freeDiskBytes = 0;
+    cluster.leaderNow().probe.freeDiskBytes = 0L;
     cluster.pass(500);
 
     assertThat(state().storedValueBytes()).isZero();
@@ -186,20 +182,20 @@ class LimitMonitorTest {
     return cluster.await(cluster.leaderNow().command(CommandCodec.encode(command)));
   }
 
-  private void restart(ClusterNode node) {
+  private void restart(KvNode node) {
     node.kill();
     node.start();
     cluster.pass(1_500);
   }
 
   private void changeLeader() {
-    ClusterNode old = cluster.leaderNow();
+    KvNode old = cluster.leaderNow();
     cluster.await(old.transfer(cluster.otherThan(old).id));
     cluster.awaitLeaderOtherThan(old);
   }
 
   private KvStateMachine state() {
-    return machines.get(cluster.leaderNow().id);
+    return cluster.leaderNow().machine;
   }
 
   private NodeStatus.StoreStatus store() {

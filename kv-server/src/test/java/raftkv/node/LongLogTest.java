@@ -14,9 +14,9 @@ import raftkv.ports.LogCapacity;
 
 /** Level 3, with a log that is much longer than its cache (ADR 61). */
 final class LongLogTest {
-  private final MemoryCluster cluster = new MemoryCluster(3, 61);
-  private ClusterNode leader;
-  private ClusterNode laggard;
+  private final FixedCluster cluster = new FixedCluster(3, 61);
+  private KvNode leader;
+  private KvNode laggard;
 
   /** Forms a cluster, stops a follower, and continues without it. */
   private void form(SnapshotPolicy policy, long pinnedBytes) {
@@ -24,9 +24,8 @@ final class LongLogTest {
     cluster.tuning = config -> config.withSnapshots(policy).withLog(new LogPolicy(0, pinnedBytes));
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).newestLevel = 3;
-      cluster.node(id).log.fileEntries = 10;
-      cluster.node(id).log.fileBytes = 10;
     }
+    cluster.segmentsOf(256 << 10);
     cluster.startAll();
     leader = cluster.awaitLeader();
     cluster.await("level 3", () -> leader.machine.level() == 3);
@@ -40,16 +39,16 @@ final class LongLogTest {
     form(SnapshotPolicy.DEFAULT, 0);
     laggard.start();
     awaitEqual(cluster);
-    assertThat(laggard.snapshots.arrived).isZero();
+    assertThat(laggard.probe.arrived).isZero();
   }
 
   @Test
   void sendsASnapshotInPlaceOfADamagedEntry() {
     form(SnapshotPolicy.DEFAULT, 0);
-    leader.log.damagedIndex = 100;
+    leader.corruptEntry(100);
     laggard.start();
     awaitEqual(cluster);
-    assertThat(laggard.snapshots.arrived).isEqualTo(1);
+    assertThat(laggard.probe.arrived).isEqualTo(1);
     assertThat(leader.failures).isEmpty();
   }
 
@@ -57,8 +56,8 @@ final class LongLogTest {
   void exitsIfAnEntryIsDamagedBeforeItIsApplied() {
     form(SnapshotPolicy.DEFAULT, 0);
     leader.kill();
-    leader.log.damagedIndex = 100;
     leader.start();
+    leader.corruptEntry(100);
     cluster.pass(100);
     assertThat(leader.machine.appliedIndex()).isEqualTo(99);
     assertThat(leader.failures).extracting(NodeFailure::exitCode).containsExactly(ExitCode.DAMAGED);
@@ -68,54 +67,55 @@ final class LongLogTest {
   void keepsTheLogSinceTheOlderCheckpointUntilTheDiskIsFull() {
     form(SnapshotPolicy.DEFAULT, 0);
     cluster.await(leader.snapshot(5_000));
-    long older = leader.snapshots.newestIndex();
+    long older = leader.probe.snapshotIndex();
     fill(cluster, 50);
     cluster.await(leader.snapshot(5_000));
     leader.kill();
     leader.start();
     cluster.pass(1_000);
-    assertThat(leader.snapshots.newestIndex()).isGreaterThan(older);
-    assertThat(leader.log.base().index()).isEqualTo(older);
+    assertThat(leader.probe.snapshotIndex()).isGreaterThan(older);
+    assertThat(leader.probe.compactedIndex).isEqualTo(older);
 
-    leader.log.room = LogCapacity.RESERVE;
-    cluster.await("compaction", () -> leader.log.base().index() > older);
+    leader.probe.room = LogCapacity.RESERVE;
+    cluster.await("compaction", () -> leader.probe.compactedIndex > older);
   }
 
   @Test
   void pinsTheLogUntilTheReceiverOfASnapshotHasCaughtUp() {
-    long index = writeDuringATransfer(1 << 20);
-    assertThat(leader.log.base().index()).isLessThanOrEqualTo(index);
+    long index = writeDuringATransfer(1 << 30);
+    assertThat(leader.probe.compactedIndex).isLessThanOrEqualTo(index);
     awaitEqual(cluster);
-    assertThat(laggard.snapshots.arrived).isEqualTo(1);
-    cluster.await("compaction", () -> leader.log.base().index() > index + 200);
+    assertThat(laggard.probe.arrived).isEqualTo(1);
+    cluster.await("compaction", () -> leader.probe.compactedIndex > index + 200);
   }
 
   @Test
   void releasesAPinThatExceedsItsBudget() {
     long index = writeDuringATransfer(100);
-    assertThat(leader.log.base().index()).isGreaterThan(index);
+    assertThat(leader.probe.compactedIndex).isGreaterThan(index);
     awaitEqual(cluster);
   }
 
   @Test
   void throttlesWritesUntilASlowFollowerHasCaughtUp() {
-    writeDuringATransfer(1 << 20);
-    leader.log.forceNanos = 10 * MILLI;
-    cluster.otherThan(leader, laggard).log.forceNanos = 10 * MILLI;
-    leader.log.loadNanos = 150 * MILLI; // 66 entries a second, against 90 writes
+    writeDuringATransfer(1 << 30);
+    leader.forceNanos = 10 * MILLI;
+    cluster.otherThan(leader, laggard).forceNanos = 10 * MILLI;
+    leader.probe.entriesPerRead = 10;
+    leader.logReadNanos = 150 * MILLI; // 66 entries a second, against 90 writes
     for (int writes = 0;
         leader.machine.appliedIndex() - laggard.machine.appliedIndex() > 100;
         writes += 10) {
       assertThat(writes).isLessThan(2_500);
       fill(cluster, 10);
     }
-    assertThat(laggard.snapshots.arrived).isEqualTo(1);
+    assertThat(laggard.probe.arrived).isEqualTo(1);
   }
 
   @Test
   void holdsNoWritesForTheLengthOfTheLog() {
     form(SnapshotFixture.SMALL, 0);
-    leader.snapshots.full = true;
+    leader.rejectSnapshots();
     fill(cluster, 800);
     assertThat(leader.status().snapshots().logBytes())
         .isGreaterThan(SnapshotFixture.SMALL.overloadLogBytes());
@@ -128,12 +128,12 @@ final class LongLogTest {
     for (int i = 0; i < 3; i++) {
       cluster.await(leader.write(i + "=" + value));
     }
-    leader.snapshots.stepNanos = 1_000 * MILLI;
+    leader.snapshotNanos = 1_000 * MILLI;
     leader.snapshot(5_000);
     cluster.pass(100);
     for (int i = 0; i < 3; i++) {
       assertThat(cluster.await(leader.write(i + "=" + value)).isDone()).isTrue();
-      assertThat(leader.snapshots.newestIndex() > 0).as("write %d waited", i).isEqualTo(i == 2);
+      assertThat(leader.probe.snapshotIndex() > 0).as("write %d waited", i).isEqualTo(i == 2);
     }
   }
 
@@ -147,15 +147,15 @@ final class LongLogTest {
 
   /** Returns the index of the snapshot, which is still in flight after several later ones. */
   private long writeDuringATransfer(long pinnedBytes) {
-    form(SnapshotFixture.SMALL, pinnedBytes);
-    laggard.snapshots.stepNanos = 3_000 * MILLI;
+    form(SnapshotFixture.SMALL.withLogBytes(1_000), pinnedBytes);
+    laggard.snapshotNanos = 3_000 * MILLI;
     laggard.start();
     cluster.await("the transfer", () -> laggard.status().snapshots().arrivingBytes() > 0);
-    long index = leader.snapshots.newestIndex();
+    long index = leader.probe.snapshotIndex();
     fill(cluster, 400);
     cluster.pass(1_500);
-    assertThat(laggard.snapshots.arrived).isZero();
-    laggard.snapshots.stepNanos = MILLI;
+    assertThat(laggard.probe.arrived).isZero();
+    laggard.snapshotNanos = MILLI;
     return index;
   }
 }

@@ -18,12 +18,9 @@ import raftkv.node.contract.Requests;
 import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Refusal.Reason;
-import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
-import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;
-import raftkv.state.model.KvLimits;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.RaiseLevel;
 
@@ -36,8 +33,7 @@ class ManyLeasesTest {
   private static final int MAX_ENTRY_BYTES = 25_000;
   private static final ModelLimits LIMITS = ModelLimits.withHistory(1 << 20);
 
-  private final MemoryCluster cluster = new MemoryCluster(3, 7);
-  private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
+  private final FixedCluster cluster = new FixedCluster(3, 7);
   private final int level;
 
   /** The sizes of the entries that were replicated, by index. */
@@ -45,13 +41,12 @@ class ManyLeasesTest {
 
   ManyLeasesTest(int level) {
     this.level = level;
-    cluster.limits = KvLimits.DEFAULTS.encode();
-    cluster.machines = node -> machines.compute(node.id, (id, old) -> new KvStateMachine());
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();
-    ClusterNode leader = cluster.awaitLeader();
+    KvNode leader = cluster.awaitLeader();
     cluster.await(leader.command(CommandCodec.encode(new RaiseLevel(level, LIMITS))));
     ids().forEach(id -> leader.command(CommandCodec.encode(new GrantLease(null, id, TTL))));
     cluster.await("all grants", () -> leases() == LEASES);
@@ -88,7 +83,7 @@ class ManyLeasesTest {
   void renewalsOfSilentLeasesShareEntries(boolean atLeader) {
     cluster.pass(7_000);
     entryBytes.clear();
-    ClusterNode leader = cluster.leaderNow();
+    KvNode leader = cluster.leaderNow();
 
     List<Outcome<LeaseTime>> responses = renewAll(atLeader ? leader : cluster.otherThan(leader));
     cluster.pass(500);
@@ -114,7 +109,7 @@ class ManyLeasesTest {
   @Test
   void blockedRenewalsFollowTheNextLeader() {
     cluster.pass(7_000);
-    ClusterNode old = cluster.leaderNow();
+    KvNode old = cluster.leaderNow();
     cluster.cutOff(old);
     List<Outcome<LeaseTime>> responses = renewAll(old);
     cluster.awaitLeaderOtherThan(old);
@@ -128,7 +123,7 @@ class ManyLeasesTest {
 
   @Test
   void waitingRequestsAreLimitedAndFailAtTheirDeadline() {
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     cluster.cutOff(follower);
     List<Outcome<LeaseTime>> last = List.of();
     for (int round = 0; round < 6; round++) {
@@ -165,22 +160,22 @@ class ManyLeasesTest {
     return LongStream.concat(extremes, LongStream.rangeClosed(1, LEASES - 2));
   }
 
-  private List<Outcome<LeaseTime>> renewAll(ClusterNode node) {
+  private List<Outcome<LeaseTime>> renewAll(KvNode node) {
     List<Outcome<LeaseTime>> responses = new ArrayList<>();
     long deadline = cluster.time.nowNanos() + 4_000 * VirtualTime.MILLI;
-    Requests requests = node.runtime().requests();
+    Requests requests = node.requests();
     ids().forEach(id -> requests.lease(new LeaseRequest(id, true, deadline), responses::add));
     return responses;
   }
 
   private void changeLeader() {
-    ClusterNode old = cluster.leaderNow();
+    KvNode old = cluster.leaderNow();
     cluster.await(old.transfer(null));
     cluster.awaitLeaderOtherThan(old);
   }
 
   private int leases() {
-    return machines.get(cluster.leaderNow().id).leases().count();
+    return cluster.leaderNow().machine.leases().count();
   }
 
   private void observe(PeerMessage message) {

@@ -7,11 +7,11 @@ import raftkv.ports.Outcome;
 
 /** When the early writes of a new cluster delay its level (safety rule 5.7). */
 class NewClusterLevelTest {
-  private final MemoryCluster cluster = new MemoryCluster(3, 316);
+  private final FixedCluster cluster = new FixedCluster(3, 316);
 
   @Test
   void writeThatOvertakesTheSecondLeadersRaiseCausesNoDelay() {
-    ClusterNode second = writeToTheSecondLeader();
+    KvNode second = writeToTheSecondLeader();
 
     cluster.network.heal();
     cluster.pass(2_000);
@@ -22,7 +22,7 @@ class NewClusterLevelTest {
   /** The member may have run an older program meanwhile. */
   @Test
   void memberThatStaysSilentForLongCausesTheDelay() {
-    ClusterNode second = writeToTheSecondLeader();
+    KvNode second = writeToTheSecondLeader();
     cluster.pass(10_000);
 
     cluster.network.heal();
@@ -34,7 +34,7 @@ class NewClusterLevelTest {
   @Test
   void memberThatRanAnOlderProgramCausesTheDelay() {
     start(2, 2, 1);
-    ClusterNode leader = cluster.node(1);
+    KvNode leader = cluster.node(1);
     cluster.await(cluster.leaderNow().transfer(leader.id));
     assertThat(cluster.await(leader.write("a=1"))).matches(Outcome::isDone);
     cluster.pass(500);
@@ -49,10 +49,10 @@ class NewClusterLevelTest {
 
   @Test
   void dataOfAnEarlierTermCausesTheDelay() {
-    ClusterNode second = writeToTheSecondLeader();
-    ClusterNode third =
+    KvNode second = writeToTheSecondLeader();
+    KvNode third =
         cluster.running().stream()
-            .filter(node -> node != second && node.machine.commands.contains("a=1"))
+            .filter(node -> node != second && node.commands().contains("a=1"))
             .findFirst()
             .orElseThrow();
     cluster.await(second.transfer(third.id));
@@ -73,13 +73,13 @@ class NewClusterLevelTest {
   }
 
   /** The first leader is cut off before its raise reaches a follower. */
-  private ClusterNode writeToTheSecondLeader() {
+  private KvNode writeToTheSecondLeader() {
     cluster.network.loses = (from, message) -> StateLevelTest.isRaise(message);
     start(2, 2, 2);
-    ClusterNode first = cluster.leaderNow();
+    KvNode first = cluster.leaderNow();
     cluster.pass(100);
     cluster.cutOff(first);
-    ClusterNode second = cluster.awaitLeaderOtherThan(first);
+    KvNode second = cluster.awaitLeaderOtherThan(first);
     cluster.network.loses = (from, message) -> false;
     assertThat(cluster.await(second.write("a=1"))).matches(Outcome::isDone);
     cluster.pass(100);
@@ -87,7 +87,7 @@ class NewClusterLevelTest {
     return second;
   }
 
-  private static void assertDelayed(ClusterNode leader) {
+  private static void assertDelayed(KvNode leader) {
     assertThat(leader.machine.level()).isEqualTo(1);
     assertThat(leader.status().levelHeldBack()).startsWith("all members support level 2");
   }

@@ -5,11 +5,11 @@ import raftkv.ports.Outcome;
 
 /** A read of one key. Reads the state machine at the moment of the answer. */
 public final class ReadOf extends Answer<Outcome<Long>> {
-  private final ClusterNode node;
+  private final KvNode node;
   private final String key;
   private @Nullable String value;
 
-  ReadOf(ClusterNode node, String key) {
+  ReadOf(KvNode node, String key) {
     this.node = node;
     this.key = key;
   }
@@ -18,7 +18,7 @@ public final class ReadOf extends Answer<Outcome<Long>> {
   public void accept(Outcome<Long> given) {
     super.accept(given);
     if (given.isDone()) {
-      value = node.machine.get(key);
+      value = node.value(key);
     }
   }
 

@@ -19,8 +19,8 @@ class ReadTest {
 
   @Test
   void leaderWithoutAMajorityConfirmsNoRead() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 41);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 41);
+    KvNode leader = cluster.leaderNow();
     cluster.network.loses = (from, message) -> !from.equals(leader.id);
 
     ReadOf read = leader.read("x", new Linearizable(), 200);
@@ -31,13 +31,13 @@ class ReadTest {
   /** A follower asks for a read index, and waits until it is applied. */
   @Test
   void followerReadSeesWhatWasAcknowledgedBefore() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 42);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
+    FixedCluster cluster = FixedCluster.formed(3, 42);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
     // The follower receives appends late, so it lacks writes that were acknowledged.
     cluster.network.cut(leader.id.value(), follower.id.value());
     cluster.await(leader.write("x=1"));
-    assertThat(follower.machine.get("x")).isNull();
+    assertThat(follower.value("x")).isNull();
     ReadOf read = follower.read("x");
     cluster.pass(20);
     assertThat(read.isThere()).isFalse();
@@ -52,8 +52,8 @@ class ReadTest {
   @Test
   void readOnPausedLeaderIsNotConfirmedByAcksFromBefore() {
     for (int seed = 430; seed < 440; seed++) {
-      MemoryCluster cluster = MemoryCluster.formed(3, seed);
-      ClusterNode old = cluster.leaderNow();
+      FixedCluster cluster = FixedCluster.formed(3, seed);
+      KvNode old = cluster.leaderNow();
       cluster.await(old.write("x=1"));
       Answer<Outcome<Written>> before = old.write("y=1");
       cluster.time.pass(700_000);
@@ -71,11 +71,11 @@ class ReadTest {
   /** A new leader's read index is at least its first entry (safety rule 2.1). */
   @Test
   void newLeaderReadsAllThatItsPredecessorAcknowledged() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 44);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 44);
+    KvNode old = cluster.leaderNow();
     for (int i = 0; i < 10; i++) {
       cluster.await(old.write("x=" + i));
-      ClusterNode follower = cluster.otherThan(old);
+      KvNode follower = cluster.otherThan(old);
       old.kill();
       ReadOf read = follower.read("x");
       cluster.await(read);
@@ -91,13 +91,13 @@ class ReadTest {
    */
   @Test
   void staleReadAfterStartWaitsForTheReplay() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 45);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 45);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     cluster.await(cluster.leaderNow().write("x=1"));
     cluster.await(cluster.leaderNow().write("y=1"));
     cluster.pass(200);
-    cluster.running().forEach(ClusterNode::kill);
-    long hint = follower.log.durable().commitIndex();
+    cluster.running().forEach(KvNode::kill);
+    long hint = follower.storedLog().commitIndex();
     assertThat(hint).isGreaterThan(1);
 
     follower.start();
@@ -109,9 +109,9 @@ class ReadTest {
 
   @Test
   void staleReadWithMinIndexWaitsForThatIndex() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 46);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
+    FixedCluster cluster = FixedCluster.formed(3, 46);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
     long next = leader.status().raft().lastIndex() + 1;
     ReadOf read = follower.read("x", new Stale(next, 0), 2_000);
     cluster.pass(300);
@@ -125,8 +125,8 @@ class ReadTest {
 
   @Test
   void staleReadWithAnUnreachedMinIndexIsRefusedAtItsDeadline() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 47);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 47);
+    KvNode leader = cluster.leaderNow();
 
     ReadOf read = leader.read("x", new Stale(1_000, 0), 300);
 
@@ -137,8 +137,8 @@ class ReadTest {
 
   @Test
   void boundedStaleReadIsRefusedWithoutContactToTheLeader() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 48);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 48);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     cluster.pass(200);
     ReadOf fresh = follower.read("x", new Stale(0, 200 * MILLI), 1_000);
     cluster.await(fresh);
@@ -162,12 +162,12 @@ class ReadTest {
    */
   @Test
   void boundedStaleReadIsRefusedAfterAPauseDuringTheTurn() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 52);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 52);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     cluster.pass(200);
     long deadline = cluster.time.nowNanos() + 9_000 * MILLI;
     ReadRequest first = new ReadRequest(new Stale(0, 0), deadline);
-    follower.runtime().requests().read(first, answer -> cluster.time.pauseProcess(3_000 * MILLI));
+    follower.requests().read(first, answer -> cluster.time.pauseProcess(3_000 * MILLI));
     ReadOf inTheSameTurn = follower.read("x", new Stale(0, 2_000 * MILLI), 9_000);
 
     assertThat(cluster.await(inTheSameTurn))
@@ -179,9 +179,9 @@ class ReadTest {
   /** Reads are routed again when leadership moves, and not refused meanwhile. */
   @Test
   void readsSurviveTheLossOfTheLeader() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 49);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
+    FixedCluster cluster = FixedCluster.formed(3, 49);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
     cluster.await(old.write("x=1"));
     ReadOf before = follower.read("x");
     cluster.time.pass(100_000);
@@ -198,8 +198,8 @@ class ReadTest {
   /** The follower repeats a question that was lost. */
   @Test
   void followerReadSurvivesLossOfItsQuestion() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 50);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 50);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     cluster.network.loses =
         (from, message) ->
             message instanceof PeerMessage.Core core
@@ -217,8 +217,8 @@ class ReadTest {
   /** One round of messages confirms all reads of a turn. */
   @Test
   void aThousandReadsNeedFewMessages() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 51);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 51);
+    KvNode leader = cluster.leaderNow();
     int[] sent = new int[1];
     cluster.network.tap = message -> sent[0]++;
     ReadOf last = leader.read("x");

@@ -21,6 +21,7 @@ import raftkv.raft.Incarnation;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.storage.DataDirectory;
+import raftkv.storage.MemoryDisk;
 import raftkv.storage.wal.LogRecovery;
 
 /** Whom a node with a damaged log asks (safety rule 13.18). Its peers are running nodes. */
@@ -127,7 +128,7 @@ final class RepairSourcesTest extends MemberCluster {
         (from, message) ->
             message instanceof PeerMessage.Core core
                 && core.envelope().to().equals(config.raft().self());
-    SnapshotStore snapshots = new MemorySnapshots(time).open(new TextMachine());
+    SnapshotStore snapshots = KvNode.emptySnapshotStore(new MemoryDisk(), time.new Loop());
     Transport transport = network.connect(config.raft().self(), 3);
     new LogRestoration(config, time.new Loop(), transport, log, snapshots, results::add).start();
     pass(5_000);

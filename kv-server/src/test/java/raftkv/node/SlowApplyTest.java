@@ -17,12 +17,12 @@ class SlowApplyTest {
   private static final List<String> COMMANDS =
       IntStream.range(0, 200).mapToObj(i -> "k=" + i).toList();
 
-  private final MemoryCluster cluster = MemoryCluster.formed(3, 215);
-  private final ClusterNode leader = cluster.leaderNow();
+  private final FixedCluster cluster = FixedCluster.formed(3, 215);
+  private final KvNode leader = cluster.leaderNow();
 
   @BeforeEach
   void slowDown() {
-    leader.machine.onCommand = () -> cluster.time.pauseProcess(4 * MILLI);
+    leader.probe.onCommand = () -> cluster.time.pauseProcess(4 * MILLI);
   }
 
   @Test
@@ -32,7 +32,7 @@ class SlowApplyTest {
     List<Answer<Outcome<Written>>> answers = COMMANDS.stream().map(leader::write).toList();
 
     assertThat(answers).allMatch(answer -> cluster.await(answer).isDone());
-    assertThat(leader.machine.commands).isEqualTo(COMMANDS);
+    assertThat(leader.commands()).isEqualTo(COMMANDS);
     assertThat(leader.status().turns().longestNanos()).isLessThan(20 * MILLI);
     assertThat(cluster.awaitLeader().status().raft().term()).isEqualTo(term);
   }
@@ -47,6 +47,6 @@ class SlowApplyTest {
     assertThat(cluster.await(expired))
         .isEqualTo(Outcome.refused(Refusal.overloaded("entries waiting to be applied")));
     assertThat(cluster.await(patient)).matches(Outcome::isDone);
-    assertThat(leader.machine.get("expired")).isNull();
+    assertThat(leader.value("expired")).isNull();
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.Outcome;
+import raftkv.state.KvStateMachine;
 
 /** Creates clusters that take a snapshot after a few entries. */
 final class SnapshotFixture {
@@ -21,33 +22,46 @@ final class SnapshotFixture {
 
   private SnapshotFixture() {}
 
-  static MemoryCluster formed(long seed) {
+  static FixedCluster formed(long seed) {
     return formed(seed, SMALL);
   }
 
-  static MemoryCluster formed(long seed, SnapshotPolicy policy) {
-    MemoryCluster cluster = new MemoryCluster(3, seed);
+  static FixedCluster formed(long seed, SnapshotPolicy policy) {
+    return formed(seed, policy, 16 << 10);
+  }
+
+  static FixedCluster formed(long seed, SnapshotPolicy policy, int segmentBytes) {
+    FixedCluster cluster = new FixedCluster(3, seed);
     cluster.tuning = config -> config.withSnapshots(policy);
     cluster.retainedLogBytes = 300;
+    cluster.segmentsOf(segmentBytes);
     cluster.startAll();
     cluster.awaitLeader();
     return cluster;
   }
 
-  static void fill(MemoryCluster cluster, int writes) {
-    ClusterNode leader = cluster.leaderNow();
+  static void fill(FixedCluster cluster, int writes) {
+    KvNode leader = cluster.leaderNow();
     for (int i = 0; i < writes; i++) {
       assertThat(cluster.await(leader.write("k" + i % 10 + "=" + i))).matches(Outcome::isDone);
     }
   }
 
-  static void awaitEqual(MemoryCluster cluster) {
+  /** Writes so slowly that the log is idle after each entry, and a snapshot takes a few entries. */
+  static void trickle(FixedCluster cluster, int writes) {
+    for (int i = 0; i < writes; i++) {
+      fill(cluster, 1);
+      cluster.pass(25);
+    }
+  }
+
+  static void awaitEqual(FixedCluster cluster) {
     cluster.await("equal states", () -> areEqual(cluster));
   }
 
-  private static boolean areEqual(MemoryCluster cluster) {
-    ClusterNode any = cluster.leader() == null ? cluster.running().get(0) : cluster.leaderNow();
-    TextMachine first = any.machine;
+  private static boolean areEqual(FixedCluster cluster) {
+    KvNode any = cluster.leader() == null ? cluster.running().get(0) : cluster.leaderNow();
+    KvStateMachine first = any.machine;
     return cluster.running().stream()
         .allMatch(
             node ->

@@ -12,24 +12,27 @@ import raftkv.ports.Refusal;
 import raftkv.ports.Refusal.Reason;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Written;
+import raftkv.raft.Bytes;
+import raftkv.state.model.RequestIdentity;
 
 /** When nodes take snapshots, and how the log is shortened after that. */
 class SnapshotTest {
   @Test
   void everyNodeTakesSnapshotsAndDropsTheLog() {
-    MemoryCluster cluster = SnapshotFixture.formed(201);
+    FixedCluster cluster =
+        SnapshotFixture.formed(201, SnapshotFixture.SMALL.withLogBytes(2_000), 256 << 10);
 
-    SnapshotFixture.fill(cluster, 150);
+    SnapshotFixture.trickle(cluster, 150);
     cluster.pass(300);
 
-    for (ClusterNode node : cluster.running()) {
+    for (KvNode node : cluster.running()) {
       NodeStatus.SnapshotStatus status = node.status().snapshots();
-      assertThat(node.snapshots.taken).isGreaterThanOrEqualTo(2);
-      assertThat(status.lastIndex()).isGreaterThan(50).isEqualTo(node.snapshots.newestIndex());
+      assertThat(node.probe.taken).isGreaterThanOrEqualTo(2);
+      assertThat(status.lastIndex()).isGreaterThan(50).isEqualTo(node.probe.snapshotIndex());
       assertThat(status.lastIndex() % 8).isZero();
-      assertThat(status.logBytes()).isLessThan(2_500);
-      assertThat(node.log.base().index()).isGreaterThan(40).isLessThan(status.lastIndex());
-      assertThat(node.status().raft().firstIndex()).isEqualTo(node.log.base().index() + 1);
+      assertThat(status.logBytes()).isLessThan(4_000);
+      assertThat(node.probe.compactedIndex).isGreaterThan(40).isLessThan(status.lastIndex());
+      assertThat(node.status().raft().firstIndex()).isEqualTo(node.probe.compactedIndex + 1);
     }
   }
 
@@ -51,7 +54,7 @@ class SnapshotTest {
     assertThat(policy.dueBytes(0, 2, 0)).isEqualTo(1_000);
     assertThat(policy.dueBytes(4_000, 0, 0)).isEqualTo(2_000);
     assertThat(policy.dueBytes(1 << 20, 1, 0)).isEqualTo(4_500);
-    MemoryCluster cluster =
+    FixedCluster cluster =
         SnapshotFixture.formed(
             202,
             new SnapshotPolicy(
@@ -64,62 +67,62 @@ class SnapshotTest {
                 500_000_000,
                 1,
                 new SnapshotPolicy.Checkpoints(1_600, 2)));
-    ClusterNode leader = cluster.leaderNow();
-    while (cluster.running().stream().noneMatch(node -> node.snapshots.taken > 0)) {
+    KvNode leader = cluster.leaderNow();
+    while (cluster.running().stream().noneMatch(node -> node.probe.taken > 0)) {
       SnapshotFixture.fill(cluster, 1);
     }
-    assertThat(leader.snapshots.taken).isZero();
+    assertThat(leader.probe.taken).isZero();
   }
 
   @Test
   void restartedNodeContinuesFromItsSnapshot() {
-    MemoryCluster cluster = SnapshotFixture.formed(203);
+    FixedCluster cluster = SnapshotFixture.formed(203);
     SnapshotFixture.fill(cluster, 100);
-    ClusterNode node = cluster.otherThan(cluster.leaderNow());
+    KvNode node = cluster.otherThan(cluster.leaderNow());
     node.kill();
 
     node.start();
     SnapshotFixture.awaitEqual(cluster);
 
-    assertThat(node.machine.commands.size()).isLessThan(70);
-    assertThat(node.machine.get("k9")).isEqualTo("99");
+    assertThat(node.commands().size()).isLessThan(70);
+    assertThat(node.value("k9")).isEqualTo("99");
     assertThat(cluster.await(node.read("k9"))).matches(Outcome::isDone);
   }
 
   /** A state that no majority has confirmed is neither written nor sent (safety rule 7.2). */
   @Test
   void writesNoStateThatNoMajorityConfirms() {
-    MemoryCluster cluster = SnapshotFixture.formed(209);
+    FixedCluster cluster = SnapshotFixture.formed(209);
     cluster.network.loses = (from, message) -> message instanceof PeerMessage.Digest;
     SnapshotFixture.fill(cluster, 100);
     cluster.pass(1_000);
-    cluster.running().forEach(node -> assertThat(node.snapshots.taken).isZero());
+    cluster.running().forEach(node -> assertThat(node.probe.taken).isZero());
 
     cluster.network.loses = (from, message) -> false;
     cluster.pass(2_500);
 
-    cluster.running().forEach(node -> assertThat(node.snapshots.taken).isPositive());
+    cluster.running().forEach(node -> assertThat(node.probe.taken).isPositive());
   }
 
   @Test
   void aLeaderWhoseStateIsWrongWritesNothing() {
-    MemoryCluster cluster = SnapshotFixture.formed(210);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = SnapshotFixture.formed(210);
+    KvNode leader = cluster.leaderNow();
     SnapshotFixture.fill(cluster, 12);
     // The other nodes do not receive its hash, so it is not fenced.
     cluster.network.loses = (from, message) -> message instanceof PeerMessage.Digest;
-    leader.machine.corrupt("k1", "wrong");
+    leader.diverge("k1");
     Answer<Outcome<SnapshotFile>> forced = leader.snapshot(1_500);
 
     assertThat(cluster.await(forced)).matches(outcome -> outcome.isRefusedFor(Reason.NOT_READY));
-    assertThat(leader.snapshots.taken).isZero();
+    assertThat(leader.probe.taken).isZero();
   }
 
   @Test
   void aSnapshotIsTakenWhenAskedFor() {
-    MemoryCluster cluster = SnapshotFixture.formed(211, SnapshotPolicy.DEFAULT);
+    FixedCluster cluster = SnapshotFixture.formed(211, SnapshotPolicy.DEFAULT);
     SnapshotFixture.fill(cluster, 5);
-    ClusterNode node = cluster.otherThan(cluster.leaderNow());
+    KvNode node = cluster.otherThan(cluster.leaderNow());
 
     Outcome<SnapshotFile> first = cluster.await(node.snapshot(2_000));
     Outcome<SnapshotFile> again = cluster.await(node.snapshot(2_000));
@@ -128,15 +131,15 @@ class SnapshotTest {
     assertThat(taken.meta().lastIncluded().index()).isEqualTo(node.machine.appliedIndex());
     assertThat(taken.hash()).isEqualTo(node.machine.hash());
     assertThat(again).isEqualTo(first);
-    assertThat(node.snapshots.taken).isEqualTo(1);
+    assertThat(node.probe.taken).isEqualTo(1);
   }
 
   @Test
   void aSnapshotHasOnlyDurableEntries() {
-    MemoryCluster cluster = SnapshotFixture.formed(212, SnapshotPolicy.DEFAULT);
+    FixedCluster cluster = SnapshotFixture.formed(212, SnapshotPolicy.DEFAULT);
     SnapshotFixture.fill(cluster, 5);
-    ClusterNode leader = cluster.leaderNow();
-    leader.log.forceNanos = 100 * VirtualTime.MILLI;
+    KvNode leader = cluster.leaderNow();
+    leader.forceNanos = 100 * VirtualTime.MILLI;
     cluster.await(leader.write("fast=1"));
     long applied = leader.machine.appliedIndex();
     assertThat(leader.status().raft().durableIndex()).isLessThan(applied);
@@ -145,30 +148,30 @@ class SnapshotTest {
 
     long index = taken.meta().lastIncluded().index();
     assertThat(index).isGreaterThanOrEqualTo(applied);
-    assertThat(leader.log.durable().entries().size()).isGreaterThanOrEqualTo(index);
+    assertThat(leader.storedLog().entries().size()).isGreaterThanOrEqualTo(index);
   }
 
   @Test
   void reportsMissingSpaceAndTriesAgain() {
-    MemoryCluster cluster = SnapshotFixture.formed(213);
-    ClusterNode node = cluster.otherThan(cluster.leaderNow());
-    node.snapshots.full = true;
+    FixedCluster cluster = SnapshotFixture.formed(213);
+    KvNode node = cluster.otherThan(cluster.leaderNow());
+    node.rejectSnapshots();
     SnapshotFixture.fill(cluster, 5);
     assertThat(cluster.await(node.snapshot(2_000)))
         .matches(outcome -> outcome.isRefusedFor(Reason.DISK_FULL));
     SnapshotFixture.fill(cluster, 60);
-    assertThat(node.snapshots.taken).isZero();
+    assertThat(node.probe.taken).isZero();
 
-    node.snapshots.full = false;
+    node.acceptSnapshots();
     cluster.pass(2_000);
 
-    assertThat(node.snapshots.taken).isPositive();
+    assertThat(node.probe.taken).isPositive();
   }
 
   /** Writes are refused above the limit until a snapshot is written. */
   @Test
   void refusesWritesUntilASnapshotIsWritten() {
-    MemoryCluster cluster =
+    FixedCluster cluster =
         SnapshotFixture.formed(
             214,
             new SnapshotPolicy(
@@ -181,8 +184,8 @@ class SnapshotTest {
                 500_000_000,
                 100_000_000,
                 new SnapshotPolicy.Checkpoints(1_000, 2)));
-    cluster.running().forEach(node -> node.snapshots.full = true);
-    ClusterNode leader = cluster.leaderNow();
+    cluster.running().forEach(node -> node.rejectSnapshots());
+    KvNode leader = cluster.leaderNow();
     Outcome<Written> outcome = Outcome.refused(Refusal.noLeader());
     for (int i = 0; i < 100 && !outcome.isRefusedFor(Reason.OVERLOADED); i++) {
       outcome = cluster.await(leader.write("k=" + i));
@@ -191,7 +194,7 @@ class SnapshotTest {
         .isEqualTo(Outcome.refused(Refusal.overloaded("log behind the last snapshot")));
     assertThat(leader.status().snapshots().logBytes()).isBetween(2_000L, 2_200L);
 
-    leader.snapshots.full = false;
+    leader.acceptSnapshots();
     cluster.pass(1_000);
 
     assertThat(cluster.await(leader.write("k=after"))).matches(Outcome::isDone);
@@ -200,7 +203,7 @@ class SnapshotTest {
   /** A snapshot does not help if the state is too large; only deletes do (ADR 38). */
   @Test
   void acceptsOnlyDeletesWhenTheStateFillsTheHeap() {
-    MemoryCluster cluster =
+    FixedCluster cluster =
         SnapshotFixture.formed(
             219,
             new SnapshotPolicy(
@@ -213,7 +216,7 @@ class SnapshotTest {
                 500_000_000,
                 100_000_000,
                 new SnapshotPolicy.Checkpoints(1_000, 2)));
-    ClusterNode leader = cluster.leaderNow();
+    KvNode leader = cluster.leaderNow();
     Outcome<Written> full = Outcome.refused(Refusal.storeFull());
     Outcome<Written> outcome = Outcome.refused(Refusal.noLeader());
     for (int i = 0; i < 100 && !outcome.equals(full); i++) {
@@ -223,7 +226,7 @@ class SnapshotTest {
     assertThat(outcome).isEqualTo(full);
     assertThat(leader.machine.heapBytes()).isBetween(40_000L, 40_700L);
     assertThat(cluster.await(cluster.otherThan(leader).write("k=1"))).isEqualTo(full);
-    for (ClusterNode node : cluster.running()) {
+    for (KvNode node : cluster.running()) {
       assertThat(node.status().condition()).isEqualTo("store is full");
       assertThat(node.status().isServing()).isTrue();
       assertThat(node.status().isOutOfSpace()).isTrue();
@@ -231,7 +234,8 @@ class SnapshotTest {
     cluster.await("a snapshot", () -> leader.status().snapshots().logBytes() < 1_000);
 
     for (int i = 0; i < 3; i++) {
-      assertThat(cluster.await(leader.write("k" + i + "="))).matches(Outcome::isDone);
+      assertThat(cluster.await(leader.write("k" + i + "=", false, Routing.ANY, 5_000)))
+          .matches(Outcome::isDone);
     }
     assertThat(leader.status().condition()).isEmpty();
 
@@ -244,7 +248,7 @@ class SnapshotTest {
    */
   @Test
   void theLastMemberWritesItsSnapshotBeforeWritesAreRefused() {
-    MemoryCluster cluster = new MemoryCluster(7, 220);
+    FixedCluster cluster = new FixedCluster(7, 220);
     SnapshotPolicy policy =
         new SnapshotPolicy(
             1_000,
@@ -259,7 +263,7 @@ class SnapshotTest {
     cluster.tuning = config -> config.withSnapshots(policy);
     cluster.startAll();
     cluster.awaitLeader();
-    ClusterNode leader = cluster.leaderNow();
+    KvNode leader = cluster.leaderNow();
     int applied = 0;
     for (int i = 0; i < 200; i++) {
       Outcome<Written> outcome = cluster.await(leader.write("k=" + "x".repeat(95)));
@@ -272,7 +276,7 @@ class SnapshotTest {
 
   @Test
   void hurriesASnapshotBeforeWritesAreRefused() {
-    MemoryCluster cluster =
+    FixedCluster cluster =
         SnapshotFixture.formed(
             216,
             new SnapshotPolicy(
@@ -285,41 +289,44 @@ class SnapshotTest {
                 500_000_000,
                 100_000_000,
                 new SnapshotPolicy.Checkpoints(1_000, 2)));
-    ClusterNode slow = cluster.otherThan(cluster.leaderNow());
-    slow.snapshots.stepNanos = 3_600_000 * VirtualTime.MILLI;
-    SnapshotFixture.fill(cluster, 50);
+    KvNode slow = cluster.otherThan(cluster.leaderNow());
+    slow.snapshotNanos = 3_600_000 * VirtualTime.MILLI;
+    SnapshotFixture.trickle(cluster, 30);
     assertThat(slow.status().snapshots().logBytes()).isBetween(1_500L, 3_000L);
-    assertThat(slow.snapshots.hurried).isZero();
+    assertThat(slow.probe.hurried).isZero();
 
-    SnapshotFixture.fill(cluster, 50);
+    SnapshotFixture.trickle(cluster, 30);
 
-    assertThat(slow.snapshots.hurried).isPositive();
-    assertThat(cluster.leaderNow().snapshots.hurried).isZero();
+    assertThat(slow.probe.hurried).isPositive();
+    assertThat(cluster.leaderNow().probe.hurried).isZero();
   }
 
   @Test
   void aStateThatDiffersFromWhatItWritesIsFenced() {
-    MemoryCluster cluster = SnapshotFixture.formed(215, SnapshotPolicy.DEFAULT);
+    FixedCluster cluster = SnapshotFixture.formed(215, SnapshotPolicy.DEFAULT);
     SnapshotFixture.fill(cluster, 5);
-    ClusterNode node = cluster.otherThan(cluster.leaderNow());
-    node.snapshots.lies = true;
+    SnapshotFixture.awaitEqual(cluster);
+    KvNode node = cluster.otherThan(cluster.leaderNow());
+    node.machine.get(ValueCluster.key("k4")).keyArray()[0] = 'z';
 
     assertThat(cluster.await(node.snapshot(2_000)))
         .matches(outcome -> outcome.isRefusedFor(Reason.STATE_DIVERGED));
-    assertThat(node.snapshots.taken).isZero();
+    assertThat(node.probe.taken).isZero();
   }
 
   /** The fate of a write at an index that a snapshot covers (safety rule 3.1). */
   @Test
   void writesThatASnapshotCoversAreAnsweredFromTheSessionsOrUnknown() {
-    MemoryCluster cluster = SnapshotFixture.formed(208);
+    FixedCluster cluster = SnapshotFixture.formed(208);
     cluster.network.pieceBytes = 4_096;
     SnapshotFixture.fill(cluster, 10);
-    ClusterNode old = cluster.leaderNow();
+    KvNode old = cluster.leaderNow();
     cluster.cutOff(old);
-    Answer<Outcome<Written>> known = old.write("k1=31", true, Routing.ANY, 5_000);
+    Bytes sentTwice = TextCommands.encode("known=1", RequestIdentity.of("client", 1));
+    Answer<Outcome<Written>> known = old.command(sentTwice);
     Answer<Outcome<Written>> unknown = old.write("x=1", true, Routing.ANY, 5_000);
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
+    cluster.await(leader.command(sentTwice));
     for (int i = 0; i < 72; i++) {
       cluster.await(leader.write("k" + i % 10 + "=" + i % 40));
     }
@@ -327,7 +334,7 @@ class SnapshotTest {
     cluster.network.heal();
     SnapshotFixture.awaitEqual(cluster);
 
-    assertThat(old.snapshots.arrived).isEqualTo(1);
+    assertThat(old.probe.arrived).isEqualTo(1);
     assertThat(known.get()).matches(Outcome::isDone);
     assertThat(unknown.get())
         .isEqualTo(Outcome.refused(Refusal.unknown(Refusal.Cause.SNAPSHOT, true)));

@@ -2,18 +2,20 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.recovery.LogRestoration;
-import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.LogFragments;
 import raftkv.ports.MemoryFragments;
 import raftkv.ports.Refusal.Reason;
+import raftkv.ports.SnapshotStore;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 
@@ -21,27 +23,27 @@ import raftkv.raft.LogPosition;
 class SnapshotTransferTest {
   @Test
   void sendsASnapshotToAMemberThatLagsBehindTheLog() {
-    MemoryCluster cluster = SnapshotFixture.formed(204);
-    ClusterNode laggard = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = SnapshotFixture.formed(204);
+    KvNode laggard = cluster.otherThan(cluster.leaderNow());
     laggard.kill();
     SnapshotFixture.fill(cluster, 150);
-    assertThat(laggard.log.durable().entries().size()).isLessThan(20);
+    assertThat(laggard.storedLog().entries().size()).isLessThan(20);
 
     laggard.start();
     SnapshotFixture.awaitEqual(cluster);
 
-    assertThat(laggard.snapshots.arrived).isEqualTo(1);
-    assertThat(laggard.machine.get("k9")).isEqualTo("149");
-    assertThat(laggard.log.base().index()).isGreaterThan(40);
+    assertThat(laggard.probe.arrived).isEqualTo(1);
+    assertThat(laggard.value("k9")).isEqualTo("149");
+    assertThat(laggard.storedLog().base().index()).isGreaterThan(40);
     SnapshotFixture.fill(cluster, 20);
     SnapshotFixture.awaitEqual(cluster);
-    assertThat(laggard.snapshots.arrived).isEqualTo(1);
+    assertThat(laggard.probe.arrived).isEqualTo(1);
   }
 
   @Test
   void sendsNoSnapshotWhileTheLogHasTheEntries() {
-    MemoryCluster cluster = SnapshotFixture.formed(205);
-    ClusterNode laggard = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = SnapshotFixture.formed(205);
+    KvNode laggard = cluster.otherThan(cluster.leaderNow());
     SnapshotFixture.fill(cluster, 60);
     laggard.kill();
     SnapshotFixture.fill(cluster, 4);
@@ -49,48 +51,48 @@ class SnapshotTransferTest {
     laggard.start();
     SnapshotFixture.awaitEqual(cluster);
 
-    assertThat(laggard.snapshots.arrived).isZero();
+    assertThat(laggard.probe.arrived).isZero();
   }
 
   @Test
   void repeatsATransferThatBreaks() {
-    MemoryCluster cluster = SnapshotFixture.formed(206);
-    ClusterNode laggard = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = SnapshotFixture.formed(206);
+    KvNode laggard = cluster.otherThan(cluster.leaderNow());
     laggard.kill();
     SnapshotFixture.fill(cluster, 150);
-    laggard.snapshots.stepNanos = 50 * VirtualTime.MILLI;
+    laggard.snapshotNanos = 50 * VirtualTime.MILLI;
 
     laggard.start();
     cluster.await("the transfer", () -> laggard.status().snapshots().arrivingBytes() > 0);
     cluster.cutOff(laggard);
     cluster.pass(400);
-    assertThat(laggard.snapshots.arrived).isZero();
+    assertThat(laggard.probe.arrived).isZero();
     cluster.network.heal();
     SnapshotFixture.awaitEqual(cluster);
 
-    assertThat(laggard.snapshots.arrived).isEqualTo(1);
+    assertThat(laggard.probe.arrived).isEqualTo(1);
   }
 
   @Test
   void aLeaderThatDiesWhileItSendsIsReplaced() {
-    MemoryCluster cluster = SnapshotFixture.formed(207);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode laggard = receiving(cluster, old, 20);
+    FixedCluster cluster = SnapshotFixture.formed(207);
+    KvNode old = cluster.leaderNow();
+    KvNode laggard = receiving(cluster, old, 20);
 
     old.kill();
     old.start();
     SnapshotFixture.awaitEqual(cluster);
 
-    assertThat(laggard.snapshots.arrived).isEqualTo(1);
-    assertThat(laggard.machine.get("k9")).isEqualTo("149");
+    assertThat(laggard.probe.arrived).isEqualTo(1);
+    assertThat(laggard.value("k9")).isEqualTo("149");
   }
 
   @Test
   void aTransferEndsWithTheTermOfItsLeader() {
-    MemoryCluster cluster = SnapshotFixture.formed(220);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode laggard = receiving(cluster, old, 50);
-    ClusterNode next = cluster.otherThan(old, laggard);
+    FixedCluster cluster = SnapshotFixture.formed(220);
+    KvNode old = cluster.leaderNow();
+    KvNode laggard = receiving(cluster, old, 50);
+    KvNode next = cluster.otherThan(old, laggard);
 
     cluster.await(old.transfer(next.id));
     cluster.pass(20);
@@ -102,25 +104,25 @@ class SnapshotTransferTest {
   /** A paused process keeps its connections, so the receiver is not notified. */
   @Test
   void aPausedSenderIsReplaced() {
-    MemoryCluster cluster = SnapshotFixture.formed(221);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode laggard = receiving(cluster, old, 20);
+    FixedCluster cluster = SnapshotFixture.formed(221);
+    KvNode old = cluster.leaderNow();
+    KvNode laggard = receiving(cluster, old, 20);
 
     cluster.network.stalled = old.id;
     cluster.cutOff(old);
     cluster.await("the term ends", () -> laggard.status().snapshots().arrivingBytes() == 0);
 
-    cluster.await("the other's", () -> laggard.snapshots.arrived == 1);
-    cluster.await("it is loaded", () -> laggard.machine.get("k9") != null);
-    assertThat(laggard.machine.get("k9")).isEqualTo("149");
+    cluster.await("the other's", () -> laggard.probe.arrived == 1);
+    cluster.await("it is loaded", () -> laggard.value("k9") != null);
+    assertThat(laggard.value("k9")).isEqualTo("149");
   }
 
   /** The receiver abandons the old leader's snapshot even if the next leader sends none. */
   @Test
   void abandonsASnapshotWhenItsTermEnds() {
-    MemoryCluster cluster = SnapshotFixture.formed(223);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode laggard = receiving(cluster, old, 20);
+    FixedCluster cluster = SnapshotFixture.formed(223);
+    KvNode old = cluster.leaderNow();
+    KvNode laggard = receiving(cluster, old, 20);
 
     cluster.network.stalled = old.id;
     cluster.network.tellsReceivers = false;
@@ -131,21 +133,21 @@ class SnapshotTransferTest {
     cluster.pass(100);
 
     assertThat(laggard.status().snapshots().arrivingBytes()).isZero();
-    assertThat(laggard.snapshots.arrived).isZero();
+    assertThat(laggard.probe.arrived).isZero();
   }
 
   @Test
   void acceptsASnapshotAgainWhenTheSenderBeginsAgain() {
-    MemoryCluster cluster = SnapshotFixture.formed(222);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = SnapshotFixture.formed(222);
+    KvNode leader = cluster.leaderNow();
     cluster.network.tellsReceivers = false;
-    ClusterNode laggard = receiving(cluster, leader, 20);
+    KvNode laggard = receiving(cluster, leader, 20);
 
     cluster.cutOff(laggard);
     cluster.pass(50);
     cluster.network.heal();
 
-    cluster.await("the second", () -> laggard.snapshots.arrived == 1);
+    cluster.await("the second", () -> laggard.probe.arrived == 1);
     assertThat(cluster.leaderNow()).isSameAs(leader);
   }
 
@@ -155,9 +157,9 @@ class SnapshotTransferTest {
    */
   @Test
   void aLeaderWithoutAConfirmingMajoritySendsItsStoredSnapshot() {
-    MemoryCluster cluster = SnapshotFixture.formed(219);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode laggard = cluster.otherThan(leader);
+    FixedCluster cluster = SnapshotFixture.formed(219);
+    KvNode leader = cluster.leaderNow();
+    KvNode laggard = cluster.otherThan(leader);
     laggard.kill();
     SnapshotFixture.fill(cluster, 150);
     cluster.otherThan(leader).kill();
@@ -167,46 +169,44 @@ class SnapshotTransferTest {
     laggard.start();
     SnapshotFixture.awaitEqual(cluster);
 
-    assertThat(laggard.snapshots.arrived).isEqualTo(1);
+    assertThat(laggard.probe.arrived).isEqualTo(1);
     SnapshotFixture.fill(cluster, 3);
   }
 
   /** A node that does not lead can also return lost entries (safety rule 6.2). */
   @Test
-  void anyNodeSendsASnapshotToAMemberThatLostLogEntries() {
-    MemoryCluster cluster = SnapshotFixture.formed(224);
+  void anyNodeSendsASnapshotToAMemberThatLostLogEntries() throws IOException {
+    FixedCluster cluster = SnapshotFixture.formed(224);
     SnapshotFixture.fill(cluster, 150);
-    Comparator<ClusterNode> bySnapshot =
-        Comparator.comparingLong(node -> node.snapshots.newestIndex());
-    ClusterNode alone = Collections.max(cluster.running(), bySnapshot);
-    ClusterNode damaged = Collections.min(cluster.running(), bySnapshot);
-    cluster.running().stream().filter(node -> node != alone).forEach(ClusterNode::kill);
-    List<LogEntry> text = damaged.log.durable().entries().toList();
-    LogPosition anchor = text.get(0).position();
+    Comparator<KvNode> bySnapshot = Comparator.comparingLong(node -> node.probe.snapshotIndex());
+    KvNode alone = Collections.max(cluster.running(), bySnapshot);
+    KvNode damaged = Collections.min(cluster.running(), bySnapshot);
+    cluster.running().stream().filter(node -> node != alone).forEach(KvNode::kill);
+    List<LogEntry> text = damaged.storedLog().entries().toList();
+    long anchor = text.get(0).index();
     LogFragments found =
         MemoryFragments.of(
-            LogPosition.ZERO,
-            text,
-            List.of(),
-            damaged.log.durable().hardState(),
-            false,
-            anchor.index());
-    damaged.snapshots.wipe();
+            LogPosition.ZERO, text, List.of(), damaged.storedLog().hardState(), false, anchor);
+    for (String name : damaged.files(".snap")) {
+      damaged.disk.delete(name);
+    }
+    SnapshotStore snapshots = KvNode.emptySnapshotStore(damaged.disk, cluster.time.new Loop());
     List<LogRestoration.Result> outcomes = new ArrayList<>();
 
     new LogRestoration(
-            NodeConfig.of(cluster.configOf(damaged.id)),
+            cluster.configOf(damaged.id),
             cluster.time.new Loop(),
             cluster.network.connect(damaged.id),
             found,
-            damaged.snapshots.open(new TextMachine()),
+            snapshots,
             outcomes::add)
         .start();
     cluster.await("the snapshot", () -> !outcomes.isEmpty());
 
     assertThat(outcomes).allMatch(LogRestoration.Result.Covered.class::isInstance);
-    assertThat(damaged.snapshots.newestIndex()).isGreaterThanOrEqualTo(anchor.index());
+    assertThat(snapshots.newest().meta().lastIncluded().index()).isGreaterThanOrEqualTo(anchor);
     damaged.start();
+    cluster.awaitLeader();
     SnapshotFixture.awaitEqual(cluster);
     SnapshotFixture.fill(cluster, 3);
   }
@@ -214,17 +214,17 @@ class SnapshotTransferTest {
   /** A snapshot from the leader lifts the fence (safety rule 7.1). */
   @Test
   void aFencedReplicaIsHealedByASnapshot() {
-    MemoryCluster cluster = SnapshotFixture.formed(216, SnapshotPolicy.DEFAULT);
+    FixedCluster cluster = SnapshotFixture.formed(216, SnapshotPolicy.DEFAULT);
     SnapshotFixture.fill(cluster, 20);
-    ClusterNode node = cluster.otherThan(cluster.leaderNow());
-    node.machine.corrupt("k1", "wrong");
+    KvNode node = cluster.otherThan(cluster.leaderNow());
+    node.diverge("k1");
     cluster.await("the fence", () -> node.status().fence() != null);
 
     cluster.await("the fence is lifted", () -> node.status().condition().isEmpty());
 
     assertThat(node.status().fence()).isNull();
-    assertThat(node.fence.raised()).isNull();
-    assertThat(node.machine.get("k1")).isEqualTo("11");
+    assertThat(node.storedFence()).isNull();
+    assertThat(node.value("k1")).isEqualTo("11");
     SnapshotFixture.awaitEqual(cluster);
     ReadOf read = node.read("k1", new Stale(0, 0), 500);
     cluster.await(read);
@@ -235,16 +235,16 @@ class SnapshotTransferTest {
 
   @Test
   void aFencedLeaderIsHealedOnceAnotherLeads() {
-    MemoryCluster cluster = SnapshotFixture.formed(217, SnapshotPolicy.DEFAULT);
+    FixedCluster cluster = SnapshotFixture.formed(217, SnapshotPolicy.DEFAULT);
     SnapshotFixture.fill(cluster, 20);
-    ClusterNode old = cluster.leaderNow();
-    old.machine.corrupt("k1", "wrong");
+    KvNode old = cluster.leaderNow();
+    old.diverge("k1");
 
     cluster.awaitLeaderOtherThan(old);
     cluster.await("the fence is lifted", () -> old.status().condition().isEmpty());
 
     SnapshotFixture.awaitEqual(cluster);
-    assertThat(old.machine.get("k1")).isEqualTo("11");
+    assertThat(old.value("k1")).isEqualTo("11");
   }
 
   /**
@@ -253,22 +253,21 @@ class SnapshotTransferTest {
    */
   @Test
   void aReplicaStaysFencedUntilTheFenceIsDeletedDurably() {
-    MemoryCluster cluster = SnapshotFixture.formed(218, SnapshotPolicy.DEFAULT);
+    FixedCluster cluster = SnapshotFixture.formed(218, SnapshotPolicy.DEFAULT);
     SnapshotFixture.fill(cluster, 20);
-    ClusterNode node = cluster.otherThan(cluster.leaderNow());
-    node.machine.corrupt("k1", "wrong");
+    KvNode node = cluster.otherThan(cluster.leaderNow());
+    node.diverge("k1");
     cluster.await("the fence", () -> node.status().fence() != null);
-    node.fence.slow = true;
-    cluster.await("the fence is being lowered", node.fence::isWaiting);
+    node.hang(Job.FILE);
+    cluster.await("the fence is being lowered", () -> node.isWaitingFor(Job.FILE));
     assertThat(cluster.await(node.read("k1", new Stale(0, 0), 300)))
         .matches(outcome -> outcome.isRefusedFor(Reason.STATE_DIVERGED));
     node.kill();
-    node.fence.forget();
     node.start();
     cluster.pass(300);
     assertThat(node.status().condition()).isEqualTo("fenced");
 
-    node.fence.slow = false;
+    node.unhang(Job.FILE);
     cluster.await("the fence is lifted", () -> node.status().condition().isEmpty());
 
     SnapshotFixture.awaitEqual(cluster);
@@ -276,11 +275,11 @@ class SnapshotTransferTest {
   }
 
   /** A follower that is receiving a snapshot, with the given milliseconds for each piece. */
-  private static ClusterNode receiving(MemoryCluster cluster, ClusterNode leader, long stepMillis) {
-    ClusterNode laggard = cluster.otherThan(leader);
+  private static KvNode receiving(FixedCluster cluster, KvNode leader, long stepMillis) {
+    KvNode laggard = cluster.otherThan(leader);
     laggard.kill();
     SnapshotFixture.fill(cluster, 150);
-    laggard.snapshots.stepNanos = stepMillis * VirtualTime.MILLI;
+    laggard.snapshotNanos = stepMillis * VirtualTime.MILLI;
     laggard.start();
     cluster.await("the transfer", () -> laggard.status().snapshots().arrivingBytes() > 0);
     return laggard;

@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Collections;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,15 +23,15 @@ class StateLevelTest {
   private static final String RAISE = "level=2";
 
   /** A cluster of three that runs the old program. */
-  private static MemoryCluster formed(long seed, long delayMillis) {
-    MemoryCluster cluster = new MemoryCluster(3, seed);
+  private static FixedCluster formed(long seed, long delayMillis) {
+    FixedCluster cluster = new FixedCluster(3, seed);
     cluster.tuning = config -> config.withUpgradeDelay(delayMillis * VirtualTime.MILLI);
     cluster.startAll();
     cluster.awaitLeader();
     return cluster;
   }
 
-  private static void replace(MemoryCluster cluster, ClusterNode node, int newestLevel) {
+  private static void replace(FixedCluster cluster, KvNode node, int newestLevel) {
     node.kill();
     node.newestLevel = newestLevel;
     node.start();
@@ -38,13 +39,13 @@ class StateLevelTest {
     cluster.pass(500);
   }
 
-  private static void replaceAll(MemoryCluster cluster) {
+  private static void replaceAll(FixedCluster cluster) {
     for (int id = 1; id <= 3; id++) {
       replace(cluster, cluster.node(id), 2);
     }
   }
 
-  private static void awaitLevel(MemoryCluster cluster, int level) {
+  private static void awaitLevel(FixedCluster cluster, int level) {
     cluster.await(
         "level " + level + " everywhere",
         () -> cluster.running().stream().allMatch(node -> node.machine.level() == level));
@@ -57,7 +58,7 @@ class StateLevelTest {
   }
 
   private static boolean isRaise(LogEntry entry) {
-    return TextMachine.text(entry.body()).equals(RAISE);
+    return TextCommands.describe(entry).equals(Optional.of(RAISE));
   }
 
   private static boolean isAppendReply(PeerMessage message) {
@@ -67,7 +68,7 @@ class StateLevelTest {
 
   @Test
   void raisesTheLevelWhenTheLastOldProgramIsReplaced() {
-    MemoryCluster cluster = formed(301, 0);
+    FixedCluster cluster = formed(301, 0);
     replace(cluster, cluster.node(1), 2);
     replace(cluster, cluster.node(2), 2);
     cluster.await(cluster.leaderNow().transfer(cluster.node(1).id));
@@ -81,22 +82,22 @@ class StateLevelTest {
 
     cluster.pass(1_000);
     assertThat(cluster.leaderNow().status().levelHeldBack()).isEmpty();
-    for (ClusterNode node : cluster.running()) {
-      assertThat(Collections.frequency(node.machine.commands, RAISE)).isEqualTo(1);
+    for (KvNode node : cluster.running()) {
+      assertThat(Collections.frequency(node.commands(), RAISE)).isEqualTo(1);
     }
   }
 
   /** Its program may be an older one when it comes back. */
   @Test
   void waitsForAMemberThatIsSilent() {
-    MemoryCluster cluster = formed(302, 0);
+    FixedCluster cluster = formed(302, 0);
     replace(cluster, cluster.node(1), 2);
     replace(cluster, cluster.node(2), 2);
     cluster.node(3).kill();
     cluster.awaitLeader();
     cluster.pass(2_000);
 
-    ClusterNode leader = cluster.leaderNow();
+    KvNode leader = cluster.leaderNow();
     assertThat(leader.machine.level()).isEqualTo(1);
     assertThat(leader.status().levelHeldBack()).startsWith("node 3 does not respond");
   }
@@ -104,7 +105,7 @@ class StateLevelTest {
   /** Until then, the old version can come back. */
   @Test
   void waitsForAWhileAfterTheLastOldProgram() {
-    MemoryCluster cluster = formed(303, 60_000);
+    FixedCluster cluster = formed(303, 60_000);
     cluster.await(cluster.leaderNow().write("a=1"));
     replaceAll(cluster);
 
@@ -120,7 +121,7 @@ class StateLevelTest {
   /** Such as a new cluster whose first leader did not last. */
   @Test
   void clusterWithoutDataNeedNotWait() {
-    MemoryCluster cluster = formed(307, 60_000);
+    FixedCluster cluster = formed(307, 60_000);
     replaceAll(cluster);
 
     cluster.pass(1_000);
@@ -130,7 +131,7 @@ class StateLevelTest {
 
   @Test
   void newClusterNeedNotWait() {
-    MemoryCluster cluster = new MemoryCluster(3, 304);
+    FixedCluster cluster = new FixedCluster(3, 304);
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).newestLevel = 2;
     }
@@ -144,7 +145,7 @@ class StateLevelTest {
   @ParameterizedTest
   @ValueSource(longs = {313, 314, 315})
   void earlyWritesDoNotDelayANewCluster(long seed) {
-    MemoryCluster cluster = new MemoryCluster(3, seed);
+    FixedCluster cluster = new FixedCluster(3, seed);
     cluster.tuning = config -> config.withUpgradeDelay(60_000 * VirtualTime.MILLI);
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).newestLevel = 2;
@@ -157,17 +158,17 @@ class StateLevelTest {
     }
 
     awaitLevel(cluster, 2);
-    assertThat(cluster.leaderNow().machine.commands).contains("a=1");
+    assertThat(cluster.leaderNow().commands()).contains("a=1");
   }
 
   @Test
   void firstCommandOfANewClusterMayNeedTheNewestLevel() {
-    MemoryCluster cluster = new MemoryCluster(3, 311);
+    FixedCluster cluster = new FixedCluster(3, 311);
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).newestLevel = 2;
     }
     cluster.startAll();
-    ClusterNode leader = cluster.awaitLeader();
+    KvNode leader = cluster.awaitLeader();
 
     Answer<Outcome<Written>> write = leader.write("new x=1");
 
@@ -177,7 +178,7 @@ class StateLevelTest {
 
   @Test
   void newClusterWithAnOlderProgramStaysAtItsLevel() {
-    MemoryCluster cluster = new MemoryCluster(3, 305);
+    FixedCluster cluster = new FixedCluster(3, 305);
     cluster.node(1).newestLevel = 2;
     cluster.node(2).newestLevel = 2;
     cluster.startAll();
@@ -190,12 +191,12 @@ class StateLevelTest {
 
   @Test
   void raiseThatWasDroppedIsProposedOnceMore() {
-    MemoryCluster cluster = formed(306, 0);
+    FixedCluster cluster = formed(306, 0);
     replace(cluster, cluster.node(1), 2);
     replace(cluster, cluster.node(2), 2);
     cluster.network.loses = (from, message) -> isRaise(message);
     replace(cluster, cluster.node(3), 2);
-    ClusterNode first = cluster.leaderNow();
+    KvNode first = cluster.leaderNow();
     cluster.await("the raise is in the log", () -> endsWithRaise(first));
     cluster.cutOff(first);
     cluster.network.loses = (from, message) -> false;
@@ -205,21 +206,21 @@ class StateLevelTest {
     awaitLevel(cluster, 2);
 
     cluster.pass(1_000);
-    assertThat(Collections.frequency(first.machine.commands, RAISE)).isEqualTo(1);
+    assertThat(Collections.frequency(first.commands(), RAISE)).isEqualTo(1);
   }
 
   /** An entry that was never handed to the disk is truncated without a cut in any write. */
   @Test
   void raiseThatWasDroppedBeforeItsWriteIsProposedOnceMore() {
-    MemoryCluster cluster = formed(312, 3_000);
+    FixedCluster cluster = formed(312, 3_000);
     cluster.await(cluster.leaderNow().write("a=1"));
     replaceAll(cluster);
-    ClusterNode first = cluster.leaderNow();
-    first.machine.onRaiseProposed = first::pause;
-    ClusterNode second = cluster.awaitLeaderOtherThan(first);
-    first.machine.onRaiseProposed = () -> {};
+    KvNode first = cluster.leaderNow();
+    first.probe.onRaiseProposed = first::pause;
+    KvNode second = cluster.awaitLeaderOtherThan(first);
+    first.probe.onRaiseProposed = () -> {};
     // While a member is down, the second leader proposes no raise of its own.
-    ClusterNode third = cluster.otherThan(first, second);
+    KvNode third = cluster.otherThan(first, second);
     third.kill();
     first.resume();
     cluster.pass(100);
@@ -231,8 +232,8 @@ class StateLevelTest {
     awaitLevel(cluster, 2);
   }
 
-  private static boolean endsWithRaise(ClusterNode node) {
-    return node.log.durable().entries().toList().stream().anyMatch(StateLevelTest::isRaise);
+  private static boolean endsWithRaise(KvNode node) {
+    return node.storedLog().entries().toList().stream().anyMatch(StateLevelTest::isRaise);
   }
 
   /**
@@ -241,10 +242,10 @@ class StateLevelTest {
    */
   @Test
   void programThatDoesNotKnowTheLevelIsRefusedAndStaysUp() {
-    MemoryCluster cluster = formed(307, 0);
+    FixedCluster cluster = formed(307, 0);
     replaceAll(cluster);
     awaitLevel(cluster, 2);
-    ClusterNode old = cluster.otherThan(cluster.leaderNow());
+    KvNode old = cluster.otherThan(cluster.leaderNow());
 
     old.kill();
     old.wipe();
@@ -264,10 +265,10 @@ class StateLevelTest {
    */
   @Test
   void isRefusedBeforeTheRaiseIsAppliedAgain() {
-    MemoryCluster cluster = formed(308, 0);
+    FixedCluster cluster = formed(308, 0);
     replaceAll(cluster);
     awaitLevel(cluster, 2);
-    ClusterNode old = cluster.node(3);
+    KvNode old = cluster.node(3);
     cluster.node(1).kill();
     cluster.node(2).kill();
     old.kill();
@@ -287,7 +288,7 @@ class StateLevelTest {
   /** Safety rule 5.8. The log begins after the raise, so only the snapshot tells the level. */
   @Test
   void snapshotOfTheNewLevelIsNotSentToAnOlderProgram() {
-    MemoryCluster cluster = new MemoryCluster(3, 311);
+    FixedCluster cluster = new FixedCluster(3, 311);
     cluster.tuning = config -> config.withSnapshots(SnapshotFixture.SMALL).withUpgradeDelay(0);
     cluster.retainedLogBytes = 300;
     cluster.startAll();
@@ -296,7 +297,7 @@ class StateLevelTest {
     awaitLevel(cluster, 2);
     SnapshotFixture.fill(cluster, 150);
     replaceAll(cluster);
-    ClusterNode old = cluster.otherThan(cluster.leaderNow());
+    KvNode old = cluster.otherThan(cluster.leaderNow());
 
     old.kill();
     old.wipe();
@@ -304,11 +305,11 @@ class StateLevelTest {
     old.start();
     cluster.pass(2_000);
     assertThat(old.failures).isEmpty();
-    assertThat(old.snapshots.arrived).isZero();
+    assertThat(old.probe.arrived).isZero();
 
     replace(cluster, old, 2);
     awaitLevel(cluster, 2);
-    assertThat(old.snapshots.arrived).isEqualTo(1);
+    assertThat(old.probe.arrived).isEqualTo(1);
   }
 
   /**
@@ -317,7 +318,7 @@ class StateLevelTest {
    */
   @Test
   void newLeaderHoldsCommandsOfTheNewLevelBack() {
-    MemoryCluster cluster = formed(309, 0);
+    FixedCluster cluster = formed(309, 0);
     replace(cluster, cluster.node(1), 2);
     replace(cluster, cluster.node(2), 2);
     boolean[] silent = new boolean[1];
@@ -330,9 +331,9 @@ class StateLevelTest {
     cluster.node(3).newestLevel = 2;
     cluster.node(3).start();
     cluster.await("the raise is sent", () -> silent[0]);
-    ClusterNode first = cluster.leaderNow();
+    KvNode first = cluster.leaderNow();
     first.kill();
-    ClusterNode leader = cluster.awaitLeaderOtherThan(first);
+    KvNode leader = cluster.awaitLeaderOtherThan(first);
 
     Answer<Outcome<Written>> write = leader.write("new x=1", true, Routing.ANY, 5_000);
     cluster.pass(50);
@@ -345,14 +346,14 @@ class StateLevelTest {
 
   @Test
   void operatorNeedNotWait() {
-    MemoryCluster cluster = formed(312, 60_000);
+    FixedCluster cluster = formed(312, 60_000);
     cluster.await(cluster.leaderNow().write("a=1"));
     replaceAll(cluster);
-    ClusterNode leader = cluster.leaderNow();
+    KvNode leader = cluster.leaderNow();
     assertThat(leader.machine.level()).isEqualTo(1);
 
     Answer<Outcome<String>> heldBack = new Answer<>();
-    leader.runtime().requests().finishUpgrade(heldBack);
+    leader.requests().finishUpgrade(heldBack);
 
     assertThat(cluster.await(heldBack).get()).isEmpty();
     awaitLevel(cluster, 2);
@@ -360,7 +361,7 @@ class StateLevelTest {
 
   @Test
   void commandOfANewLevelIsRefusedUntilTheStateHasIt() {
-    MemoryCluster cluster = formed(310, 60_000);
+    FixedCluster cluster = formed(310, 60_000);
     cluster.await(cluster.leaderNow().write("a=1"));
     replaceAll(cluster);
 

@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
@@ -20,7 +21,7 @@ import raftkv.ports.Written;
 class StatusTest {
   @Test
   void formingClusterNamesTheMissingMembers() {
-    MemoryCluster cluster = new MemoryCluster(3, 91);
+    FixedCluster cluster = new FixedCluster(3, 91);
     cluster.node(1).start();
     cluster.pass(2_000);
 
@@ -42,15 +43,15 @@ class StatusTest {
 
   @Test
   void nodeThatLostItsDataFollowsWithoutCounting() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 92);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
+    FixedCluster cluster = FixedCluster.formed(3, 92);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
     cluster.await(leader.write("x=1"));
     follower.kill();
     follower.wipe();
     cluster.otherThan(leader, follower).kill();
     follower.start();
-    cluster.await("it catches up", () -> "1".equals(follower.machine.get("x")));
+    cluster.await("it catches up", () -> "1".equals(follower.value("x")));
 
     assertThat(follower.status().raft().counts()).isFalse();
     assertThat(leader.status().members().get(follower.id.value() - 1).counts()).isFalse();
@@ -63,9 +64,9 @@ class StatusTest {
   /** The other members admit its new incarnation, and after that it counts (safety rule 5.4). */
   @Test
   void nodeThatLostItsDataCountsAgainOnceTheOthersHaveAdmittedIt() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 92);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
+    FixedCluster cluster = FixedCluster.formed(3, 92);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
     cluster.await(leader.write("x=1"));
     follower.kill();
     follower.wipe();
@@ -80,9 +81,9 @@ class StatusTest {
 
   @Test
   void leaderSeesLagAndLinksOfMembers() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 93);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode dead = cluster.otherThan(leader);
+    FixedCluster cluster = FixedCluster.formed(3, 93);
+    KvNode leader = cluster.leaderNow();
+    KvNode dead = cluster.otherThan(leader);
     cluster.pass(200);
     dead.kill();
     for (int i = 0; i < 5; i++) {
@@ -101,9 +102,9 @@ class StatusTest {
 
   @Test
   void nodeWithoutQuorumIsNotServing() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 94);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
+    FixedCluster cluster = FixedCluster.formed(3, 94);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
     cluster.cutOff(follower);
     cluster.pass(1_000);
 
@@ -113,10 +114,10 @@ class StatusTest {
 
   @Test
   void headerNamesClusterLeaderAndState() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 95);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 95);
+    KvNode leader = cluster.leaderNow();
     cluster.pass(200);
-    NodeHeader header = cluster.otherThan(leader).runtime().requests().header();
+    NodeHeader header = cluster.otherThan(leader).requests().header();
 
     assertThat(header.clusterId()).isEqualTo(leader.status().raft().clusterId());
     assertThat(header.clusterId()).isNotNull();
@@ -126,29 +127,10 @@ class StatusTest {
 
   @Test
   void tooManyOpenRequestsAreRefusedAndTheNodeServesOn() {
-    MemoryCluster cluster = new MemoryCluster(3, 96);
-    cluster.tuning =
-        of ->
-            new NodeConfig(
-                of.raft(),
-                256,
-                8 << 20,
-                8_192,
-                32 << 20,
-                10,
-                1_024,
-                1 << 20,
-                64L << 20,
-                16L << 20,
-                of.rerouteNanos(),
-                of.diskHangNanos(),
-                of.digestNanos(),
-                of.upgradeDelayNanos(),
-                of.snapshots(),
-                LogPolicy.DEFAULT,
-                JoinSettings.NONE);
+    FixedCluster cluster = new FixedCluster(3, 96);
+    cluster.tuning = of -> limited(of, 10, of.maxAnswerBytes());
     cluster.startAll();
-    ClusterNode lonely = cluster.otherThan(cluster.awaitLeader());
+    KvNode lonely = cluster.otherThan(cluster.awaitLeader());
     cluster.cutOff(lonely);
     cluster.pass(1_000);
     int refused = 0;
@@ -166,25 +148,52 @@ class StatusTest {
   /** Short commands can have large answers, and thousands of them can be under way. */
   @Test
   void limitsTheSizeOfLargeAnswers() {
-    MemoryCluster cluster = MemoryCluster.formed(1, 97);
-    ClusterNode leader = cluster.leaderNow();
-    leader.log.hangs = true;
-    Answer<Outcome<Written>> first = leader.write("x=" + (16 << 20) + " bytes");
+    FixedCluster cluster = new FixedCluster(1, 97);
+    cluster.tuning = of -> limited(of, of.maxOpenRequests(), 1_000);
+    cluster.startAll();
+    KvNode leader = cluster.awaitLeader();
+    // The answer to a delete contains the value.
+    cluster.await(leader.write("x=" + "v".repeat(1_000)));
+    cluster.await(leader.write("y=1"));
+    cluster.await(leader.write("huge=" + "v".repeat(2_000)));
+    leader.hang(Job.DISK);
+    Answer<Outcome<Written>> first = leader.write("x=");
     cluster.pass(1);
 
-    Answer<Outcome<Written>> tooMuch = leader.write("y=1 bytes");
+    Answer<Outcome<Written>> tooMuch = leader.write("y=");
     Answer<Outcome<Written>> small = leader.write("z=1");
     cluster.pass(1);
 
     assertThat(tooMuch.isThere()).isFalse();
     assertThat(small.isThere()).isFalse();
-    leader.log.unhang();
+    leader.unhang(Job.DISK);
     assertThat(cluster.await(first)).matches(Outcome::isDone);
     assertThat(cluster.await(small)).matches(Outcome::isDone);
     assertThat(cluster.await(tooMuch)).matches(Outcome::isDone);
-    assertThat(leader.machine.commands).endsWith("z=1", "y=1 bytes");
-    assertThat(cluster.await(leader.write("y=" + (17 << 20) + " bytes")))
+    assertThat(leader.commands()).endsWith("z=1", "y=");
+    assertThat(cluster.await(leader.write("huge=")))
         .as("one write is always accepted")
         .matches(Outcome::isDone);
+  }
+
+  private static NodeConfig limited(NodeConfig of, int maxOpenRequests, long maxAnswerBytes) {
+    return new NodeConfig(
+        of.raft(),
+        256,
+        8 << 20,
+        8_192,
+        32 << 20,
+        maxOpenRequests,
+        1_024,
+        1 << 20,
+        64L << 20,
+        maxAnswerBytes,
+        of.rerouteNanos(),
+        of.diskHangNanos(),
+        of.digestNanos(),
+        of.upgradeDelayNanos(),
+        of.snapshots(),
+        LogPolicy.DEFAULT,
+        JoinSettings.NONE);
   }
 }

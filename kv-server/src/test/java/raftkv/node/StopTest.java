@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.ports.Outcome;
@@ -16,17 +17,17 @@ import raftkv.raft.RaftMessage;
 
 /** Stopping a node, as SIGTERM does, and leadership transfers. */
 class StopTest {
-  private static Answer<Boolean> stop(ClusterNode node) {
+  private static Answer<Boolean> stop(KvNode node) {
     Answer<Boolean> stopped = new Answer<>();
-    node.runtime().stop(() -> stopped.accept(true));
+    node.stop(() -> stopped.accept(true));
     return stopped;
   }
 
   @Test
   void stoppingLeaderHandsOverAndAnswersEveryWrite() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 61);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
+    FixedCluster cluster = FixedCluster.formed(3, 61);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
     List<Answer<Outcome<Written>>> answers = new ArrayList<>();
     Answer<Boolean> stopped = new Answer<>();
     long began = cluster.time.nowNanos();
@@ -35,7 +36,7 @@ class StopTest {
       answers.add(follower.write("b" + i + "=1", false, Routing.ANY, 5_000));
       if (i == 20) {
         began = cluster.time.nowNanos();
-        old.runtime().stop(() -> stopped.accept(true));
+        old.stop(() -> stopped.accept(true));
       }
       cluster.time.pass(200_000);
     }
@@ -51,8 +52,8 @@ class StopTest {
 
   @Test
   void writeThatReturnsFromTheOldLeaderGoesToTheNewOneWithoutBackoff() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 69);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 69);
+    KvNode old = cluster.leaderNow();
     cluster.pass(200);
     long usualNanos = cluster.network.latencyNanos;
     cluster.network.latencyNanos = 10 * VirtualTime.MILLI;
@@ -70,8 +71,8 @@ class StopTest {
 
   @Test
   void idleLeaderEndsOnlyWhenAnotherNodeLeads() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 67);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 67);
+    KvNode old = cluster.leaderNow();
     cluster.pass(200);
 
     cluster.await(stop(old));
@@ -82,12 +83,12 @@ class StopTest {
 
   @Test
   void stoppingNodeIsNotServingAndDoesNotTakeOverLeadership() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 62);
-    ClusterNode leader = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(leader);
+    FixedCluster cluster = FixedCluster.formed(3, 62);
+    KvNode leader = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(leader);
     // A write that cannot be decided keeps the follower from ending.
-    leader.log.hangs = true;
-    cluster.otherThan(leader, follower).log.hangs = true;
+    leader.hang(Job.DISK);
+    cluster.otherThan(leader, follower).hang(Job.DISK);
     follower.write("x=1");
     cluster.pass(1);
 
@@ -103,8 +104,8 @@ class StopTest {
 
   @Test
   void stopWithoutAQuorumEndsInTimeWithCorrectAnswers() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 63);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 63);
+    KvNode leader = cluster.leaderNow();
     cluster.cutOff(leader);
     Answer<Outcome<Written>> proposed = leader.write("x=1");
     cluster.pass(1);
@@ -125,8 +126,8 @@ class StopTest {
   /** No deadline expires after the node has ended, so all requests must be answered before. */
   @Test
   void answersAllWaitingRequestsWhenTheNodeEnds() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 68);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 68);
+    KvNode old = cluster.leaderNow();
     cluster.pass(100);
     // Another node takes over, but its messages are lost.
     cluster.network.loses =
@@ -152,7 +153,7 @@ class StopTest {
 
   @Test
   void nodeAloneStopsAtOnceWithItsWritesDecided() {
-    MemoryCluster cluster = MemoryCluster.formed(1, 64);
+    FixedCluster cluster = FixedCluster.formed(1, 64);
     Answer<Outcome<Written>> write = cluster.node(1).write("x=1");
     cluster.time.pass(1_000);
     long began = cluster.time.nowNanos();
@@ -165,8 +166,8 @@ class StopTest {
 
   @Test
   void transferToNamedMemberIsAnsweredWithTheNewLeader() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 65);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 65);
+    KvNode old = cluster.leaderNow();
     NodeId target = cluster.otherThan(old).id;
 
     assertThat(cluster.await(old.transfer(target))).isEqualTo(Outcome.of(target));
@@ -176,9 +177,9 @@ class StopTest {
 
   @Test
   void transferToUnreachableMemberIsRefused() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 66);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode target = cluster.otherThan(old);
+    FixedCluster cluster = FixedCluster.formed(3, 66);
+    KvNode old = cluster.leaderNow();
+    KvNode target = cluster.otherThan(old);
     cluster.cutOff(target);
     cluster.pass(1_000);
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class ThirdLevelTest {
   private static final long DELAY_MILLIS = 20_000;
 
-  private final MemoryCluster cluster = new MemoryCluster(3, 321);
+  private final FixedCluster cluster = new FixedCluster(3, 321);
 
   /** Starts with data at level 1, and a leader that supports level 3. */
   ThirdLevelTest() {
@@ -44,7 +44,7 @@ class ThirdLevelTest {
   @Test
   void finishingOneUpgradeKeepsTheRollbackWindowOfTheNext() {
     replaceLastMember(2);
-    cluster.leaderNow().runtime().requests().finishUpgrade(heldBack -> {});
+    cluster.leaderNow().requests().finishUpgrade(heldBack -> {});
     cluster.pass(500);
 
     replaceLastMember(3);
@@ -65,6 +65,6 @@ class ThirdLevelTest {
   private void assertCommands(String... commands) {
     assertThat(cluster.running())
         .hasSize(3)
-        .allSatisfy(node -> assertThat(node.machine.commands).containsExactly(commands));
+        .allSatisfy(node -> assertThat(node.commands()).containsExactly(commands));
   }
 }

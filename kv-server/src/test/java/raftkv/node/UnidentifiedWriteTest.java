@@ -3,23 +3,18 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
-import raftkv.raft.NodeId;
-import raftkv.state.KvStateMachine;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
-import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Put;
@@ -31,20 +26,18 @@ import raftkv.state.model.TxnStep;
 
 /** Writes without an id, whose fate the receiving node finds in its own log (safety rule 3.5). */
 class UnidentifiedWriteTest {
-  private static final Bytes KEY = TextMachine.command("key");
+  private static final Bytes KEY = ValueCluster.key("key");
   private static final Put PUT = new Put(null, KEY, KvValue.text("value"));
   private static final Refusal LINK_LOST = Refusal.unknown(Refusal.Cause.LINK_LOST, false);
 
-  private final MemoryCluster cluster = new MemoryCluster(3, 102);
-  private final Map<NodeId, KvStateMachine> machines = new TreeMap<>();
-  private final ClusterNode leader;
-  private final ClusterNode follower;
+  private final FixedCluster cluster = new FixedCluster(3, 102);
+  private final KvNode leader;
+  private final KvNode follower;
 
   UnidentifiedWriteTest() {
-    cluster.limits = KvLimits.DEFAULTS.encode();
-    cluster.machines = node -> machines.computeIfAbsent(node.id, id -> new KvStateMachine());
     for (int id = 1; id <= 3; id++) {
       cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();
     leader = cluster.awaitLeader();
@@ -59,7 +52,7 @@ class UnidentifiedWriteTest {
     cluster.cutOff(leader);
     List<Answer<Outcome<Written>>> answers =
         Stream.generate(() -> write(leader, reserves1MiB)).limit(16).toList();
-    ClusterNode next = cluster.awaitLeaderOtherThan(leader);
+    KvNode next = cluster.awaitLeaderOtherThan(leader);
     answers.forEach(overwritten -> cluster.await(write(next, PUT)));
     cluster.network.failsForwards = Refusal.notReady("no link");
     cluster.network.heal();
@@ -75,7 +68,7 @@ class UnidentifiedWriteTest {
   @Test
   void aFencedReplicaDoesNotAnswerFromItsOwnState() {
     cluster.network.losesOffers = true;
-    machine(follower).leases().add(Lease.granted(7, 60_000, 1, false));
+    follower.machine.leases().add(Lease.granted(7, 60_000, 1, false));
     cluster.await("the fence", () -> follower.status().fence() != null);
 
     Answer<Outcome<Written>> revoke = write(follower, new RevokeLease(null, 7));
@@ -102,7 +95,7 @@ class UnidentifiedWriteTest {
   @Test
   void aForwardWhoseReplyIsLostIsAppliedOnce() {
     raiseTo(3);
-    cluster.running().forEach(node -> node.log.hangs = true);
+    cluster.running().forEach(node -> node.hang(Job.DISK));
     Answer<Outcome<Written>> answer = write(follower, PUT);
     cluster.pass(1);
     cluster.network.breakForwards(follower.id);
@@ -111,7 +104,7 @@ class UnidentifiedWriteTest {
     cluster.network.failsForwards = null;
     cluster.pass(250);
 
-    cluster.running().forEach(node -> node.log.unhang());
+    cluster.running().forEach(node -> node.unhang(Job.DISK));
 
     assertAppliedOnce(answer);
   }
@@ -132,24 +125,20 @@ class UnidentifiedWriteTest {
   private void assertAppliedOnce(Answer<Outcome<Written>> answer) {
     assertThat(cluster.await(answer)).matches(Outcome::isDone);
     cluster.pass(500);
-    assertThat(machine(leader).get(KEY).version()).isEqualTo(1);
+    assertThat(leader.machine.get(KEY).version()).isEqualTo(1);
   }
 
   private void raiseTo(int level) {
     cluster.await(write(leader, new RaiseLevel(level, ModelLimits.withHistory(1 << 20))));
-    cluster.await("the level", () -> machine(follower).level() == level);
+    cluster.await("the level", () -> follower.machine.level() == level);
   }
 
-  private KvStateMachine machine(ClusterNode node) {
-    return Objects.requireNonNull(machines.get(node.id));
-  }
-
-  private Answer<Outcome<Written>> write(ClusterNode node, KvCommand command) {
+  private Answer<Outcome<Written>> write(KvNode node, KvCommand command) {
     Answer<Outcome<Written>> answer = new Answer<>();
     long deadline = cluster.time.nowNanos() + 5_000 * VirtualTime.MILLI;
     WriteRequest request =
         new WriteRequest(CommandCodec.encode(command), false, WriteRequest.Routing.ANY, deadline);
-    node.runtime().requests().write(request, answer);
+    node.requests().write(request, answer);
     return answer;
   }
 }

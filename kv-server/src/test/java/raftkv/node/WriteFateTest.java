@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.ports.Outcome;
@@ -14,7 +15,9 @@ import raftkv.ports.Refusal.Cause;
 import raftkv.ports.Refusal.Reason;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
+import raftkv.raft.Bytes;
 import raftkv.raft.RaftMessage;
+import raftkv.state.model.CommandCodec;
 
 /** The outcomes of writes in a cluster: one test for each sentence of safety rules 3.1 to 3.4. */
 class WriteFateTest {
@@ -26,11 +29,11 @@ class WriteFateTest {
    */
   @Test
   void writeIsDroppedOnlyWhenAnotherEntryIsCommittedInItsPlace() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 21);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 21);
+    KvNode old = cluster.leaderNow();
     cluster.cutOff(old);
     Answer<Outcome<Written>> lost = old.write("x=1");
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
     cluster.await(leader.write("y=2"));
     assertThat(lost.isThere()).isFalse();
 
@@ -39,7 +42,7 @@ class WriteFateTest {
     assertThat(cluster.await(lost)).isEqualTo(Outcome.refused(Refusal.dropped()));
     assertThat(lost.get().refusal().fate()).isEqualTo(Refusal.Fate.NOT_APPLIED);
     cluster.pass(1_000);
-    cluster.running().forEach(node -> assertThat(node.machine.commands).containsExactly("y=2"));
+    cluster.running().forEach(node -> assertThat(node.commands()).containsExactly("y=2"));
   }
 
   /**
@@ -48,8 +51,8 @@ class WriteFateTest {
    */
   @Test
   void truncationAloneDecidesNothing() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 22);
-    ClusterNode s1 = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 22);
+    KvNode s1 = cluster.leaderNow();
     cluster.network.loses =
         (from, message) ->
             message instanceof PeerMessage.Core core
@@ -59,10 +62,10 @@ class WriteFateTest {
     Answer<Outcome<Written>> x = s1.write("x=1");
     cluster.pass(1);
     int index = (int) s1.status().raft().lastIndex();
-    ClusterNode s3 = cluster.awaitLeaderOtherThan(s1);
+    KvNode s3 = cluster.awaitLeaderOtherThan(s1);
     cluster.network.heal();
     cluster.await(
-        "S1's text is cut", () -> s1.log.durable().entries().toList().get(index - 1).term() > term);
+        "S1's text is cut", () -> s1.storedLog().entries().toList().get(index - 1).term() > term);
 
     assertThat(s3.status().raft().commitIndex()).isLessThan(index);
     assertThat(x.isThere()).isFalse();
@@ -72,8 +75,8 @@ class WriteFateTest {
   /** Safety rule 3.2: the entry is often committed soon after the leader has stepped down. */
   @Test
   void writeOfDeposedLeaderIsAnsweredExactlyWhenItsEntryCommitsLater() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 23);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 23);
+    KvNode old = cluster.leaderNow();
     // The entry reaches the followers, but their acks are lost.
     cluster.network.loses =
         (from, message) ->
@@ -92,8 +95,8 @@ class WriteFateTest {
   /** Safety rule 3.2: the write waits for at most two election timeouts. */
   @Test
   void writeOfDeposedLeaderIsUnknownAfterTwoElectionTimeouts() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 24);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 24);
+    KvNode old = cluster.leaderNow();
     cluster.cutOff(old);
     Answer<Outcome<Written>> answer = old.write("x=1", true, Routing.ANY, 10_000);
     cluster.await("the old leader steps down", () -> old.status().raft().leader() == null);
@@ -107,8 +110,8 @@ class WriteFateTest {
   /** Safety rule 3.2: the write waits at most until its deadline. */
   @Test
   void writeOfDeposedLeaderIsUnknownAtItsDeadlineIfThatIsSooner() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 25);
-    ClusterNode old = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 25);
+    KvNode old = cluster.leaderNow();
     cluster.cutOff(old);
     long began = cluster.time.nowNanos();
     Answer<Outcome<Written>> answer = old.write("x=1", true, Routing.ANY, 350);
@@ -121,9 +124,9 @@ class WriteFateTest {
   /** Safety rule 3.2: a request that was not proposed yet is routed again. */
   @Test
   void writeWithoutLeaderWaitsForTheElectionAndIsDone() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 26);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
+    FixedCluster cluster = FixedCluster.formed(3, 26);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
     old.kill();
 
     Answer<Outcome<Written>> answer = follower.write("x=1", false, Routing.ANY, 5_000);
@@ -133,8 +136,8 @@ class WriteFateTest {
 
   @Test
   void writeWithoutALeaderIsCertainlyNotApplied() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 27);
-    ClusterNode lonely = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 27);
+    KvNode lonely = cluster.otherThan(cluster.leaderNow());
     cluster.cutOff(lonely);
     cluster.pass(1_000);
 
@@ -143,15 +146,15 @@ class WriteFateTest {
     assertThat(cluster.await(answer)).isEqualTo(Outcome.refused(Refusal.noLeader()));
     cluster.network.heal();
     cluster.pass(2_000);
-    cluster.running().forEach(node -> assertThat(node.machine.commands).isEmpty());
+    cluster.running().forEach(node -> assertThat(node.commands()).isEmpty());
   }
 
   /** Safety rule 3.2: a planned transfer of leadership loses no answer. */
   @Test
   void plannedHandoverLeavesNoOutcomeUnknown() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 28);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
+    FixedCluster cluster = FixedCluster.formed(3, 28);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
     List<Answer<Outcome<Written>>> answers = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       answers.add(old.write("a" + i + "=1", false, Routing.ANY, 5_000));
@@ -166,16 +169,16 @@ class WriteFateTest {
       assertThat(cluster.await(answer)).matches(Outcome::isDone);
     }
     assertThat(cluster.leaderNow()).isNotSameAs(old);
-    assertThat(cluster.leaderNow().machine.commands).hasSize(400).doesNotHaveDuplicates();
+    assertThat(cluster.leaderNow().commands()).hasSize(400).doesNotHaveDuplicates();
   }
 
   /** Safety rule 3.3: a forwarder sends a write without client_id at most once. */
   @Test
   void forwardedWriteWithoutIdIsUnknownWhenTheLeaderDies() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 29);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
-    old.log.hangs = true;
+    FixedCluster cluster = FixedCluster.formed(3, 29);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
+    old.hang(Job.DISK);
     Answer<Outcome<Written>> answer = follower.write("x=1", false, Routing.ANY, 5_000);
     cluster.time.pass(400_000);
     old.kill();
@@ -187,10 +190,10 @@ class WriteFateTest {
   /** Safety rule 3.3: a write with an id is sent again, and APPLIED is then true of all copies. */
   @Test
   void forwardedWriteWithIdIsSentAgainWhenTheLeaderDies() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 29);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
-    old.log.hangs = true;
+    FixedCluster cluster = FixedCluster.formed(3, 29);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
+    old.hang(Job.DISK);
     Answer<Outcome<Written>> answer = follower.write("x=1", true, Routing.ANY, 5_000);
     cluster.time.pass(400_000);
     old.kill();
@@ -204,10 +207,10 @@ class WriteFateTest {
   /** Safety rule 3.3: the first copy may be applied although the second was not. */
   @Test
   void notAppliedIsUnknownWhileAnotherCopyIsUndecided() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 30);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
-    ClusterNode third = cluster.otherThan(old, follower);
+    FixedCluster cluster = FixedCluster.formed(3, 30);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
+    KvNode third = cluster.otherThan(old, follower);
     Answer<Outcome<Written>> answer = follower.write("x=1", true, Routing.ANY, 1_000);
     cluster.time.pass(400_000);
     old.kill();
@@ -220,9 +223,9 @@ class WriteFateTest {
   /** Safety rule 3.3: after NOT_LEADER even a write without an id may be sent again. */
   @Test
   void forwardedWriteWithoutIdIsRoutedAgainAfterNotLeader() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 31);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
+    FixedCluster cluster = FixedCluster.formed(3, 31);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
     // The follower receives no messages, so it still forwards to the old leader.
     cluster.network.loses =
         (from, message) ->
@@ -243,8 +246,8 @@ class WriteFateTest {
    */
   @Test
   void forwardedWritesAboveTheLimitWaitAndSucceed() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 35);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 35);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     List<Answer<Outcome<Written>>> answers = writeMany(follower, 5_000);
 
     answers.forEach(answer -> assertThat(cluster.await(answer)).matches(Outcome::isDone));
@@ -253,15 +256,15 @@ class WriteFateTest {
     for (int i = 0; i < answers.size(); i++) {
       expected.add("k" + i + "=1");
     }
-    assertThat(cluster.leaderNow().machine.commands).isEqualTo(expected);
+    assertThat(cluster.leaderNow().commands()).isEqualTo(expected);
   }
 
   /** A write that was never sent was certainly not applied. */
   @Test
   void forwardedWritesThatAreNeverSentAreRefusedAsOverloaded() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 36);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
-    cluster.running().forEach(node -> node.log.hangs = true);
+    FixedCluster cluster = FixedCluster.formed(3, 36);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
+    cluster.running().forEach(node -> node.hang(Job.DISK));
     List<Answer<Outcome<Written>>> answers = writeMany(follower, 110);
 
     answers.forEach(cluster::await);
@@ -276,9 +279,9 @@ class WriteFateTest {
   /** Writes under way to an unreachable leader do not count towards the limit of the next one. */
   @Test
   void forwardedWritesDoNotWaitForTheFormerLeader() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 37);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
+    FixedCluster cluster = FixedCluster.formed(3, 37);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
     cluster.cutOff(old);
     List<Answer<Outcome<Written>>> answers = writeMany(follower, 9_000);
     assertThat(cluster.awaitLeaderOtherThan(old)).isNotEqualTo(follower);
@@ -293,13 +296,16 @@ class WriteFateTest {
   /** The waiting writes must fit into memory, even if all values have the largest size. */
   @Test
   void refusesWritesAtOnceAboveTheLimitOfWaitingBytes() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 38);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
-    cluster.running().forEach(node -> node.log.hangs = true);
-    String megabyte = "k=" + "v".repeat((1 << 20) - 2);
+    FixedCluster cluster = new FixedCluster(3, 38);
+    cluster.segmentsOf(2 << 20);
+    cluster.startAll();
+    KvNode follower = cluster.otherThan(cluster.awaitLeader());
+    cluster.running().forEach(node -> node.hang(Job.DISK));
+    int overhead = TextCommands.encode("k=v", null).length() - 1;
+    String megabyte = "k=" + "v".repeat((1 << 20) - overhead);
     List<Answer<Outcome<Written>>> answers = new ArrayList<>();
     for (int i = 0; i < 60; i++) {
-      answers.add(follower.write(megabyte, true, Routing.ANY, 900));
+      answers.add(follower.write(megabyte, false, Routing.ANY, 900));
       cluster.time.pass(1);
     }
 
@@ -309,7 +315,7 @@ class WriteFateTest {
         .allMatch(outcome -> outcome.isRefusedFor(Reason.OVERLOADED));
   }
 
-  private static List<Answer<Outcome<Written>>> writeMany(ClusterNode node, long millis) {
+  private static List<Answer<Outcome<Written>>> writeMany(KvNode node, long millis) {
     List<Answer<Outcome<Written>>> answers = new ArrayList<>();
     for (int i = 0; i < 2 * Transport.MAX_FORWARDS + 50; i++) {
       answers.add(node.write("k" + i + "=1", true, Routing.ANY, millis));
@@ -324,9 +330,9 @@ class WriteFateTest {
   /** Another copy shortly before the deadline would turn "certainly not applied" into "unknown". */
   @Test
   void refusedForwardIsNotTriedAgainOnTheDeadline() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 34);
-    ClusterNode old = cluster.leaderNow();
-    ClusterNode follower = cluster.otherThan(old);
+    FixedCluster cluster = FixedCluster.formed(3, 34);
+    KvNode old = cluster.leaderNow();
+    KvNode follower = cluster.otherThan(old);
     cluster.network.loses =
         (from, message) ->
             message instanceof PeerMessage.Core core && core.envelope().to().equals(follower.id);
@@ -354,14 +360,15 @@ class WriteFateTest {
 
   @Test
   void commandThatTheStateMachineRejectsIsNeverProposed() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 32);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 32);
+    KvNode leader = cluster.leaderNow();
     long last = leader.status().raft().lastIndex();
 
-    Outcome<Written> here = cluster.await(leader.write("nonsense"));
-    Outcome<Written> there = cluster.await(cluster.otherThan(leader).write("nonsense"));
+    Bytes nonsense = Bytes.wrap(new byte[] {CommandCodec.FORMAT});
+    Outcome<Written> here = cluster.await(leader.command(nonsense));
+    Outcome<Written> there = cluster.await(cluster.otherThan(leader).command(nonsense));
 
-    assertThat(here).isEqualTo(Outcome.refused(Refusal.invalid("no '=' in the command")));
+    assertThat(here.refusal()).isNotNull().isEqualTo(leader.machine.examine(nonsense).refusal());
     assertThat(there).isEqualTo(here);
     assertThat(leader.status().raft().lastIndex()).isEqualTo(last);
   }
@@ -369,8 +376,8 @@ class WriteFateTest {
   /** Safety rule 4.7: a refused write does not influence its retry. */
   @Test
   void refusedWriteCanSucceedLater() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 33);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 33);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     cluster.await(follower.write("x=1", true, Routing.LEADER_ONLY, 1_000));
 
     assertThat(cluster.await(follower.write("x=1"))).matches(Outcome::isDone);

@@ -8,15 +8,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import raftkv.node.Answer;
+import raftkv.node.KvNode;
 import raftkv.node.MemoryNetwork;
-import raftkv.node.MemorySnapshots;
-import raftkv.node.TextMachine;
-import raftkv.node.TextState;
 import raftkv.node.VirtualTime;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
@@ -37,17 +34,17 @@ import raftkv.ports.SnapshotStore;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
-import raftkv.raft.ClusterId;
 import raftkv.raft.EntryKind;
 import raftkv.raft.Envelope;
 import raftkv.raft.HardState;
 import raftkv.raft.Incarnation;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
-import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
 import raftkv.raft.RaftMessage;
+import raftkv.storage.MemoryDisk;
+import raftkv.storage.snapshot.StoredStates;
 
 /**
  * Safety rules 6.2 to 6.5. Node 1 has lost entries 3 and 4 of six; the test sets the answers of
@@ -65,7 +62,7 @@ final class LogRestorationTest {
   private final List<LogRestoration.Result> outcomes = new ArrayList<>();
   private final Map<NodeId, Function<LogQuestion, LogPage>> pages = new LinkedHashMap<>();
   private final List<LogQuestion> asked = new ArrayList<>();
-  private final MemorySnapshots stored = new MemorySnapshots(time);
+  private final SnapshotStore stored = KvNode.emptySnapshotStore(new MemoryDisk(), time.new Loop());
   private LogRestoration restoration = restoration(found(false));
 
   @Test
@@ -189,7 +186,7 @@ final class LogRestorationTest {
     run();
 
     assertThat(outcomes).hasSize(1).allMatch(LogRestoration.Result.Covered.class::isInstance);
-    assertThat(stored.newestIndex()).isEqualTo(5);
+    assertThat(stored.newest().meta().lastIncluded().index()).isEqualTo(5);
     assertThat(asked).contains(new LogQuestion(ANCHOR, 3), new LogQuestion(ANCHOR, 3, true));
   }
 
@@ -201,7 +198,7 @@ final class LogRestorationTest {
     run();
 
     assertThat(outcomes).hasSize(1).allMatch(LogRestoration.Result.Covered.class::isInstance);
-    assertThat(stored.newestIndex()).isEqualTo(3);
+    assertThat(stored.newest().meta().lastIncluded().index()).isEqualTo(3);
   }
 
   /**
@@ -219,7 +216,7 @@ final class LogRestorationTest {
     time.pass(5_000 * MILLI);
 
     assertThat(outcomes).isEmpty();
-    assertThat(stored.arrived).isZero();
+    assertThat(stored.newest()).isNull();
     assertThat(condition()).contains("node 2 has them only in a snapshot");
   }
 
@@ -331,12 +328,7 @@ final class LogRestorationTest {
   private LogRestoration restoration(LogFragments found) {
     RaftConfig raft = RaftConfig.of(ONE, List.of(ONE, TWO, THREE), new EntryCodec(), Bytes.EMPTY);
     return new LogRestoration(
-        NodeConfig.of(raft),
-        time.new Loop(),
-        network.connect(ONE),
-        found,
-        stored.open(new TextMachine()),
-        outcomes::add);
+        NodeConfig.of(raft), time.new Loop(), network.connect(ONE), found, stored, outcomes::add);
   }
 
   /** Entry 5 is intact, but its batch was the first after a lost header. */
@@ -395,12 +387,9 @@ final class LogRestorationTest {
   }
 
   private void offer(NodeId peer, LogPosition end) {
-    MemorySnapshots theirs = new MemorySnapshots(time);
-    MemorySnapshots.Store store = theirs.open(new TextMachine());
-    Membership membership = new Membership(new ClusterId(1, 1), List.of());
-    TextState state = new TextState(end.index(), membership, new TreeMap<>(Map.of("k", "v")));
+    SnapshotStore store = KvNode.emptySnapshotStore(new MemoryDisk(), time.new Loop());
     store.save(
-        state,
+        StoredStates.at(end.index()).machine.captureState(),
         end.term(),
         saved -> {
           SnapshotFile file = ((SnapshotStore.Saved.Durable) saved).file();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.node.Answer;
-import raftkv.node.TextMachine;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.integrity.HashRing;
@@ -23,6 +22,7 @@ import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
 import raftkv.raft.RaftNode;
 import raftkv.raft.Xoshiro256;
+import raftkv.state.KvStateMachine;
 
 /** The refusals if the requested index is not applied in time. */
 class HashQueriesTest {
@@ -40,7 +40,7 @@ class HashQueriesTest {
           null,
           () -> 0,
           () -> {});
-  private final TextMachine machine = new TextMachine();
+  private final KvStateMachine machine = new KvStateMachine();
   private final HashQueries desk =
       new HashQueries(context, machine, new HashRing(), new IndexWaiters());
 

@@ -6,7 +6,6 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import raftkv.node.Answer;
-import raftkv.node.TextMachine;
 import raftkv.node.VirtualTime;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Linearizable;
@@ -33,6 +32,7 @@ import raftkv.raft.Ready;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.Write;
 import raftkv.raft.Xoshiro256;
+import raftkv.state.KvStateMachine;
 
 /** Reads that no leader confirms are refused at their deadline and then forgotten. */
 class ReadRouterTest {
@@ -44,7 +44,7 @@ class ReadRouterTest {
   private final RaftNode raft = node();
   private final NodeContext context =
       new NodeContext(NodeConfig.of(config()), raft, 0, null, () -> this.now, () -> {});
-  private final TextMachine machine = new TextMachine();
+  private final KvStateMachine machine = new KvStateMachine();
   private final ReadRouter desk = new ReadRouter(context, machine, new IndexWaiters());
   private long now;
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.node.Answer;
-import raftkv.node.ClusterNode;
-import raftkv.node.MemoryCluster;
+import raftkv.node.FixedCluster;
+import raftkv.node.KvNode;
 import raftkv.node.ReadOf;
 import raftkv.ports.LogCapacity;
 import raftkv.ports.Outcome;
@@ -18,12 +18,12 @@ import raftkv.ports.Written;
 class CapacityWatchTest {
   @Test
   void leaderWithAFullDiskHandsOverToANodeWithRoom() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 81);
-    ClusterNode old = cluster.leaderNow();
-    old.log.room = LogCapacity.RESERVE;
+    FixedCluster cluster = FixedCluster.formed(3, 81);
+    KvNode old = cluster.leaderNow();
+    old.probe.room = LogCapacity.RESERVE;
 
     Answer<Outcome<Written>> write = old.write("x=1");
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
 
     assertThat(cluster.await(write)).matches(Outcome::isDone);
     assertThat(cluster.await(leader.write("y=1"))).matches(Outcome::isDone);
@@ -37,14 +37,14 @@ class CapacityWatchTest {
 
   @Test
   void refusesWritesBeforeTheyAreProposedWhenNoMajorityHasRoom() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 82);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 82);
+    KvNode leader = cluster.leaderNow();
     cluster.await(leader.write("x=1"));
-    cluster.running().forEach(node -> node.log.room = LogCapacity.RESERVE);
+    cluster.running().forEach(node -> node.probe.room = LogCapacity.RESERVE);
     cluster.pass(500);
     long last = cluster.leaderNow().status().raft().lastIndex();
 
-    for (ClusterNode node : cluster.running()) {
+    for (KvNode node : cluster.running()) {
       Outcome<Written> outcome = cluster.await(node.write("y=1"));
       assertThat(outcome).isEqualTo(Outcome.refused(Refusal.diskFull()));
       assertThat(outcome.refusal().fate()).isEqualTo(Refusal.Fate.NOT_APPLIED);
@@ -58,27 +58,27 @@ class CapacityWatchTest {
 
   @Test
   void acceptsDeletesUntilTheReserveIsUsedUp() {
-    MemoryCluster cluster = new MemoryCluster(3, 83);
+    FixedCluster cluster = new FixedCluster(3, 83);
     cluster.startAll();
-    ClusterNode leader = cluster.awaitLeader();
-    cluster.running().forEach(node -> node.log.room = LogCapacity.RESERVE);
+    KvNode leader = cluster.awaitLeader();
+    cluster.running().forEach(node -> node.probe.room = LogCapacity.RESERVE);
     cluster.pass(500);
 
     assertThat(cluster.await(leader.write("x="))).matches(Outcome::isDone);
     assertThat(cluster.await(leader.write("y=1"))).isEqualTo(Outcome.refused(Refusal.diskFull()));
-    cluster.running().forEach(node -> node.log.room = LogCapacity.NONE);
+    cluster.running().forEach(node -> node.probe.room = LogCapacity.NONE);
     assertThat(cluster.await(leader.write("x="))).isEqualTo(Outcome.refused(Refusal.diskFull()));
   }
 
   @Test
   void servesAgainWithoutARestartWhenTheDiskHasSpace() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 84);
-    cluster.running().forEach(node -> node.log.room = LogCapacity.NONE);
+    FixedCluster cluster = FixedCluster.formed(3, 84);
+    cluster.running().forEach(node -> node.probe.room = LogCapacity.NONE);
     cluster.pass(500);
-    ClusterNode leader = cluster.leaderNow();
+    KvNode leader = cluster.leaderNow();
     assertThat(cluster.await(leader.write("x=1"))).isEqualTo(Outcome.refused(Refusal.diskFull()));
 
-    cluster.running().forEach(node -> node.log.room = LogCapacity.FREE);
+    cluster.running().forEach(node -> node.probe.room = LogCapacity.FREE);
     cluster.pass(9_000);
     assertThat(cluster.await(leader.write("x=1")))
         .as("the disk has had space for less than 10 s")
@@ -92,13 +92,13 @@ class CapacityWatchTest {
   /** The answer must not say that the disk is full, because deleting keys would not help. */
   @Test
   void reportsMissingDescriptorsAndServesAgainAtOnce() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 86);
-    for (ClusterNode node : cluster.running()) {
-      node.log.room = LogCapacity.NONE;
-      node.log.shortage = Shortage.DESCRIPTORS;
+    FixedCluster cluster = FixedCluster.formed(3, 86);
+    for (KvNode node : cluster.running()) {
+      node.probe.room = LogCapacity.NONE;
+      node.probe.shortage = Shortage.DESCRIPTORS;
     }
     cluster.pass(500);
-    ClusterNode leader = cluster.leaderNow();
+    KvNode leader = cluster.leaderNow();
 
     Outcome<Written> refused = cluster.await(leader.write("x=1"));
 
@@ -107,7 +107,7 @@ class CapacityWatchTest {
     assertThat(refused.refusal().fate()).isEqualTo(Refusal.Fate.NOT_APPLIED);
     assertThat(leader.status().condition()).isEqualTo("too many open files");
     assertThat(leader.status().isServing()).isTrue();
-    cluster.running().forEach(node -> node.log.room = LogCapacity.FREE);
+    cluster.running().forEach(node -> node.probe.room = LogCapacity.FREE);
     cluster.pass(1_000);
     assertThat(cluster.await(cluster.leaderNow().write("x=1"))).matches(Outcome::isDone);
   }
@@ -117,11 +117,11 @@ class CapacityWatchTest {
    */
   @Test
   void refusesAWriteThatExceedsTheReserve() {
-    MemoryCluster cluster = MemoryCluster.formed(1, 85);
-    ClusterNode node = cluster.node(1);
-    node.log.room = LogCapacity.RESERVE;
+    FixedCluster cluster = FixedCluster.formed(1, 85);
+    KvNode node = cluster.node(1);
+    node.probe.room = LogCapacity.RESERVE;
 
     assertThat(cluster.await(node.write("x=1"))).isEqualTo(Outcome.refused(Refusal.diskFull()));
-    assertThat(List.copyOf(node.machine.commands)).isEmpty();
+    assertThat(List.copyOf(node.commands())).isEmpty();
   }
 }

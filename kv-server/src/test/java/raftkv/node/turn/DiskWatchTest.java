@@ -1,13 +1,13 @@
 package raftkv.node.turn;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.tuple;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.node.Answer;
-import raftkv.node.ClusterNode;
-import raftkv.node.MemoryCluster;
+import raftkv.node.FixedCluster;
+import raftkv.node.KvNode;
 import raftkv.node.VirtualTime;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.WriteRequest.Routing;
@@ -15,20 +15,20 @@ import raftkv.ports.ExitCode;
 import raftkv.ports.Outcome;
 import raftkv.ports.Refusal;
 import raftkv.ports.Refusal.Reason;
-import raftkv.ports.StorageFailure;
 import raftkv.ports.Written;
+import raftkv.storage.MemoryDisk;
 
 /** Disks that hang, are slow or fail (safety rules 6.10, 7.4, 8.6). */
 class DiskWatchTest {
   @Test
   void leaderWithHangingDiskHandsOverDespiteItsHeartbeats() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 71);
-    ClusterNode old = cluster.leaderNow();
-    old.log.hangs = true;
+    FixedCluster cluster = FixedCluster.formed(3, 71);
+    KvNode old = cluster.leaderNow();
+    old.hang(Job.DISK);
     Answer<Outcome<Written>> write = old.write("x=1");
     long began = cluster.time.nowNanos();
 
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
 
     assertThat((cluster.time.nowNanos() - began) / VirtualTime.MILLI).isBetween(1_000L, 1_500L);
     assertThat(cluster.await(write)).matches(Outcome::isDone);
@@ -43,9 +43,9 @@ class DiskWatchTest {
    */
   @Test
   void pausesOfTheProcessDoNotCountAsAHangingDisk() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 77);
-    ClusterNode node = cluster.otherThan(cluster.leaderNow());
-    node.log.hangs = true;
+    FixedCluster cluster = FixedCluster.formed(3, 77);
+    KvNode node = cluster.otherThan(cluster.leaderNow());
+    node.hang(Job.DISK);
     cluster.leaderNow().write("x=1");
     cluster.pass(50);
     node.pause();
@@ -63,13 +63,13 @@ class DiskWatchTest {
 
   @Test
   void leadershipMayComeBackOnceAForceSucceeds() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 72);
-    ClusterNode old = cluster.leaderNow();
-    old.log.hangs = true;
+    FixedCluster cluster = FixedCluster.formed(3, 72);
+    KvNode old = cluster.leaderNow();
+    old.hang(Job.DISK);
     old.write("x=1");
-    ClusterNode leader = cluster.awaitLeaderOtherThan(old);
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
 
-    old.log.unhang();
+    old.unhang(Job.DISK);
     cluster.pass(200);
 
     assertThat(old.status().condition()).isEmpty();
@@ -78,9 +78,9 @@ class DiskWatchTest {
 
   @Test
   void leaderStaysIfNoPeersDiskIsBetter() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 73);
-    ClusterNode leader = cluster.leaderNow();
-    cluster.running().forEach(node -> node.log.hangs = true);
+    FixedCluster cluster = FixedCluster.formed(3, 73);
+    KvNode leader = cluster.leaderNow();
+    cluster.running().forEach(node -> node.hang(Job.DISK));
     Answer<Outcome<Written>> write = leader.write("x=1");
     for (int i = 0; i < 200; i++) {
       cluster.pass(10);
@@ -90,7 +90,7 @@ class DiskWatchTest {
     assertThat(cluster.leaderNow()).isSameAs(leader);
     assertThat(leader.status().condition()).isEqualTo("disk hangs");
 
-    cluster.running().forEach(node -> node.log.unhang());
+    cluster.running().forEach(node -> node.unhang(Job.DISK));
     assertThat(cluster.await(write)).matches(Outcome::isDone);
     assertThat(leader.status().condition()).isEmpty();
   }
@@ -98,11 +98,11 @@ class DiskWatchTest {
   /** The leader and the faster follower are a majority. */
   @Test
   void slowDiskOfOneFollowerDelaysNoWrite() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 75);
+    FixedCluster cluster = FixedCluster.formed(3, 75);
     long before = nanosOf(50, cluster);
-    ClusterNode leader = cluster.leaderNow();
+    KvNode leader = cluster.leaderNow();
 
-    cluster.otherThan(leader).log.forceNanos = 700 * VirtualTime.MILLI;
+    cluster.otherThan(leader).forceNanos = 700 * VirtualTime.MILLI;
     long with = nanosOf(50, cluster);
 
     assertThat(cluster.leaderNow()).isSameAs(leader);
@@ -110,7 +110,7 @@ class DiskWatchTest {
   }
 
   /** Measures the time of several writes, one after the other. */
-  private static long nanosOf(int writes, MemoryCluster cluster) {
+  private static long nanosOf(int writes, FixedCluster cluster) {
     long began = cluster.time.nowNanos();
     for (int i = 0; i < writes; i++) {
       assertThat(cluster.await(cluster.leaderNow().write("k=" + i))).matches(Outcome::isDone);
@@ -120,7 +120,7 @@ class DiskWatchTest {
 
   @Test
   void limitsBytesThatAreNotDurableYet() {
-    MemoryCluster cluster = new MemoryCluster(1, 74);
+    FixedCluster cluster = new FixedCluster(1, 74);
     cluster.tuning =
         of ->
             new NodeConfig(
@@ -142,8 +142,8 @@ class DiskWatchTest {
                 LogPolicy.DEFAULT,
                 JoinSettings.NONE);
     cluster.startAll();
-    ClusterNode node = cluster.awaitLeader();
-    node.log.hangs = true;
+    KvNode node = cluster.awaitLeader();
+    node.hang(Job.DISK);
     Answer<Outcome<Written>> first = node.write("x=" + "1".repeat(2_000));
     cluster.pass(1);
 
@@ -151,37 +151,44 @@ class DiskWatchTest {
 
     assertThat(second).matches(outcome -> outcome.isRefusedFor(Reason.OVERLOADED));
     assertThat(second.refusal().fate()).isEqualTo(Refusal.Fate.NOT_APPLIED);
-    node.log.unhang();
+    node.unhang(Job.DISK);
     assertThat(cluster.await(first)).matches(Outcome::isDone);
     assertThat(cluster.await(node.write("y=1"))).matches(Outcome::isDone);
   }
 
   @Test
   void failedForceEndsTheNodeOnce() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 75);
-    ClusterNode node = cluster.leaderNow();
+    FixedCluster cluster = FixedCluster.formed(3, 75);
+    KvNode node = cluster.leaderNow();
 
-    node.log.fail(new StorageFailure(ExitCode.WRITE_FAILED, "node1/000001.wal: force failed"));
+    node.disk.guard(MemoryDisk.Guard.fail("force segment", "Input/output error"));
+    node.write("x=1");
     cluster.pass(1_000);
 
     assertThat(node.failures)
-        .extracting(NodeFailure::exitCode, NodeFailure::sentence)
-        .containsExactly(tuple(ExitCode.WRITE_FAILED, "node1/000001.wal: force failed"));
+        .extracting(NodeFailure::exitCode)
+        .containsExactly(ExitCode.WRITE_FAILED);
+    assertThat(node.failures.get(0).sentence())
+        .contains("segment-0000000001.wal", "Input/output error");
     cluster.awaitLeaderOtherThan(node);
   }
 
   /** An exception in the loop ends the node (safety rule 8.6). */
   @Test
   void entryThatCannotBeAppliedEndsTheNodeAndNamesIt() {
-    MemoryCluster cluster = MemoryCluster.formed(1, 76);
-    ClusterNode node = cluster.node(1);
+    FixedCluster cluster = FixedCluster.formed(1, 76);
+    KvNode node = cluster.node(1);
     long index = node.status().raft().lastIndex() + 1;
+    node.probe.onCommand =
+        () -> {
+          throw new IllegalArgumentException("poisoned");
+        };
     node.write("poison=1");
     cluster.pass(1_000);
 
     assertThat(node.failures).hasSize(1);
     assertThat(node.failures.get(0).exitCode()).isEqualTo(ExitCode.INVARIANT);
     assertThat(node.failures.get(0).sentence()).contains(index + "@1", "COMMAND");
-    assertThat(List.copyOf(node.machine.commands)).isEmpty();
+    assertThat(List.copyOf(node.commands())).isEmpty();
   }
 }

@@ -3,8 +3,8 @@ package raftkv.node.turn;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import raftkv.node.ClusterNode;
-import raftkv.node.MemoryCluster;
+import raftkv.node.FixedCluster;
+import raftkv.node.KvNode;
 import raftkv.node.VirtualTime;
 import raftkv.raft.RaftConfig;
 
@@ -13,7 +13,7 @@ class LatenessWatchTest {
   private static final long MILLI = VirtualTime.MILLI;
 
   /** Pauses the node's process for the given time, then lets it run for a while. */
-  private static void pauseProcess(MemoryCluster cluster, ClusterNode node, long millis) {
+  private static void pauseProcess(FixedCluster cluster, KvNode node, long millis) {
     node.pause();
     cluster.pass(millis);
     node.resume();
@@ -21,24 +21,24 @@ class LatenessWatchTest {
   }
 
   /** A cluster that has run longer than the warm-up. */
-  private static MemoryCluster cluster(long seed) {
-    MemoryCluster cluster = MemoryCluster.formed(3, seed);
+  private static FixedCluster cluster(long seed) {
+    FixedCluster cluster = FixedCluster.formed(3, seed);
     cluster.pass(10_000);
     return cluster;
   }
 
-  private static long latenessOf(ClusterNode node) {
+  private static long latenessOf(KvNode node) {
     return node.status().raft().latenessNanos() / MILLI;
   }
 
-  private static long longestTimeoutOf(ClusterNode node) {
+  private static long longestTimeoutOf(KvNode node) {
     return node.status().raft().longestTimeoutNanos() / MILLI;
   }
 
   @Test
   void anIdleNodeIsOnTime() {
-    MemoryCluster cluster = cluster(81);
-    for (ClusterNode node : cluster.running()) {
+    FixedCluster cluster = cluster(81);
+    for (KvNode node : cluster.running()) {
       assertThat(latenessOf(node)).isZero();
       assertThat(longestTimeoutOf(node)).isEqualTo(300);
     }
@@ -47,8 +47,8 @@ class LatenessWatchTest {
   /** A new process is slow without a busy machine. */
   @Test
   void theFirstTenSecondsAreNotMeasured() {
-    MemoryCluster cluster = MemoryCluster.formed(3, 80);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = FixedCluster.formed(3, 80);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     for (int i = 0; i < 5; i++) {
       pauseProcess(cluster, follower, 140);
     }
@@ -59,8 +59,8 @@ class LatenessWatchTest {
 
   @Test
   void aPauseOfSecondsIsOneDelay() {
-    MemoryCluster cluster = cluster(82);
-    ClusterNode follower = cluster.otherThan(cluster.leaderNow());
+    FixedCluster cluster = cluster(82);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
     pauseProcess(cluster, follower, 5_000);
     pauseProcess(cluster, follower, 3_000);
 
@@ -72,8 +72,8 @@ class LatenessWatchTest {
 
   @Test
   void followersWaitLongerForALeaderThatIsLate() {
-    MemoryCluster cluster = cluster(83);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = cluster(83);
+    KvNode leader = cluster.leaderNow();
     for (int i = 0; i < 3; i++) {
       pauseProcess(cluster, leader, 120);
     }
@@ -90,10 +90,10 @@ class LatenessWatchTest {
   /** Configured timeouts are not changed. */
   @Test
   void configuredTimeoutsAreNotAdapted() {
-    MemoryCluster cluster = new MemoryCluster(3, 84);
+    FixedCluster cluster = new FixedCluster(3, 84);
     cluster.tuning = config -> NodeConfig.of(given(config.raft()));
     cluster.startAll();
-    ClusterNode leader = cluster.awaitLeader();
+    KvNode leader = cluster.awaitLeader();
     cluster.pass(10_000);
     for (int i = 0; i < 5; i++) {
       pauseProcess(cluster, leader, 100);
@@ -110,7 +110,7 @@ class LatenessWatchTest {
   /**
    * Pauses the process for 110 ms and lets it run for 60 ms, again and again for the given seconds.
    */
-  private static void beLate(MemoryCluster cluster, ClusterNode node, int seconds) {
+  private static void beLate(FixedCluster cluster, KvNode node, int seconds) {
     long end = cluster.time.nowNanos() + seconds * 1_000L * MILLI;
     while (cluster.time.nowNanos() < end) {
       pauseProcess(cluster, node, 110);
@@ -119,13 +119,13 @@ class LatenessWatchTest {
 
   @Test
   void aLeaderThatIsLateForTenSecondsHandsOverOnceAMinuteAtMost() {
-    MemoryCluster cluster = cluster(85);
-    ClusterNode first = cluster.leaderNow();
+    FixedCluster cluster = cluster(85);
+    KvNode first = cluster.leaderNow();
     beLate(cluster, first, 9);
     assertThat(cluster.leaderNow()).isSameAs(first);
 
     beLate(cluster, first, 3);
-    ClusterNode second = cluster.leaderNow();
+    KvNode second = cluster.leaderNow();
     assertThat(second).isNotSameAs(first);
 
     beLate(cluster, second, 50);
@@ -137,11 +137,11 @@ class LatenessWatchTest {
 
   @Test
   void aLateLeaderStaysIfItsFollowersAreNoBetter() {
-    MemoryCluster cluster = cluster(86);
-    ClusterNode leader = cluster.leaderNow();
+    FixedCluster cluster = cluster(86);
+    KvNode leader = cluster.leaderNow();
     long term = leader.status().raft().term();
     for (int i = 0; i < 100; i++) {
-      for (ClusterNode node : cluster.running()) {
+      for (KvNode node : cluster.running()) {
         pauseProcess(cluster, node, 110);
       }
     }

@@ -20,11 +20,11 @@ import raftkv.state.model.Put;
 import raftkv.state.model.RequestIdentity;
 
 /** A real state machine; the test chooses its last index. */
-final class StoredStates {
+public final class StoredStates {
   static final ClusterId CLUSTER = new ClusterId(7, 9);
   static final long TERM = 3;
 
-  final KvStateMachine machine = new KvStateMachine();
+  public final KvStateMachine machine = new KvStateMachine();
 
   private StoredStates() {
     List<Settings.Member> members = new ArrayList<>();
@@ -35,7 +35,7 @@ final class StoredStates {
   }
 
   /** The state after that many puts, always the same. */
-  static StoredStates at(long index) {
+  public static StoredStates at(long index) {
     return new StoredStates().upTo(index, 20);
   }
 
@@ -54,7 +54,7 @@ final class StoredStates {
     return this;
   }
 
-  static FileSnapshotStore.Readers readers() {
+  public static FileSnapshotStore.Readers readers() {
     KvStateMachine any = new KvStateMachine();
     return new FileSnapshotStore.Readers(any::reader, any::checker);
   }

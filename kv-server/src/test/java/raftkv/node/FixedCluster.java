@@ -5,85 +5,96 @@ import static raftkv.node.VirtualTime.MILLI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeStatus;
+import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.EntryCodec;
-import raftkv.ports.StateMachine;
-import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
+import raftkv.state.model.KvLimits;
 
-/** A cluster in one thread, on virtual time. */
-public final class MemoryCluster {
-  public final VirtualTime time = new VirtualTime();
-  final MemoryNetwork network = new MemoryNetwork(time);
-  final long seed;
+/** A cluster whose members never change. It stays at level 1 unless a test says otherwise. */
+public final class FixedCluster extends KvCluster {
+  private final long seed;
   public UnaryOperator<NodeConfig> tuning = UnaryOperator.identity();
-
-  /** Creates the state machine of a node that starts. */
-  Function<ClusterNode, StateMachine> machines = node -> node.machine;
-
-  Bytes limits = Bytes.EMPTY;
 
   /** The size of the log that is kept from before a snapshot. */
   long retainedLogBytes = 32L << 20;
 
   long cachedLogBytes = 4L << 20;
 
-  private final List<ClusterNode> nodes = new ArrayList<>();
+  private final List<KvNode> nodes = new ArrayList<>();
   private final List<NodeId> members = new ArrayList<>();
 
-  public MemoryCluster(int size, long seed) {
+  public FixedCluster(int size, long seed) {
     this.seed = seed;
     for (int i = 1; i <= size; i++) {
       members.add(new NodeId(i));
     }
-    members.forEach(member -> nodes.add(new ClusterNode(this, member)));
+    for (NodeId member : members) {
+      KvNode node = new KvNode(this, member);
+      node.newestLevel = 1;
+      nodes.add(node);
+    }
+    network.pieceBytes = 256;
   }
 
   /** Creates a cluster and waits until it has a leader. */
-  public static MemoryCluster formed(int size, long seed) {
-    MemoryCluster cluster = new MemoryCluster(size, seed);
+  public static FixedCluster formed(int size, long seed) {
+    FixedCluster cluster = new FixedCluster(size, seed);
     cluster.startAll();
     cluster.awaitLeader();
     return cluster;
   }
 
-  RaftConfig configOf(NodeId self) {
-    RaftConfig of = RaftConfig.of(self, members, new EntryCodec(), limits);
-    return new RaftConfig(
-        self,
-        members,
-        of.format(),
-        of.limits(),
-        of.elections(),
-        of.flow(),
-        cachedLogBytes,
-        100 * MILLI,
-        of.newestLevel(),
-        true);
+  @Override
+  long seedOf(NodeId node, int run) {
+    return seed * 1_000 + node.value() * 100L + run;
+  }
+
+  @Override
+  NodeConfig configOf(NodeId self) {
+    RaftConfig of = RaftConfig.of(self, members, new EntryCodec(), KvLimits.DEFAULTS.encode());
+    RaftConfig raft =
+        new RaftConfig(
+            self,
+            members,
+            of.format(),
+            of.limits(),
+            of.elections(),
+            of.flow(),
+            cachedLogBytes,
+            100 * MILLI,
+            of.newestLevel(),
+            true);
+    return tuning.apply(
+        NodeConfig.of(raft).withLog(LogPolicy.DEFAULT.withRetainedBytes(retainedLogBytes)));
+  }
+
+  /** Sets the size of log segments for the next start of each node. */
+  public void segmentsOf(int bytes) {
+    nodes.forEach(node -> node.wal = KvNode.segmentsOf(bytes));
   }
 
   public void startAll() {
-    nodes.forEach(ClusterNode::start);
+    nodes.forEach(KvNode::start);
   }
 
-  public ClusterNode node(int id) {
+  public KvNode node(int id) {
     return nodes.get(id - 1);
   }
 
-  public List<ClusterNode> running() {
-    return nodes.stream().filter(ClusterNode::isUp).toList();
+  public List<KvNode> running() {
+    return nodes.stream().filter(KvNode::isUp).toList();
   }
 
   /** The leader with the highest term, or null. */
-  @Nullable ClusterNode leader() {
-    ClusterNode leader = null;
+  @Nullable KvNode leader() {
+    KvNode leader = null;
     long term = 0;
-    for (ClusterNode node : running()) {
+    for (KvNode node : running()) {
       NodeStatus status = node.status();
       if (node.id.equals(status.raft().leader()) && status.raft().term() > term) {
         leader = node;
@@ -93,13 +104,13 @@ public final class MemoryCluster {
     return leader;
   }
 
-  public ClusterNode awaitLeader() {
+  public KvNode awaitLeader() {
     await("a leader", () -> leader() != null && leader().status().condition().isEmpty());
     return leaderNow();
   }
 
-  public ClusterNode leaderNow() {
-    ClusterNode leader = leader();
+  public KvNode leaderNow() {
+    KvNode leader = leader();
     if (leader == null) {
       throw new IllegalStateException("there is no leader");
     }
@@ -107,19 +118,15 @@ public final class MemoryCluster {
   }
 
   /** Waits until another node leads. */
-  public ClusterNode awaitLeaderOtherThan(ClusterNode old) {
+  public KvNode awaitLeaderOtherThan(KvNode old) {
     await("another leader", () -> leader() != null && leader() != old);
     return leaderNow();
   }
 
   /** A running node other than the given ones. */
-  public ClusterNode otherThan(ClusterNode... excluded) {
-    List<ClusterNode> not = List.of(excluded);
+  public KvNode otherThan(KvNode... excluded) {
+    List<KvNode> not = List.of(excluded);
     return running().stream().filter(node -> !not.contains(node)).findFirst().orElseThrow();
-  }
-
-  public void pass(long millis) {
-    time.pass(millis * MILLI);
   }
 
   public void await(String what, BooleanSupplier holds) {
@@ -132,15 +139,8 @@ public final class MemoryCluster {
     throw new AssertionError("not within 10 s: " + what);
   }
 
-  public <T> T await(Answer<T> answer) {
-    if (!time.passUntil(answer::isThere, 20_000 * MILLI)) {
-      throw new AssertionError("never answered");
-    }
-    return answer.get();
-  }
-
-  void cutOff(ClusterNode lonely) {
-    for (ClusterNode other : nodes) {
+  void cutOff(KvNode lonely) {
+    for (KvNode other : nodes) {
       if (other != lonely) {
         network.cut(lonely.id.value(), other.id.value());
       }
