@@ -9,48 +9,6 @@ import raftkv.raft.Bytes;
  * All nodes have the same leases after the same index; none of them knows what time it is.
  */
 public interface LeaseBook {
-  /** The book of a state machine without leases. */
-  LeaseBook EMPTY =
-      new LeaseBook() {
-        @Override
-        public void follow(Listener listener) {}
-
-        @Override
-        public List<Lease> page(long fromId, int limit) {
-          return List.of();
-        }
-
-        @Override
-        public boolean hasTicks() {
-          return false;
-        }
-
-        @Override
-        public int silentCount() {
-          return 0;
-        }
-
-        @Override
-        public @Nullable Lease find(long id) {
-          return null;
-        }
-
-        @Override
-        public int keyCount(long id) {
-          return 0;
-        }
-
-        @Override
-        public Bytes endCommand(List<Lease> leases) {
-          throw new UnsupportedOperationException("there are no leases");
-        }
-
-        @Override
-        public Bytes timesCommand(long elapsedMillis, List<Lease> leases) {
-          throw new UnsupportedOperationException("there are no leases");
-        }
-      };
-
   /**
    * A lease.
    *

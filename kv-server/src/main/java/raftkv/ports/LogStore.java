@@ -35,9 +35,7 @@ public interface LogStore extends AutoCloseable {
    * durable in the present log and has at least {@link #LOCATED_BYTES}. The location is known by
    * the time the write is reported as persisted. Called on the loop; does not block.
    */
-  default long locate(LogPosition position) {
-    return -1;
-  }
+  long locate(LogPosition position);
 
   /**
    * Reads and verifies about {@code maxBytes} from the start of a durable span. Called on the loop;

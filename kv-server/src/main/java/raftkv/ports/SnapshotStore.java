@@ -20,15 +20,10 @@ public interface SnapshotStore {
    * The size of the newest snapshot on this disk, without values in other files; 0 if there is
    * none.
    */
-  default long newestStoredBytes() {
-    SnapshotFile newest = newest();
-    return newest == null ? 0 : newest.sizeBytes();
-  }
+  long newestStoredBytes();
 
   /** The snapshot from which the node would start if the newest were damaged, or null. */
-  default @Nullable SnapshotFile previous() {
-    return null;
-  }
+  @Nullable SnapshotFile previous();
 
   /**
    * Writes a snapshot, reads it back and compares the hash, then gives the file its final name.
@@ -43,7 +38,7 @@ public interface SnapshotStore {
   void hurry();
 
   /** Deletes the older snapshot, and the value files that nothing refers to any more. */
-  default void trim() {}
+  void trim();
 
   /**
    * Opens a snapshot for sending. The file is kept until the source is closed, unless a peer's

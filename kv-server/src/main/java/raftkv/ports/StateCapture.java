@@ -1,6 +1,5 @@
 package raftkv.ports;
 
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import raftkv.raft.Bytes;
@@ -28,12 +27,8 @@ public interface StateCapture {
   Iterator<Bytes> pieces();
 
   /** All values that belong on disk, in batches of bounded work. Not called on the loop. */
-  default Iterator<List<ValueHandle>> valueHandles() {
-    return Collections.emptyIterator();
-  }
+  Iterator<List<ValueHandle>> valueHandles();
 
   /** The values of {@link #valueHandles} by key and revision. */
-  default ValueIndex valueIndex() {
-    throw new UnsupportedOperationException("this state has no values on disk");
-  }
+  ValueIndex valueIndex();
 }

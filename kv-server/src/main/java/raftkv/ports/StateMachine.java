@@ -94,45 +94,33 @@ public interface StateMachine {
   ValueCache valueCache();
 
   /** The uncached values that the entry would probably read if it were applied now. */
-  default List<ValueHandle> valuesLikelyRead(LogEntry entry) {
-    return List.of();
-  }
+  List<ValueHandle> valuesLikelyRead(LogEntry entry);
 
   /** Returns the key of a wanted value that a well-formed command may read, or null. */
-  default @Nullable Bytes findValueRead(Bytes command, Predicate<ValueHandle> wanted) {
-    return null;
-  }
+  @Nullable Bytes findValueRead(Bytes command, Predicate<ValueHandle> wanted);
 
   /**
    * The level of the state: the version of its format, which says which commands and contents it
    * may have. Only a command that {@link #raiseCommand} returns raises it. It is a part of the
    * state, so a snapshot contains it.
    */
-  default int level() {
-    return 1;
-  }
+  int level();
 
   /** The newest level that this program knows. It never changes while the process runs. */
-  default int newestLevel() {
-    return 1;
-  }
+  int newestLevel();
 
   /**
    * Returns the body of the COMMAND entry that raises the state to a level, from any lower one.
    *
    * @param level above 1, up to {@link #newestLevel}
    */
-  default Bytes raiseCommand(int level) {
-    throw new UnsupportedOperationException("this program knows no level " + level);
-  }
+  Bytes raiseCommand(int level);
 
   /**
    * Returns the level to which a COMMAND entry with this body raises the state, or 0. A node
    * recognises such an entry in its log before it is applied (safety rule 5.8).
    */
-  default int levelRaisedBy(Bytes command) {
-    return 0;
-  }
+  int levelRaisedBy(Bytes command);
 
   /** The approximate heap size of the state, without data that only captures still hold. */
   long heapBytes();
@@ -141,14 +129,10 @@ public interface StateMachine {
    * The part of {@link #heapBytes} that only deletes make smaller. The rest has its own limit, such
    * as the history of changes.
    */
-  default long dataBytes() {
-    return heapBytes();
-  }
+  long dataBytes();
 
   /** The replicated limits; null below level 3. */
-  default @Nullable LimitBook limitBook() {
-    return null;
-  }
+  @Nullable LimitBook limitBook();
 
   /**
    * Tells a copy of a write from all others.
@@ -158,44 +142,28 @@ public interface StateMachine {
   record Mark(long run, int number) {}
 
   /** Returns the command with a mark, which changes nothing of its effect. Only at level 2. */
-  default Bytes marked(Bytes command, Mark mark) {
-    throw new UnsupportedOperationException("marks need level 2");
-  }
+  Bytes marked(Bytes command, Mark mark);
 
   /** Returns the mark of a command, or null. */
-  default @Nullable Mark markOf(Bytes command) {
-    return null;
-  }
+  @Nullable Mark markOf(Bytes command);
 
-  default boolean isAuthEnabled() {
-    return false;
-  }
+  boolean isAuthEnabled();
 
   /** The index at which the key that signs tokens was set; 0 if there is none. */
-  default long tokenKeyIndex() {
-    return 0;
-  }
+  long tokenKeyIndex();
 
   /** When that key was created, in milliseconds since 1970; 0 if there is none. */
-  default long tokenKeyCreatedMillis() {
-    return 0;
-  }
+  long tokenKeyCreatedMillis();
 
   /** Returns the command that replaces the present token key, and no later one. */
-  default Bytes tokenKeyCommand(RandomGenerator secure, long wallMillis) {
-    throw new UnsupportedOperationException("this state has no users");
-  }
+  Bytes tokenKeyCommand(RandomGenerator secure, long wallMillis);
 
   /** The leases, whose time the leader counts. */
-  default LeaseBook leaseBook() {
-    return LeaseBook.EMPTY;
-  }
+  LeaseBook leaseBook();
 
   /** The size of the state for log lines, such as "1,204 keys". */
   String summary();
 
   /** The total size of the large values in the store and its history. */
-  default long storedValueBytes() {
-    return 0;
-  }
+  long storedValueBytes();
 }

@@ -16,6 +16,8 @@ import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore.Saved;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
+import raftkv.ports.ValueHandle;
+import raftkv.ports.ValueIndex;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
@@ -42,6 +44,16 @@ final class FileSnapshotStoreTest {
     @Override
     public Iterator<Bytes> pieces() {
       return capture.pieces();
+    }
+
+    @Override
+    public Iterator<List<ValueHandle>> valueHandles() {
+      return capture.valueHandles();
+    }
+
+    @Override
+    public ValueIndex valueIndex() {
+      return capture.valueIndex();
     }
   }
 
