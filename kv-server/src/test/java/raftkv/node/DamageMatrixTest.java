@@ -37,6 +37,9 @@ final class DamageMatrixTest {
   /** The files of each node after it was switched off. */
   private static final List<Map<String, byte[]>> DISKS = new ArrayList<>();
 
+  /** The offset of each entry in the segment of each node. */
+  private static final int[][] OFFSETS = new int[NODES][ENTRIES];
+
   /** Of the cases in which no majority is left, one in 37 is run. */
   private static final int REFUSED_STEP = 37;
 
@@ -68,7 +71,9 @@ final class DamageMatrixTest {
       }
       DISKS.add(files);
       for (int entry = 0; entry < ENTRIES; entry++) {
-        assertThat(offsetOf(files, entry)).as("each entry has its own sector").isPositive();
+        int offset = offsetOf(files, entry);
+        assertThat(offset).as("each entry has its own sector").isPositive();
+        OFFSETS[node.id.value() - 1][entry] = offset;
       }
     }
   }
@@ -230,7 +235,7 @@ final class DamageMatrixTest {
     byte[] segment = segment(files).clone();
     for (int entry = 0; entry < ENTRIES; entry++) {
       if (isDamaged(bits, node, entry)) {
-        int at = offsetOf(files, entry);
+        int at = OFFSETS[node][entry];
         if (damage == Damage.ENTRY) {
           segment[at] ^= 1;
         } else {
@@ -267,8 +272,8 @@ final class DamageMatrixTest {
   }
 
   private static boolean passUntil(FixedCluster cluster, BooleanSupplier holds, long millis) {
-    for (long passed = 0; passed < millis && !holds.getAsBoolean(); passed += 5) {
-      cluster.pass(5);
+    for (long passed = 0; passed < millis && !holds.getAsBoolean(); passed += 25) {
+      cluster.pass(25);
     }
     return holds.getAsBoolean();
   }
