@@ -147,6 +147,12 @@ final class DocumentedErrors {
     if (code == UNIMPLEMENTED && text.startsWith("RangeStream sorts only by key")) {
       return null;
     }
+    if (code == UNIMPLEMENTED && text.startsWith("alarms cannot be raised by request")) {
+      return null;
+    }
+    if (code == INVALID_ARGUMENT && text.startsWith("unknown alarm action")) {
+      return null;
+    }
     if (service.endsWith("Auth") && LIMITS_OF_USERS.matcher(text).find()) {
       return null;
     }

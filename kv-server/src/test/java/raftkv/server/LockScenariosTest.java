@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import raftkv.client.ClientConfig;
+import raftkv.client.Keys;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.LockOptions;
@@ -176,7 +177,7 @@ class LockScenariosTest {
     Contender waiter = join(side, keys.size() + 1);
     for (ByteString key : keys) {
       if (waiter.outcome() instanceof Turn<?> turn) {
-        String shown = key.isValidUtf8() ? key.toStringUtf8() : "";
+        String shown = Keys.of(key.toByteArray());
         await()
             .atMost(Duration.ofSeconds(30))
             .until(turn::blocker, blocker -> blocker != null && blocker.key().equals(shown));
