@@ -47,9 +47,9 @@ import picocli.CommandLine.Option;
       "Exit codes:",
       "   0  stopped normally                12  corrupt storage",
       "   2  invalid options                 13  data from a newer version",
-      "  10  port or directory unavailable   14  invariant violated (a bug)",
-      "  11  directory in use, or of         15  write or fsync failed",
-      "      another node                    16  out of memory (also 3)"
+      "  10  port or directory unavailable   14  invariant violated",
+      "  11  directory in use, a copy, or    15  write or fsync failed",
+      "      of another node                 16  out of memory (also 3)"
     })
 final class Options {
   @Option(

@@ -10,7 +10,7 @@ public final class Check {
   /** Ends the text of a rule that also breaks if voters forget what they have acknowledged. */
   static final String UNLESS_ROLLED_BACK =
       ", unless members were started from older copies of their data or their disks ignore fsync;"
-          + " keep this node's data directory, which may have writes that they lost";
+          + " in that case stop all nodes and keep their data directories, which may hold different writes";
 
   private Check() {}
 

@@ -208,7 +208,7 @@ final class Leader extends Role {
     progress.knowsLevel(reply.identity().newestLevel(), node.now());
     Check.that(
         reply.matchIndex() <= node.log().lastIndex(),
-        "no follower matches more than the leader has",
+        "no follower matches more than the leader has" + Check.UNLESS_ROLLED_BACK,
         reply.matchIndex(),
         node.log().lastIndex());
     RaftMessage.Rejection rejection = reply.rejection();

@@ -438,7 +438,7 @@ public final class RaftNode {
 
   /** Follows that node, which leads the current term, and returns the role. */
   Follower follow(NodeId leader) {
-    Check.that(!isLeader(), "one leader a term");
+    Check.that(!isLeader(), "one leader a term" + Check.UNLESS_ROLLED_BACK);
     if (role instanceof Follower follower && leader.equals(role.leader())) {
       return follower;
     }

@@ -97,6 +97,30 @@ class Section54SafetyTest {
         .hasMessageContaining("older copies of their data");
   }
 
+  /** Voters that were rolled back elect a leader that lacks what the others have committed. */
+  @Test
+  void leaderStopsIfAFollowerHasCommittedMoreThanItHas() {
+    PaperNode node = new PaperNode(3, 1);
+    node.lead();
+
+    assertThatThrownBy(() -> node.hearAck(3, 28, 1))
+        .isInstanceOf(Check.InvariantBroken.class)
+        .hasMessageContaining("no follower matches more")
+        .hasMessageContaining("older copies of their data");
+  }
+
+  /** Voters that were rolled back have forgotten their votes, and may elect a second leader. */
+  @Test
+  void leaderStopsIfAnotherNodeLeadsItsTerm() {
+    PaperNode node = new PaperNode(3, 1);
+    node.lead();
+
+    assertThatThrownBy(() -> node.hearAppend(3, node.core().term(), at(1, 1), 1))
+        .isInstanceOf(Check.InvariantBroken.class)
+        .hasMessageContaining("one leader a term")
+        .hasMessageContaining("older copies of their data");
+  }
+
   /** Raft §5.4.2 with the leader's own disk: the leader counts itself only with durable entries. */
   @Test
   void leaderCountsForItselfWhatItsDiskHolds() {
