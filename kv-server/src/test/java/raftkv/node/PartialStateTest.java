@@ -71,6 +71,22 @@ final class PartialStateTest extends MemberCluster {
     assertThat(await(answer).get()).isGreaterThanOrEqualTo(committed);
   }
 
+  /** Without a quorum, the client needs time to try a node that has its data. */
+  @Test
+  void aStaleReadIsRefusedLongBeforeItsDeadlineIfThereIsNoLeader() {
+    KvNode node = wipeAndCatchUpHalfway(Past.FOUNDER);
+    node(1).kill();
+    node(2).kill();
+    node.restart();
+    Answer<Outcome<Long>> answer = new Answer<>();
+
+    node.requests().read(new ReadRequest(STALE, time.nowNanos() + 60_000_000_000L), answer);
+    pass(2_100);
+
+    assertThat(answer.isThere()).isTrue();
+    refusalOf(answer, Refusal.Reason.NOT_READY, Refusal.Fate.NOT_APPLIED);
+  }
+
   @Test
   void aPowerCutRightAfterTheMarkerIsClearedLeavesAWholeStateThatNeedsNoLeader() {
     KvNode node = wipeAndCatchUpHalfway(Past.REPLICA);

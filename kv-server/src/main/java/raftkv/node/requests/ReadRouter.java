@@ -36,6 +36,9 @@ public final class ReadRouter {
    */
   private static final int MAX_ASKED = 1_024;
 
+  /** How long a stale read waits on a partial state, before its client tries another node. */
+  private static final long PARTIAL_WAIT_NANOS = 2_000_000_000L;
+
   private final NodeContext context;
   private final StateMachine machine;
   private final IndexWaiters applied;
@@ -67,9 +70,13 @@ public final class ReadRouter {
       call.answer(Outcome.refused(Refusal.overloaded("pending requests")));
       return;
     }
-    call.deadline(context.deadlines.at(call.deadlineNanos(), () -> onDeadline(call)));
-    Fence reportable = context.reportable();
     Stale stale = call.stale();
+    long deadline =
+        stale != null && context.awaitsReadIndex()
+            ? Math.min(call.deadlineNanos(), context.now() + PARTIAL_WAIT_NANOS)
+            : call.deadlineNanos();
+    call.deadline(context.deadlines.at(deadline, () -> onDeadline(call)));
+    Fence reportable = context.reportable();
     if (reportable != null) {
       finish(call, Outcome.refused(Refusal.diverged(reportable)));
     } else if (stale == null || context.awaitsReadIndex()) {
