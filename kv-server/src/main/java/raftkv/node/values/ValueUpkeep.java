@@ -16,7 +16,8 @@ final class ValueUpkeep {
   /** One checkpoint moves the values, and the next releases the files of its predecessor. */
   private static final int ATTEMPTS = 3;
 
-  private static final int CHECKS_BEFORE_LAST_ATTEMPT = 30;
+  /** Further attempts follow after this many checks, and whenever that number has doubled. */
+  private static final int CHECKS_BEFORE_RETRY = 30;
 
   private final NodeContext context;
   private final NodePorts ports;
@@ -58,7 +59,9 @@ final class ValueUpkeep {
     }
   }
 
-  /** Gives up while checkpoints change nothing, so that a full disk is not rewritten forever. */
+  /**
+   * Backs off while checkpoints change nothing, so that a full disk is not rewritten constantly.
+   */
   private void reclaim() {
     long live = ports.machine().storedValueBytes();
     long garbage = ports.values().fileBytes() - live;
@@ -76,12 +79,16 @@ final class ValueUpkeep {
     if (attemptsLeft > 0) {
       attemptsLeft--;
       snapshotter.wantRewrite();
-    } else if (++checksWithoutAttempt == CHECKS_BEFORE_LAST_ATTEMPT) {
+    } else if (isRetryDue(++checksWithoutAttempt)) {
       // The attempts may have replaced old garbage by as much from the log segments they released.
       snapshotter.wantRewrite();
     } else {
       // A reader or a transfer may have outlasted the attempts.
       ports.snapshots().trim();
     }
+  }
+
+  private static boolean isRetryDue(long checks) {
+    return checks % CHECKS_BEFORE_RETRY == 0 && Long.bitCount(checks / CHECKS_BEFORE_RETRY) == 1;
   }
 }
