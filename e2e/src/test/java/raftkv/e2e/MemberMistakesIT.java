@@ -220,7 +220,7 @@ class MemberMistakesIT {
     down.kill();
     try {
       assertThat(refusal("remove", "" + followers.get(1).id()))
-          .contains("restart, replace or remove " + down);
+          .contains("repair, replace or remove " + down);
     } finally {
       down.start();
     }
