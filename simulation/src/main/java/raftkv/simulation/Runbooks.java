@@ -49,8 +49,22 @@ final class Runbooks {
       procedure.until(client.insisting(add)).until(pause(1_500));
     }
     procedure.then(() -> world.switchOn(node, launch));
-    return procedure.until(
-        isNew && !oneIn(4) ? () -> current().isMember(node.id()) : client.insisting(add));
+    return procedure.until(isNew && !oneIn(4) ? () -> hasJoined(node) : client.insisting(add));
+  }
+
+  /** If all voters have moved away from a joiner's {@code --join}, the operator corrects it. */
+  private boolean hasJoined(SimNode node) {
+    if (current().isMember(node.id())) {
+      return true;
+    }
+    boolean isOutdated =
+        world.voters().stream()
+            .noneMatch(voter -> node.launch().join().contains(voter.launch().address()));
+    if (isOutdated && node.isUp() && !world.hasFaults()) {
+      world.end(node, SimNode.End.KILLED);
+      world.start(node);
+    }
+    return false;
   }
 
   private void prepare(SimNode node) {

@@ -165,6 +165,15 @@ class SeedsTest {
     assertThat(result.failure()).isNull();
   }
 
+  @Tag("long")
+  @Test
+  void aJoinerThatAllVotersHaveMovedAwayFromGetsNewAddresses() {
+    Scenario scenario = new Scenario(RaiseLevel.NEWEST, true, true);
+
+    assertThat(new SimWorld(2_026_123_043, scenario, RunLimits.NONE, null).run().failure())
+        .isNull();
+  }
+
   private static List<RunResult> runAll(Scenario scenario, long seeds) throws Exception {
     ExecutorService pool = Executors.newFixedThreadPool(JOBS);
     try {
