@@ -11,6 +11,7 @@
   <modules>
     <module>proto</module>
     <module>raft</module>
+    <module>kv-node</module>
     <module>kv-server</module>
     <module>kv-client</module>
     <module>simulation</module>
@@ -43,8 +44,8 @@
     <spring-security.version>7.2.0</spring-security.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <!-- Of the module bench alone, for its results. -->
     <gson.version>2.14.0</gson.version>
+    <!-- Of the module bench alone, for its results. -->
     <xchart.version>4.0.3</xchart.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
@@ -124,6 +125,11 @@
         <version>${picocli.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.jline</groupId>
         <artifactId>jline-reader</artifactId>
         <version>${jline.version}</version>
@@ -173,6 +179,11 @@
       <dependency>
         <groupId>raftkv</groupId>
         <artifactId>raft</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>raftkv</groupId>
+        <artifactId>kv-node</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -44,7 +44,7 @@ fi
 . "$home/bin/find-java.sh"
 find_java
 classes=
-for module in raft kv-server kv-client simulation; do
+for module in raft kv-node kv-server kv-client simulation; do
   if [ ! -d "$home/$module/target/classes/raftkv" ]; then
     command -v mvn >/dev/null || die "not built yet, and no mvn found to build it"
     echo "building (once, about a minute)" >&2

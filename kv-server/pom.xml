@@ -7,7 +7,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>kv-server</artifactId>
-  <description>The node: storage, state machine, transport, services</description>
+  <description>The server: runs kv-node with real threads and sockets, and has the APIs, monitoring and offline tools</description>
 
   <properties>
     <main.class>raftkv.server.Main</main.class>
@@ -17,6 +17,10 @@
     <dependency>
       <groupId>raftkv</groupId>
       <artifactId>raft</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>raftkv</groupId>
+      <artifactId>kv-node</artifactId>
     </dependency>
     <dependency>
       <groupId>raftkv</groupId>
@@ -53,13 +57,6 @@
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
-      <version>${gson.version}</version>
-    </dependency>
-    <!-- For bcrypt. -->
-    <dependency>
-      <groupId>org.springframework.security</groupId>
-      <artifactId>spring-security-crypto</artifactId>
-      <version>${spring-security.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
@@ -104,4 +101,25 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- With -Dmaven.test.skip, as bin/kv-cluster builds, there is no such jar. -->
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>raftkv</groupId>
+          <artifactId>kv-node</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

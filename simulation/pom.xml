@@ -25,6 +25,10 @@
     </dependency>
     <dependency>
       <groupId>raftkv</groupId>
+      <artifactId>kv-node</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>raftkv</groupId>
       <artifactId>kv-client</artifactId>
     </dependency>
     <dependency>

@@ -14,11 +14,11 @@ import raftkv.state.model.Put;
 /**
  * Measures the time that a capture takes on the loop, with 10,000 sessions of 128 completed
  * requests each, and the time of later writes, which copy captured data. Run it by hand after
- * {@code mvn -pl kv-server -am test-compile}:
+ * {@code mvn -pl kv-node -am test-compile}:
  *
  * <pre>
  *   java -Xms1500m -Xmx1500m -XX:+UseG1GC \
- *     -cp kv-server/target/test-classes:kv-server/target/classes:raft/target/classes \
+ *     -cp kv-node/target/test-classes:kv-node/target/classes:raft/target/classes \
  *     raftkv.state.CaptureMeasurement 10000 128
  * </pre>
  */

@@ -12,11 +12,11 @@ import raftkv.state.store.KvView;
 /**
  * Measures the store for ADR 0010: bytes per entry, put, get, scan, count and capture. It measures
  * the processor time of this thread, so other load matters less. Run it by hand after {@code mvn
- * -pl kv-server -am test-compile}:
+ * -pl kv-node -am test-compile}:
  *
  * <pre>
  *   java -Xms1500m -Xmx1500m -XX:+UseG1GC \
- *     -cp kv-server/target/test-classes:kv-server/target/classes:raft/target/classes \
+ *     -cp kv-node/target/test-classes:kv-node/target/classes:raft/target/classes \
  *     raftkv.state.StoreMeasurement 1000000
  * </pre>
  */
