@@ -1,9 +1,9 @@
 package raftkv.boot;
 
 import raftkv.boot.Platform.Job;
+import raftkv.errors.StorageFailure;
 import raftkv.node.contract.NodeFailure;
 import raftkv.ports.EventLoop;
-import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
 import raftkv.raft.ClusterId;
 import raftkv.state.KvStateMachine;

@@ -1,6 +1,7 @@
 package raftkv.node;
 
 import java.util.function.Consumer;
+import raftkv.errors.Outcome;
 import raftkv.node.leases.LeaseRouter;
 import raftkv.node.members.Members;
 import raftkv.node.requests.RequestRouters;
@@ -8,7 +9,6 @@ import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.Inbox;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
-import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;

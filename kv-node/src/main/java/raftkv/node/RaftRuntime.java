@@ -7,6 +7,9 @@ import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.ExitCode;
+import raftkv.errors.Refusal;
+import raftkv.errors.StorageFailure;
 import raftkv.node.auth.TokenKeyRotation;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
@@ -28,11 +31,7 @@ import raftkv.node.turn.TurnClock;
 import raftkv.node.values.Values;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.EventLoop;
-import raftkv.ports.ExitCode;
 import raftkv.ports.PeerMessage;
-import raftkv.ports.Refusal;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.ClusterId;
@@ -50,6 +49,7 @@ import raftkv.raft.Ready;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.SnapshotTransfer;
 import raftkv.raft.Write;
+import raftkv.values.ValuesNotLoaded;
 
 /**
  * Runs one node on its event loop. Each turn gives the core all that has arrived, takes one {@link

@@ -1,5 +1,8 @@
 package raftkv.node;
 
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Shortage;
 import raftkv.node.contract.MemberList;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
@@ -12,9 +15,6 @@ import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TurnClock;
 import raftkv.node.values.Values;
 import raftkv.ports.Fence;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
-import raftkv.ports.Shortage;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
 

@@ -2,6 +2,7 @@ package raftkv.ports;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
+import raftkv.values.ValueHandle;
 
 /** Receives a self-contained state in the form of a checkpoint: {@link StateReader#convertTo}. */
 public interface CheckpointSink {

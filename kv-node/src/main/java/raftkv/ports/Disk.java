@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.DirectoryNotForced;
+import raftkv.errors.Shortage;
 
 /**
  * A node's data directory. The log, the snapshots and the identity use files only through this

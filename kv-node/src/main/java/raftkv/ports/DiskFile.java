@@ -2,6 +2,7 @@ package raftkv.ports;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import raftkv.errors.Shortage;
 
 /** An open file of a {@link Disk}, used by one thread at a time. */
 public interface DiskFile extends AutoCloseable {

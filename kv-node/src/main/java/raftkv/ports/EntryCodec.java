@@ -3,6 +3,7 @@ package raftkv.ports;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.MalformedEntry;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryFormat;
 import raftkv.raft.EntryKind;

@@ -2,6 +2,7 @@ package raftkv.ports;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.StorageFailure;
 
 /**
  * Stores why a replica must not serve its state, even after a restart: the {@link Fence} of a

@@ -2,6 +2,7 @@ package raftkv.ports;
 
 import java.util.Comparator;
 import java.util.List;
+import raftkv.errors.StorageFailure;
 import raftkv.raft.HardState;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;

@@ -3,6 +3,7 @@ package raftkv.ports;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
+import raftkv.errors.StorageFailure;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogSpan;
 

@@ -3,6 +3,8 @@ package raftkv.ports;
 import java.util.List;
 import raftkv.raft.Bytes;
 import raftkv.raft.Envelope;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueVersion;
 
 /** A message on the stream between two nodes. */
 public sealed interface PeerMessage {

@@ -2,6 +2,7 @@ package raftkv.ports;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.raft.Bytes;
 
 /** A stored snapshot that is open for sending. The store's worker reads it. */

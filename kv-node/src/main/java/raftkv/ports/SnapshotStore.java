@@ -2,6 +2,8 @@ package raftkv.ports;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Shortage;
+import raftkv.errors.StorageFailure;
 import raftkv.raft.Bytes;
 
 /**

@@ -4,6 +4,7 @@ import java.util.Iterator;
 import java.util.List;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
+import raftkv.values.ValueHandle;
 
 /**
  * The replicated state after one entry. The loop captures it in O(1). It is immutable, so that

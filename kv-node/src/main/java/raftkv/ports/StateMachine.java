@@ -4,8 +4,12 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
+import raftkv.values.ValueCache;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValuesNotLoaded;
 
 /**
  * The replicated state machine. It is deterministic: the same entries give the same state, answers

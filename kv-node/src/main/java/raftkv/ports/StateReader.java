@@ -3,7 +3,9 @@ package raftkv.ports;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.VersionedRefusal;
 import raftkv.raft.Bytes;
+import raftkv.values.ValueHandle;
 
 /**
  * Builds a state from the pieces of {@link StateCapture#pieces}. Used by one thread, which is not

@@ -1,6 +1,8 @@
 package raftkv.ports;
 
 import raftkv.raft.Bytes;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueVersion;
 
 /** A large value of the state, current or historical. For any thread. */
 public interface StoredValue {

@@ -3,6 +3,8 @@ package raftkv.ports;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;

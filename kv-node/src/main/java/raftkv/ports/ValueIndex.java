@@ -5,6 +5,8 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueVersion;
 
 /** The large values of a captured state. Not used on the loop. */
 public interface ValueIndex {

@@ -2,6 +2,8 @@ package raftkv.ports;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueUnavailable;
 
 /** The values on a node's disk, as the loop sees them. No method blocks. */
 public interface ValueStore {

@@ -1,7 +1,7 @@
 package raftkv.service;
 
 import java.util.function.Consumer;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.service.auth.Credentials;
 
 /** The responder of a request that is one step of a longer call. */

@@ -1,8 +1,8 @@
 package raftkv.service;
 
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Rejection;

@@ -3,14 +3,13 @@ package raftkv.service;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
-import raftkv.ports.Refusal;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
@@ -26,6 +25,7 @@ import raftkv.state.model.Principal;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
+import raftkv.values.ValueHandle;
 
 /** Serves writes, reads and lease requests for one caller at a time. Called on the loop. */
 public final class KvService {

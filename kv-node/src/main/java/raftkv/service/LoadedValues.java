@@ -6,11 +6,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueCache;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueScope;
-import raftkv.ports.ValueUnavailable;
 import raftkv.state.model.KvEntry;
+import raftkv.values.ValueCache;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueScope;
+import raftkv.values.ValueUnavailable;
 
 /**
  * The values that a worker has read for some responses, so that these do not depend on the cache.

@@ -2,15 +2,15 @@ package raftkv.service;
 
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
-import raftkv.ports.ValueUnavailable;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.ReadView;
 import raftkv.state.model.Rejection;
+import raftkv.values.ValueUnavailable;
+import raftkv.values.ValuesNotLoaded;
 
 /**
  * A read of keys on its way.

@@ -1,9 +1,9 @@
 package raftkv.service;
 
 import java.util.function.Function;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.Written;
 import raftkv.service.auth.AuthRefusals;
 import raftkv.service.auth.Credentials;

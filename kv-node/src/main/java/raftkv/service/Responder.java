@@ -1,6 +1,6 @@
 package raftkv.service;
 
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 
 /**
  * Receives the outcome of a request: one response, refusal or failure, on the loop. A request whose

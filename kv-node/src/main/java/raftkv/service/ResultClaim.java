@@ -1,14 +1,14 @@
 package raftkv.service;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.ValueStore;
-import raftkv.ports.ValueUnavailable;
 import raftkv.ports.Written;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Txn;
+import raftkv.values.ValueUnavailable;
 
 /**
  * Takes a withheld result from this node's apply, loads its values and responds. It pins the value

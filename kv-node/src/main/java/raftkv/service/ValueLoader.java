@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
 import raftkv.ports.EventLoop;
-import raftkv.ports.ValueCache;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.state.model.KvEntry;
+import raftkv.values.ValueCache;
+import raftkv.values.ValueHandle;
 
 /**
  * Loads the values of responses and watch events. Loads that arrive together share one trip to the

@@ -1,11 +1,11 @@
 package raftkv.service;
 
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.ports.ValueStore;
-import raftkv.ports.ValueUnavailable;
 import raftkv.state.ReadView;
 import raftkv.state.model.Rejection;
+import raftkv.values.ValueUnavailable;
 
 /**
  * A {@link PendingScan} while it has the read worker. Its steps alternate between the worker and

@@ -9,19 +9,16 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
+import raftkv.errors.Refusal;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LimitBook;
-import raftkv.ports.Refusal;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StateReader;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueCache;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Admission;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
@@ -63,6 +60,9 @@ import raftkv.state.sessions.Sessions;
 import raftkv.state.store.HashSum;
 import raftkv.state.store.History;
 import raftkv.state.store.KvView;
+import raftkv.values.ValueCache;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValuesNotLoaded;
 
 /**
  * The replicated state: keys, values, sessions, membership and limits. Only committed log entries

@@ -4,9 +4,6 @@ import java.util.Collection;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueCache;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.LogEntry;
@@ -30,6 +27,9 @@ import raftkv.state.model.TxnEntries;
 import raftkv.state.store.HashSum;
 import raftkv.state.store.History;
 import raftkv.state.store.KvStore;
+import raftkv.values.ValueCache;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValuesNotLoaded;
 
 /**
  * Applies operations to the entries, their leases and their history, and updates the state hash.

@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.state.lease.Lease;
@@ -23,6 +22,7 @@ import raftkv.state.store.EntrySource;
 import raftkv.state.store.History;
 import raftkv.state.store.KvView;
 import raftkv.state.store.Overlay;
+import raftkv.values.ValueHandle;
 
 /** The changes of one transaction while it is applied. They stay apart until the end. */
 final class Transaction implements TxnEntries {

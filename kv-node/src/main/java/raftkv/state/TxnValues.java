@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.Rejection;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValuesNotLoaded;
 
 /**
  * Checks that the stored values which a transaction reads are in memory, and bounds them. The bound

@@ -2,13 +2,13 @@ package raftkv.state;
 
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.store.History;
 import raftkv.state.store.KvView;
+import raftkv.values.ValueHandle;
 
 /**
  * Searches the large values that a command may read. It covers every branch, because entries that

@@ -2,10 +2,10 @@ package raftkv.storage;
 
 import java.io.IOException;
 import java.util.List;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
 import raftkv.storage.io.IoCause;
 import raftkv.storage.io.Shortages;
 

@@ -19,11 +19,11 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.DirectoryNotForced;
+import raftkv.errors.DirectoryNotForced;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.Check;
 import raftkv.storage.io.IoCause;
 

@@ -8,7 +8,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.DirectoryNotForced;
+import raftkv.errors.DirectoryNotForced;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.Written;
 import raftkv.state.model.RequestIdentity;
 

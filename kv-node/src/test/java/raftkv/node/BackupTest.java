@@ -3,11 +3,11 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.Backup;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal.Reason;
 import raftkv.ports.SnapshotFile;
 
 /** Which snapshot a client gets as a backup. */

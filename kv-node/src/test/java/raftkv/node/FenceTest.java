@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.boot.Platform.Job;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.ReadRequest.Linearizable;
 import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.node.integrity.HashRing;
-import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Reason;
 import raftkv.ports.StateHash;
 import raftkv.ports.Written;
 

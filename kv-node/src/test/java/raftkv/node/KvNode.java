@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.Backup;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
@@ -22,14 +24,9 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Fence;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateReader;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
-import raftkv.ports.ValueUnavailable;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.raft.DurableState;
@@ -52,6 +49,9 @@ import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.snapshot.StoredStates;
 import raftkv.storage.values.ValueFiles;
 import raftkv.storage.wal.LogRecovery;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
+import raftkv.values.ValueUnavailable;
 
 /** A node on a {@link MemoryPlatform}, with the requests and inspections that tests need. */
 public final class KvNode extends MemoryPlatform {

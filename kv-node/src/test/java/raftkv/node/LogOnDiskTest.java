@@ -3,10 +3,10 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Reason;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Reason;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.Written;
 

@@ -6,10 +6,10 @@ import static raftkv.node.SnapshotFixture.fill;
 import static raftkv.node.VirtualTime.MILLI;
 
 import org.junit.jupiter.api.Test;
+import raftkv.errors.ExitCode;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.ExitCode;
 import raftkv.ports.LogCapacity;
 
 /** Level 3, with a log that is much longer than its cache (ADR 61). */

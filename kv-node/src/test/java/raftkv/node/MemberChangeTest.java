@@ -7,6 +7,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Fate;
+import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.MemberList;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.contract.MemberRequest.Add;
@@ -18,11 +22,7 @@ import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus.MemberStatus;
-import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Fate;
-import raftkv.ports.Refusal.Reason;
 import raftkv.raft.RaftMessage;
 
 /** Requests of operators: safety rules 13.6 to 13.14 and 13.23. */

@@ -3,7 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import raftkv.ports.Outcome;
+import raftkv.errors.Outcome;
 
 /** When the early writes of a new cluster delay its level (safety rule 5.7). */
 class NewClusterLevelTest {

@@ -2,9 +2,9 @@ package raftkv.node;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
+import raftkv.values.ValueHandle;
 
 /** The value store of a state machine without large values. */
 public final class NoValues implements ValueStore {

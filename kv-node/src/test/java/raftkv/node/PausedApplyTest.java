@@ -5,9 +5,9 @@ import static raftkv.node.VirtualTime.MILLI;
 
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.TransferRequest;
-import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
 import raftkv.ports.Written;

@@ -1,7 +1,7 @@
 package raftkv.node;
 
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Outcome;
+import raftkv.errors.Outcome;
 
 /** A read of one key. Reads the state machine at the moment of the answer. */
 public final class ReadOf extends Answer<Outcome<Long>> {

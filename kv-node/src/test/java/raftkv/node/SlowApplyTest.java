@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest.Routing;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.Written;
 
 /** Many small commands that commit together, each of which is expensive to apply. */

@@ -2,8 +2,8 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import raftkv.errors.Outcome;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.Outcome;
 import raftkv.state.KvStateMachine;
 
 /** Creates clusters that take a snapshot after a few entries. */

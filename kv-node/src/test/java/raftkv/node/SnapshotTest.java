@@ -3,13 +3,13 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Reason;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;

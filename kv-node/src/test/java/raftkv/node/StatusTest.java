@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import raftkv.boot.Platform.Job;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
@@ -12,9 +15,6 @@ import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Reason;
 import raftkv.ports.Written;
 
 /** The status that a node reports of itself and of the other members. */

@@ -9,12 +9,10 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
-import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
-import raftkv.ports.Refusal;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.ports.Written;
 import raftkv.state.model.Delete;
 import raftkv.state.model.KeyRange;
@@ -25,6 +23,8 @@ import raftkv.state.model.RangeQuery;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 class ValueRepairTest extends ValueCluster {
   @AfterEach

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static raftkv.state.TestLog.bytes;
 
 import org.junit.jupiter.api.Test;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.StateHash;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.Admission;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;

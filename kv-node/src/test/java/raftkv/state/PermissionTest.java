@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.ports.StateMachine;
 import raftkv.raft.Bytes;
 import raftkv.state.auth.Rights;

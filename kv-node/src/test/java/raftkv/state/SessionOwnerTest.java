@@ -6,7 +6,7 @@ import static raftkv.state.TestLog.simple;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.state.model.Access;
 import raftkv.state.model.AuthChange;
 import raftkv.state.model.Cancel;

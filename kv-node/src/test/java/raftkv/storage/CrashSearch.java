@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
-import raftkv.ports.StorageFailure;
 
 /**
  * Runs a script once. Before each call that changes the disk, it checks every state that a power

@@ -1,8 +1,8 @@
 package raftkv.storage;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
-import raftkv.ports.StorageFailure;
 
 /**
  * What {@link CrashSearch} crashes: a scripted run on a disk, and what it has promised so far.

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.ValueUnavailable;
+import raftkv.values.ValueUnavailable;
 
 /** Cuts the power before every disk call of a {@link ValueScenario}, and reads all values back. */
 final class EveryValueCrashTest {

@@ -16,10 +16,10 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
 import raftkv.storage.io.IoCause;
 
 final class FileDiskTest implements DiskConformance {

@@ -9,10 +9,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Fence;
 import raftkv.ports.StateHash;
-import raftkv.ports.StorageFailure;
 
 /** Safety rule 7.1: the fence is reported only once it is durable. */
 class FileFenceStoreTest {

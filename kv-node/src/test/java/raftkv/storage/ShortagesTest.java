@@ -7,8 +7,8 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.DirectoryNotForced;
-import raftkv.ports.Shortage;
+import raftkv.errors.DirectoryNotForced;
+import raftkv.errors.Shortage;
 import raftkv.storage.io.Shortages;
 
 final class ShortagesTest {

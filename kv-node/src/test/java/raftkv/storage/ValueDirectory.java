@@ -3,13 +3,13 @@ package raftkv.storage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /** A level-3 data directory for tests of the tools, with a checkpoint of large values. */
 public final class ValueDirectory {

@@ -11,7 +11,6 @@ import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateHash;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueStore;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
@@ -35,6 +34,7 @@ import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
 import raftkv.storage.values.FileValueStore;
 import raftkv.storage.values.ValueFiles;
+import raftkv.values.ValueHandle;
 
 /** A {@link StoredNode} that applies its log, with small files and no value cache. */
 final class ValueNode {
@@ -124,7 +124,7 @@ final class ValueNode {
 
   private void apply(LogEntry entry) {
     values.loader().execute(() -> machine.apply(entry));
-    machine.valueCache().place(node.wal);
+    machine.valueCache().place(node.wal::locate);
     machine.valueCache().trim(0);
   }
 

@@ -15,16 +15,16 @@ import raftkv.ports.LogCapacity;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.ports.ValueStore;
-import raftkv.ports.ValueUnavailable;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.storage.snapshot.SnapshotDump;
 import raftkv.storage.values.FileReferences;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
+import raftkv.values.ValueUnavailable;
+import raftkv.values.ValuesNotLoaded;
 
 /** Where large values are stored, how they travel, and when their space comes back. */
 final class ValueStorageTest {

@@ -4,11 +4,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.BiConsumer;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
-import raftkv.ports.ExitCode;
 import raftkv.ports.StateReader;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
 import raftkv.state.KvStateMachine;
@@ -16,6 +15,7 @@ import raftkv.state.image.KvStateReader;
 import raftkv.state.model.KvEntry;
 import raftkv.storage.snapshot.BackupFile;
 import raftkv.storage.snapshot.SnapshotDump;
+import raftkv.values.ValueHandle;
 
 /**
  * A backup file. The first pass verifies it and builds the index; the second streams its values.

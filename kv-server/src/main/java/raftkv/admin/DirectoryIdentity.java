@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.DumpLine;
 

@@ -6,12 +6,10 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Fence;
 import raftkv.ports.LogFragments;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
@@ -25,6 +23,8 @@ import raftkv.storage.wal.DamagedLog;
 import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.WalConfig;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueUnavailable;
 
 /** The data directory of a stopped node: its newest valid snapshot, and the log after it. */
 final class DirectorySource implements RestoreSource {

@@ -8,13 +8,13 @@ import java.util.function.Consumer;
 import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.ports.DiskFile;
 import raftkv.ports.StateHash;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.LogPosition;
 import raftkv.state.KvStateMachine;
 import raftkv.state.image.NewBeginning;
 import raftkv.state.model.KvEntry;
 import raftkv.state.store.HashSum;
 import raftkv.storage.io.QuietCleanup;
+import raftkv.values.ValueHandle;
 
 /** A snapshot of etcd. Its machine is empty until the restore gives it the new cluster's state. */
 record EtcdSource(

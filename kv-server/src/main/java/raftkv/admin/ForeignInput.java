@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import raftkv.admin.etcd.EtcdSnapshot;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.storage.io.IoCause;
 
 /**

@@ -6,7 +6,7 @@ import java.io.PrintStream;
 import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
 import raftkv.storage.DumpLine;
 
 /**

@@ -5,14 +5,10 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.LogStore;
 import raftkv.ports.SnapshotFile;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueScope;
-import raftkv.ports.ValueUnavailable;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.SnapshotMeta;
@@ -22,6 +18,10 @@ import raftkv.storage.DataDirectory;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.values.ValueFiles;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueScope;
+import raftkv.values.ValueUnavailable;
+import raftkv.values.ValuesNotLoaded;
 
 /** Rebuilds the state of a data directory as a node would, leaving large values on disk. */
 final class Replay {

@@ -3,10 +3,10 @@ package raftkv.admin;
 import java.util.function.Consumer;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateReader;
-import raftkv.ports.ValueHandle;
 import raftkv.state.image.NewBeginning;
 import raftkv.state.model.KvEntry;
 import raftkv.state.store.HashSum;
+import raftkv.values.ValueHandle;
 
 /**
  * Sees each entry of the source once: decides whether it is restored, and reports those that are

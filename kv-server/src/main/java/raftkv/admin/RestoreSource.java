@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.admin.etcd.EtcdSnapshot;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.StateHash;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.LogPosition;
 import raftkv.state.KvStateMachine;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.NewBeginning;
 import raftkv.state.model.KvEntry;
+import raftkv.values.ValueHandle;
 
 /** The state from which a cluster is restored. Its files are only read. */
 interface RestoreSource extends AutoCloseable {

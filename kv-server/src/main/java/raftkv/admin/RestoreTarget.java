@@ -8,11 +8,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
-import raftkv.ports.ExitCode;
 import raftkv.ports.StateCapture;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.ClusterId;
@@ -28,6 +27,7 @@ import raftkv.storage.snapshot.BackupFile;
 import raftkv.storage.values.ValueWriter;
 import raftkv.storage.wal.RestoredLog;
 import raftkv.storage.wal.WalConfig;
+import raftkv.values.ValueHandle;
 
 /**
  * The directory that a restore writes. A failure or a signal removes what was written. After a

@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Compare;
 import raftkv.state.model.CompareAndSet;
@@ -17,6 +16,7 @@ import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 import raftkv.state.store.KvView;
+import raftkv.values.ValueHandle;
 
 /**
  * Finds bytes that make a command change the keys exactly as it did with a value that is now lost.

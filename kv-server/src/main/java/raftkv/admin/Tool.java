@@ -1,7 +1,7 @@
 package raftkv.admin;
 
 import java.io.IOException;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
 
 /** A tool that inspects files. Only reads. */
 interface Tool {

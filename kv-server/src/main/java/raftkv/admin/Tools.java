@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.storage.FileDisk;
 import raftkv.storage.io.IoCause;
 

@@ -4,10 +4,6 @@ import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Disk;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
-import raftkv.ports.ValueScope;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.state.KvStateMachine;
 import raftkv.state.image.KvStateReader;
@@ -18,6 +14,10 @@ import raftkv.storage.DumpLine;
 import raftkv.storage.snapshot.SnapshotDump;
 import raftkv.storage.values.ValueFiles;
 import raftkv.storage.values.ValueNames;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
+import raftkv.values.ValueScope;
+import raftkv.values.ValueUnavailable;
 
 /**
  * Verifies the values that a data directory refers to, and prints a fault for each damaged version.

@@ -2,8 +2,8 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import raftkv.errors.ExitCode;
 import raftkv.ports.Disk;
-import raftkv.ports.ExitCode;
 import raftkv.storage.DumpLine;
 import raftkv.storage.wal.WalDump;
 

@@ -3,7 +3,7 @@ package raftkv.api;
 import io.grpc.StatusRuntimeException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.ports.Worker;
 import raftkv.service.Allowance;
 import raftkv.service.Responder;

@@ -6,7 +6,7 @@ import io.grpc.ServerCall;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.CallerIdentity;
+import raftkv.identity.CallerIdentity;
 import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.WatchGrpc;
 import raftkv.service.auth.Authenticator;

@@ -13,7 +13,7 @@ import io.grpc.StatusRuntimeException;
 import java.io.InputStream;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Causes;
+import raftkv.errors.Causes;
 
 /**
  * Refuses requests that cannot be parsed, for every method. The caller gets an error with details,

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Causes;
+import raftkv.errors.Causes;
 import raftkv.tls.IdentityCheck;
 import raftkv.tls.Subjects;
 

@@ -1,8 +1,8 @@
 package raftkv.peers;
 
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Cause;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Cause;
 import raftkv.ports.Written;
 import raftkv.proto.raft.v1.ForwardResponse;
 import raftkv.proto.raft.v1.LogPosition;

@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Causes;
+import raftkv.errors.Causes;
 import raftkv.raft.NodeId;
 
 /** Describes in a word or two why a link failed, for the operator. */

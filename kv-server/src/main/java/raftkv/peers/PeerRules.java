@@ -3,9 +3,9 @@ package raftkv.peers;
 import io.grpc.Status;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.identity.CallerIdentity;
+import raftkv.identity.Identity;
 import raftkv.net.NettyLoop;
-import raftkv.ports.CallerIdentity;
-import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
 /**

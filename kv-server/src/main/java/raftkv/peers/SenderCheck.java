@@ -10,8 +10,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.CallerIdentity;
-import raftkv.ports.Identity;
+import raftkv.identity.CallerIdentity;
+import raftkv.identity.Identity;
 import raftkv.raft.NodeId;
 
 /**

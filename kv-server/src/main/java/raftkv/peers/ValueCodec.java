@@ -1,9 +1,9 @@
 package raftkv.peers;
 
 import raftkv.ports.PeerMessage;
-import raftkv.ports.ValueVersion;
 import raftkv.proto.raft.v1.ValueRequest;
 import raftkv.proto.raft.v1.ValueResponse;
+import raftkv.values.ValueVersion;
 
 /** Encodes and decodes the messages that repair values. */
 final class ValueCodec {

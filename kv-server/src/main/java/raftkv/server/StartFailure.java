@@ -1,6 +1,6 @@
 package raftkv.server;
 
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
 
 /** The server cannot start. Has a message for the operator, and the exit code. */
 final class StartFailure extends RuntimeException {

@@ -4,9 +4,9 @@ import java.security.cert.X509Certificate;
 import java.util.Set;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.CallerIdentity;
-import raftkv.ports.CallerIdentity.Access;
-import raftkv.ports.Identity;
+import raftkv.identity.CallerIdentity;
+import raftkv.identity.CallerIdentity.Access;
+import raftkv.identity.Identity;
 
 /**
  * Maps a verified certificate to a caller. With an external CA only the CN counts, because that CA

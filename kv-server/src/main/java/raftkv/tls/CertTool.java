@@ -21,9 +21,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import raftkv.address.NodeAddress;
-import raftkv.ports.ExitCode;
-import raftkv.ports.Identity;
-import raftkv.ports.Identity.Role;
+import raftkv.errors.ExitCode;
+import raftkv.identity.Identity;
+import raftkv.identity.Identity.Role;
 
 /**
  * The command {@code kv-server cert}. Each holder gets a folder of its own, which is copied to its

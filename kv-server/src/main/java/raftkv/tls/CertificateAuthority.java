@@ -14,7 +14,7 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import raftkv.ports.Identity;
+import raftkv.identity.Identity;
 
 /**
  * Makes certificates for the holders of one or more clusters. The work is done by {@code keytool},

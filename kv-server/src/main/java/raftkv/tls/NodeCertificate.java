@@ -12,8 +12,8 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
+import raftkv.identity.Identity;
 import raftkv.pem.TrustedCas;
-import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
 /**

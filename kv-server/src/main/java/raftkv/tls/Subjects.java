@@ -10,8 +10,8 @@ import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
+import raftkv.identity.Identity;
 import raftkv.pem.TrustedCas;
-import raftkv.ports.Identity;
 
 /** Reads the subject of a certificate. */
 public final class Subjects {

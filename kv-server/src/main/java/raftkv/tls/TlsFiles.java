@@ -8,12 +8,12 @@ import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Causes;
+import raftkv.identity.Identity;
 import raftkv.pem.Pem;
 import raftkv.pem.TrustedCas;
 import raftkv.pem.TrustedCas.Purpose;
 import raftkv.pem.TrustedCas.Rejected;
-import raftkv.ports.Causes;
-import raftkv.ports.Identity;
 import raftkv.raft.NodeId;
 
 /**

@@ -10,8 +10,8 @@
  *   CallerRules                                        what a caller's certificate allows
  * </pre>
  *
- * <p>The form of an identity is in {@link raftkv.ports.Identity}. This package knows neither gRPC
- * nor the node.
+ * <p>The form of an identity is in {@link raftkv.identity.Identity}. This package knows neither
+ * gRPC nor the node.
  */
 @NullMarked
 package raftkv.tls;

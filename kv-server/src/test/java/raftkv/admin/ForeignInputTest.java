@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
 import raftkv.storage.FileDisk;
 import raftkv.storage.NodeFiles;
 

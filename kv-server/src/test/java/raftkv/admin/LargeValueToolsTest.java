@@ -23,10 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.errors.ExitCode;
 import raftkv.ports.Disk;
-import raftkv.ports.ExitCode;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueScope;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Compare;
 import raftkv.state.model.CompareAndSet;
@@ -45,6 +43,8 @@ import raftkv.storage.ReadOnlyDisk;
 import raftkv.storage.ValueDirectory;
 import raftkv.storage.snapshot.SnapshotDump;
 import raftkv.storage.values.ValueNames;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueScope;
 
 /** The tools on directories whose values are on disk, intact or damaged. */
 final class LargeValueToolsTest {

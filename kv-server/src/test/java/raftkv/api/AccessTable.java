@@ -6,7 +6,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import java.util.ArrayList;
 import java.util.List;
-import raftkv.ports.CallerIdentity;
+import raftkv.identity.CallerIdentity;
 import raftkv.proto.etcd.AuthGrpc;
 import raftkv.proto.etcd.ClusterGrpc;
 import raftkv.proto.etcd.KVGrpc;

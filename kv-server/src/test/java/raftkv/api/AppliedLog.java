@@ -1,11 +1,11 @@
 package raftkv.api;
 
 import java.util.List;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EntryCodec;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.StateMachine;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;

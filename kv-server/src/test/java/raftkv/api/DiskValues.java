@@ -9,8 +9,6 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
@@ -19,6 +17,8 @@ import raftkv.storage.MemoryDisk;
 import raftkv.storage.values.FileValueStore;
 import raftkv.storage.values.ValueFiles;
 import raftkv.storage.values.ValueWriter;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /** The services on real value files, without a cache. Workers run only when the test says so. */
 final class DiskValues {

@@ -17,9 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.ports.Fence;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.StateHash;
 import raftkv.ports.Written;
 import raftkv.proto.kv.v1.GetRequest;
@@ -71,7 +71,7 @@ class ErrorTableTest {
         row(Outcome.refused(Refusal.diskFull()), Code.RESOURCE_EXHAUSTED, "DISK_FULL", -1),
         row(Outcome.refused(Refusal.invalid("no")), Code.INVALID_ARGUMENT, "INVALID_REQUEST", -1),
         row(Outcome.refused(Refusal.levelTooLow()), Code.UNAVAILABLE, "LEVEL_TOO_LOW", -1),
-        row(Outcome.refused(Refusal.diverged(FENCE)), Code.DATA_LOSS, "STATE_DIVERGED", -1));
+        row(Outcome.refused(FENCE.refusal()), Code.DATA_LOSS, "STATE_DIVERGED", -1));
   }
 
   @ParameterizedTest
@@ -267,7 +267,7 @@ class ErrorTableTest {
         row(Outcome.refused(Refusal.tooStale(-1)), Code.UNAVAILABLE, "TOO_STALE", 300),
         row(Outcome.refused(Refusal.futureIndex(9, 7)), Code.OUT_OF_RANGE, "FUTURE_INDEX", -1),
         row(Outcome.refused(Refusal.valueDamaged("k")), Code.DATA_LOSS, "VALUE_DAMAGED", -1),
-        row(Outcome.refused(Refusal.diverged(FENCE)), Code.DATA_LOSS, "STATE_DIVERGED", -1));
+        row(Outcome.refused(FENCE.refusal()), Code.DATA_LOSS, "STATE_DIVERGED", -1));
   }
 
   @ParameterizedTest
@@ -317,7 +317,7 @@ class ErrorTableTest {
 
   @Test
   void divergenceNamesIndexAndBothHashes() {
-    ServiceFixture.Seen seen = put(Outcome.refused(Refusal.diverged(FENCE)), false);
+    ServiceFixture.Seen seen = put(Outcome.refused(FENCE.refusal()), false);
 
     assertThat(seen.value("index")).isEqualTo("1024");
     assertThat(seen.value("own_hash")).isEqualTo(FENCE.own().toString());

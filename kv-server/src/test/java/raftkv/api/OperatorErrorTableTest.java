@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.HashAnswer;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.proto.kv.v1.SnapshotRequest;
 import raftkv.proto.kv.v1.StateHashRequest;
@@ -35,7 +35,7 @@ class OperatorErrorTableTest {
     return Stream.of(
         row(Outcome.refused(Refusal.compacted(100, 5_000)), Code.OUT_OF_RANGE, "COMPACTED", -1),
         row(Outcome.refused(Refusal.futureIndex(9, 7)), Code.OUT_OF_RANGE, "FUTURE_INDEX", -1),
-        row(Outcome.refused(Refusal.diverged(FENCE)), Code.DATA_LOSS, "STATE_DIVERGED", -1),
+        row(Outcome.refused(FENCE.refusal()), Code.DATA_LOSS, "STATE_DIVERGED", -1),
         row(Outcome.refused(Refusal.notReady("stopping")), Code.UNAVAILABLE, "NOT_READY", 300),
         row(Outcome.refused(Refusal.overloaded("queue")), Code.UNAVAILABLE, "OVERLOADED", 100));
   }
@@ -78,7 +78,7 @@ class OperatorErrorTableTest {
     return Stream.of(
         row(Outcome.refused(Refusal.notReady("forming")), Code.UNAVAILABLE, "NOT_READY", 300),
         row(Outcome.refused(Refusal.diskFull()), Code.RESOURCE_EXHAUSTED, "DISK_FULL", -1),
-        row(Outcome.refused(Refusal.diverged(FENCE)), Code.DATA_LOSS, "STATE_DIVERGED", -1),
+        row(Outcome.refused(FENCE.refusal()), Code.DATA_LOSS, "STATE_DIVERGED", -1),
         row(Outcome.refused(Refusal.overloaded("queue")), Code.UNAVAILABLE, "OVERLOADED", 100));
   }
 

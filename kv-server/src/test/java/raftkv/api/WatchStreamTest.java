@@ -14,8 +14,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
+import raftkv.errors.Outcome;
 import raftkv.proto.kv.v1.DeleteRangeRequest;
 import raftkv.proto.kv.v1.DeleteRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
@@ -233,7 +232,7 @@ class WatchStreamTest {
     Client open = new Client(WatchRequest.newBuilder());
     Client doubtful = new Client(WatchRequest.newBuilder());
     service.requests.log = null;
-    service.requests.readAnswer = Outcome.refused(Refusal.diverged(ErrorTableTest.FENCE));
+    service.requests.readAnswer = Outcome.refused(ErrorTableTest.FENCE.refusal());
     service.loop.runTimers();
     assertThat(doubtful.end().reason()).isEqualTo("STATE_DIVERGED");
     assertThat(open.end().reason()).isEqualTo("STATE_DIVERGED");

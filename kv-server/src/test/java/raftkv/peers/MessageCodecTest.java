@@ -19,7 +19,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
-import raftkv.ports.ValueVersion;
 import raftkv.proto.raft.v1.CoreMessage;
 import raftkv.proto.raft.v1.ExchangeRequest;
 import raftkv.proto.raft.v1.Standing;
@@ -33,6 +32,7 @@ import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
 import raftkv.raft.VoterIdentity;
+import raftkv.values.ValueVersion;
 
 class MessageCodecTest {
   private static final NodeId FROM = new NodeId(2);

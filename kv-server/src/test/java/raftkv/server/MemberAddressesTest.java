@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.errors.ExitCode;
 import raftkv.net.TestPorts;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
-import raftkv.ports.ExitCode;
 import raftkv.raft.NodeView;
 
 /** Whole servers whose addresses differ from the obvious ones. Nodes 1 and 2 are the founders. */

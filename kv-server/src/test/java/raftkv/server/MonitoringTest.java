@@ -22,7 +22,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import raftkv.health.Problem;
+import raftkv.monitoring.health.Problem;
 import raftkv.tls.TestCertificates;
 
 /** What a running node shows on its port for monitoring. */

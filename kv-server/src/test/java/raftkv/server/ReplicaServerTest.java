@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.admin.Tools;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
 
 /** Monitoring and backups of whole servers: node 1 is the only voter, and node 2 a replica. */
 @Tag("long")

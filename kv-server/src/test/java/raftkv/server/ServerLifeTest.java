@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 
 /** Tests how servers start, refuse to start, lose each other, and stop. */
 @Timeout(120)

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import raftkv.ports.Outcome;
+import raftkv.errors.Outcome;
 import raftkv.proto.raft.v1.ProbeRequest;
 import raftkv.proto.raft.v1.RaftPeerGrpc;
 import raftkv.raft.Bytes;

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import raftkv.ports.ExitCode;
-import raftkv.ports.Identity;
+import raftkv.errors.ExitCode;
+import raftkv.identity.Identity;
 
 /** Each certificate that the tool creates starts keytool, so most tests use the fixture's CA. */
 final class CertToolTest {

@@ -9,7 +9,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import raftkv.ports.Identity;
+import raftkv.identity.Identity;
 import raftkv.raft.NodeId;
 import raftkv.tls.ExternalCa.Issued;
 import raftkv.tls.ExternalCa.Template;

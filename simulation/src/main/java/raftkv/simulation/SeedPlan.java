@@ -1,13 +1,13 @@
 package raftkv.simulation;
 
 import java.util.random.RandomGenerator;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.client.ClientBehavior;
 import raftkv.simulation.node.NodeTuning;
 import raftkv.simulation.node.Pressure;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.KvLimits;
+import raftkv.values.ValueHandle;
 
 /**
  * The parameters of a seed, drawn once at its start. Seeds differ in how many faults they have.

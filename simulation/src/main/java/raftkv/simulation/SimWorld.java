@@ -8,11 +8,10 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.ExitCode;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.SnapshotRequest;
-import raftkv.ports.ExitCode;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.check.ClusterChecker;
@@ -42,6 +41,7 @@ import raftkv.simulation.values.ValueChecker;
 import raftkv.simulation.values.ValuePlan;
 import raftkv.state.model.RaiseLevel;
 import raftkv.storage.wal.RecoveredLog;
+import raftkv.values.ValueHandle;
 
 /** One run of one seed. */
 public final class SimWorld {

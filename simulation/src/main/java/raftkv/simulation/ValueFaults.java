@@ -5,7 +5,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.disk.BitRot;
 import raftkv.simulation.findings.EventCounts;
@@ -14,6 +13,7 @@ import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.TraceEvent;
 import raftkv.simulation.values.DiskValues;
 import raftkv.storage.values.ValueNames;
+import raftkv.values.ValueHandle;
 
 /**
  * Damages value files, the values in log segments, and checkpoints, and runs long scans that pin

@@ -12,6 +12,8 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.CompositeArchRule;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The layer rules: which package may depend on which. The rule on clocks, randomness and threads is
@@ -24,6 +26,15 @@ final class Layers {
   private static final String[] GENERATED_AND_GRPC = {
     "raftkv.proto..", "io.grpc..", "com.google.protobuf..", "com.google.rpc.."
   };
+
+  /** The packages that all others of a node may use. */
+  private static final List<String> BASE =
+      List.of(
+          "raftkv.raft..",
+          "raftkv.ports..",
+          "raftkv.errors..",
+          "raftkv.values..",
+          "raftkv.identity..");
 
   private Layers() {}
 
@@ -48,10 +59,11 @@ final class Layers {
 
   /** Layer rule 2: ports depend on the core, and node depends on ports and the core. */
   static ArchRule portsAndNodeKnowOnlyTheCore() {
-    ArchRule port = knowsOnlyOfOurs("raftkv.ports..", "raftkv.ports..", "raftkv.raft..");
-    ArchRule node =
-        knowsOnlyOfOurs("raftkv.node..", "raftkv.node..", "raftkv.ports..", "raftkv.raft..");
-    return CompositeArchRule.of(port).and(node);
+    CompositeArchRule rule = CompositeArchRule.of(knowsOnlyOfOurs("raftkv.node.."));
+    for (String base : BASE) {
+      rule = rule.and(knowsOnlyOfOurs(base));
+    }
+    return rule;
   }
 
   /** Layer rule 3: the adapters depend neither on each other nor on node. */
@@ -67,12 +79,12 @@ final class Layers {
   static ArchRule grpcStaysAtTheEdges() {
     ArchRule monitoring =
         noClasses()
-            .that(resideInAPackage("raftkv.admin.http.."))
+            .that(resideInAPackage("raftkv.monitoring"))
             .should()
             .dependOnClassesThat(
                 resideInAnyPackage(GENERATED_AND_GRPC)
                     .and(resideOutsideOfPackages("io.grpc.netty.shaded.io.netty..")))
-            .as("admin.http uses the Netty inside gRPC, but not gRPC")
+            .as("monitoring uses the Netty inside gRPC, but not gRPC")
             .allowEmptyShould(true);
     ArchRule others =
         noClasses()
@@ -82,7 +94,7 @@ final class Layers {
                         resideOutsideOfPackages(
                                 "raftkv.proto..",
                                 "raftkv.address..",
-                                "raftkv.admin.http..",
+                                "raftkv.monitoring",
                                 "raftkv.net..",
                                 "raftkv.peers..",
                                 "raftkv.api..",
@@ -106,28 +118,19 @@ final class Layers {
   static ArchRule apiKnowsWhatItTranslates() {
     return knowsOnlyOfOurs(
         "raftkv.api..",
-        "raftkv.api..",
-        "raftkv.health..",
+        "raftkv.monitoring.health..",
         "raftkv.net.http..",
         "raftkv.net.inbound..",
         "raftkv.service..",
         "raftkv.node..",
         "raftkv.state..",
-        "raftkv.ports..",
-        "raftkv.raft..",
         "raftkv.address..",
         "raftkv.proto..");
   }
 
   /** The request layer sees a node only through its contract, and no API. */
   static ArchRule serviceKnowsTheContractAndTheState() {
-    return knowsOnlyOfOurs(
-        "raftkv.service..",
-        "raftkv.service..",
-        "raftkv.node.contract..",
-        "raftkv.state..",
-        "raftkv.ports..",
-        "raftkv.raft..");
+    return knowsOnlyOfOurs("raftkv.service..", "raftkv.node.contract..", "raftkv.state..");
   }
 
   /** Layer rule 8: the simulation uses the parts of the server, but not its network and threads. */
@@ -183,7 +186,13 @@ final class Layers {
         .allowEmptyShould(true);
   }
 
-  private static ArchRule knowsOnlyOfOurs(String who, String... whom) {
+  /** Among our packages, {@code who} uses only itself, the base and {@code others}. */
+  private static ArchRule knowsOnlyOfOurs(String who, String... others) {
+    String[] whom =
+        Stream.of(List.of(who), BASE, List.of(others))
+            .flatMap(List::stream)
+            .distinct()
+            .toArray(String[]::new);
     return noClasses()
         .that()
         .resideInAPackage(who)

@@ -114,7 +114,7 @@ final class PlantedViolationsTest {
             "package raftkv.node; class Bad { io.grpc.Status status; }"),
         arguments(
             LayerRule.GRPC_STAYS_AT_THE_EDGES,
-            "package raftkv.admin.http; class Bad { io.grpc.Status status; }"),
+            "package raftkv.monitoring; class Bad { io.grpc.Status status; }"),
         arguments(
             LayerRule.GRPC_STAYS_AT_THE_EDGES,
             "package raftkv.client.session; class Bad { raftkv.proto.kv.v1.Entry entry; }"),

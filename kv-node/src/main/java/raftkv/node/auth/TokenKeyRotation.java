@@ -3,11 +3,11 @@ package raftkv.node.auth;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import raftkv.errors.Outcome;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TokenKeySource;
-import raftkv.ports.Outcome;
 import raftkv.ports.StateMachine;
 import raftkv.ports.Written;
 

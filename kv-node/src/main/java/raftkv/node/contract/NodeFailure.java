@@ -1,9 +1,9 @@
 package raftkv.node.contract;
 
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Causes;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
+import raftkv.errors.Causes;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 
 /**
  * Why a node cannot continue. The receiver must end the process, because a node that works only in

@@ -7,6 +7,7 @@ import java.util.TreeSet;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.StorageFailure;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
@@ -15,7 +16,6 @@ import raftkv.ports.Fence;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateMachine;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.NodeId;
 
 /**

@@ -2,10 +2,10 @@ package raftkv.node.leases;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.turn.DeadlineQueue.Deadline;
-import raftkv.ports.Outcome;
 
 /** A lease request that has not been answered yet. */
 final class LeaseCall {

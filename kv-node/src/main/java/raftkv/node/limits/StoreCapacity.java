@@ -1,10 +1,10 @@
 package raftkv.node.limits;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.node.turn.NodeContext;
 import raftkv.ports.HeapShares;
 import raftkv.ports.LimitBook;
-import raftkv.ports.Refusal;
 import raftkv.ports.StateMachine;
 
 /** Decides whether the store is full, so that only deletes are accepted. Used on the loop. */

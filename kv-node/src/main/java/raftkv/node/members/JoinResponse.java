@@ -1,7 +1,7 @@
 package raftkv.node.members;
 
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 
 /**
  * The response to {@link Operation.Join}.

@@ -4,12 +4,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.contract.MemberResult;
 import raftkv.node.turn.DeadlineQueue.Deadline;
-import raftkv.ports.Outcome;
 import raftkv.ports.Probe;
-import raftkv.ports.Refusal;
 
 /**
  * A membership request on its way through this node. Owned by the loop.

@@ -2,6 +2,8 @@ package raftkv.node.members;
 
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.MemberList;
 import raftkv.node.contract.MemberProgress;
@@ -9,8 +11,6 @@ import raftkv.node.contract.MemberRequest;
 import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.NodeStatus.MemberStatus;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.raft.Incarnation;
 

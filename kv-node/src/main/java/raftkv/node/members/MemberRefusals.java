@@ -2,10 +2,10 @@ package raftkv.node.members;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.ExitCode;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Reason;
 import raftkv.node.turn.TextFormat;
-import raftkv.ports.ExitCode;
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Reason;
 import raftkv.ports.StateMachine;
 import raftkv.raft.ChangeResult;
 import raftkv.raft.Membership;

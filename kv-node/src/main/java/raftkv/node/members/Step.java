@@ -1,7 +1,7 @@
 package raftkv.node.members;
 
 import java.util.List;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 

@@ -7,10 +7,10 @@ import java.util.function.Consumer;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
-import raftkv.ports.Refusal;
 import raftkv.raft.Standing;
 
 /**

@@ -4,6 +4,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.integrity.HashRing;
@@ -12,8 +14,6 @@ import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.IndexWaiters.Place;
 import raftkv.node.turn.NodeContext;
 import raftkv.ports.Fence;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateMachine;
 
@@ -58,7 +58,7 @@ public final class HashQueries {
   private Outcome<HashAnswer> now(HashRequest request) {
     Fence fence = context.reportedFence();
     if (fence != null) {
-      return Outcome.refused(Refusal.diverged(fence));
+      return Outcome.refused(fence.refusal());
     }
     if (context.isFenced()) {
       return Outcome.refused(Refusal.notReady(NodeContext.COMPARING));

@@ -2,12 +2,12 @@ package raftkv.node.requests;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Consistency;
 import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.IndexWaiters;
-import raftkv.ports.Outcome;
 
 /** A read that is not answered yet. Owned by the loop. */
 final class ReadCall {

@@ -7,14 +7,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.NodeContext;
 import raftkv.ports.Fence;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.StateMachine;
 import raftkv.raft.Check;
 import raftkv.raft.NodeView;
@@ -78,7 +78,7 @@ public final class ReadRouter {
     call.deadline(context.deadlines.at(deadline, () -> onDeadline(call)));
     Fence reportable = context.reportable();
     if (reportable != null) {
-      finish(call, Outcome.refused(Refusal.diverged(reportable)));
+      finish(call, Outcome.refused(reportable.refusal()));
     } else if (stale == null || context.awaitsReadIndex()) {
       unasked.add(call);
     } else {
@@ -189,7 +189,7 @@ public final class ReadRouter {
     IndexWaiters.Place place = call.place();
     Fence reportable = context.reportable();
     if (reportable != null) {
-      finish(call, Outcome.refused(Refusal.diverged(reportable)));
+      finish(call, Outcome.refused(reportable.refusal()));
     } else if (!context.mayGiveResults()) {
       finish(call, Outcome.refused(Refusal.notReady(NodeContext.COMPARING)));
     } else if (place != null) {
@@ -227,7 +227,7 @@ public final class ReadRouter {
   private void refuse(ReadCall call) {
     Fence reportable = context.reportable();
     if (reportable != null) {
-      finish(call, Outcome.refused(Refusal.diverged(reportable)));
+      finish(call, Outcome.refused(reportable.refusal()));
     } else {
       // The fence is not durable yet, so the read waits until it is.
       leaveWaiters(call);

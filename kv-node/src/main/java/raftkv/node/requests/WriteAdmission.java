@@ -3,12 +3,12 @@ package raftkv.node.requests;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
+import raftkv.errors.Shortage;
 import raftkv.node.limits.StoreCapacity;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.LogCapacity;
-import raftkv.ports.Refusal;
-import raftkv.ports.Shortage;
 import raftkv.ports.StateMachine;
 import raftkv.raft.Bytes;
 

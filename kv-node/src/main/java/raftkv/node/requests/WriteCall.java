@@ -2,10 +2,10 @@ package raftkv.node.requests;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.turn.DeadlineQueue.Deadline;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 

@@ -7,6 +7,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Cause;
+import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.requests.WriteCall.State;
@@ -15,10 +19,6 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.Budget;
 import raftkv.ports.Fence;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Cause;
-import raftkv.ports.Refusal.Reason;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StateMachine.Mark;
 import raftkv.ports.Transport.ForwardRequest;
@@ -128,7 +128,7 @@ public final class WriteRouter {
       finish(call, closed);
     } else if (doubt != null) {
       // It is not known which replica is right, and the leader's may be wrong.
-      finish(call, Refusal.diverged(doubt));
+      finish(call, doubt.refusal());
     } else if (context.raft.isLeader()) {
       lead(call);
     } else {
@@ -527,7 +527,7 @@ public final class WriteRouter {
     Fence fence = context.reportedFence();
     String notReady = context.notReady();
     if (fence != null) {
-      finish(call, Refusal.diverged(fence));
+      finish(call, fence.refusal());
     } else if (notReady != null) {
       finish(call, Refusal.notReady(notReady));
     } else if (call.state() == State.QUEUED) {

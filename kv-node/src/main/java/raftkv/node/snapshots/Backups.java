@@ -2,14 +2,14 @@ package raftkv.node.snapshots;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.Backup;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.requests.ReadRouter;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.raft.Bytes;

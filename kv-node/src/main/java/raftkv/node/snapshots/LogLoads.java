@@ -2,12 +2,12 @@ package raftkv.node.snapshots;
 
 import java.util.List;
 import java.util.function.Consumer;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.ExitCode;
 import raftkv.ports.LogStore;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogReader;
 import raftkv.raft.LogSpan;

@@ -3,12 +3,12 @@ package raftkv.node.snapshots;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.StorageFailure;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.SnapshotFile;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.SnapshotMeta;
 
 /**

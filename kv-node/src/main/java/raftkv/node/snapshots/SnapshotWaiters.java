@@ -3,11 +3,11 @@ package raftkv.node.snapshots;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.NodeContext;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 
 /** Requests of operators that wait for a snapshot. Owned by the loop. */

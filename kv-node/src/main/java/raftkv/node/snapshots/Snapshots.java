@@ -1,13 +1,13 @@
 package raftkv.node.snapshots;
 
 import java.util.function.Consumer;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Received;

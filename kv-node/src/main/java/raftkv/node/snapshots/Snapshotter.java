@@ -6,6 +6,9 @@ import java.util.function.Consumer;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Shortage;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.turn.LogPolicy;
@@ -15,9 +18,6 @@ import raftkv.node.turn.SnapshotPolicy;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Fence;
 import raftkv.ports.LogStore;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
-import raftkv.ports.Shortage;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Saved;
 import raftkv.ports.StateCapture;
@@ -142,7 +142,7 @@ public final class Snapshotter {
     if (closed != null) {
       answer.accept(Outcome.refused(closed));
     } else if (fence != null) {
-      answer.accept(Outcome.refused(Refusal.diverged(fence)));
+      answer.accept(Outcome.refused(fence.refusal()));
     } else if (waiters.await(request, answer)) {
       waiters.obstacle(applied.isZero() ? "nothing is applied yet" : "a snapshot is being written");
       want();
@@ -281,7 +281,7 @@ public final class Snapshotter {
 
   private void capture() {
     // Otherwise the checkpoint would copy the newest values out of the log.
-    ports.machine().valueCache().place(ports.log());
+    ports.machine().valueCache().place(ports.log()::locate);
     unconfirmed =
         new Captured(
             ports.machine().captureState(),
@@ -394,7 +394,7 @@ public final class Snapshotter {
     Fence fence = context.reportable();
     if (fence != null) {
       wanted = false;
-      waiters.settle(Outcome.refused(Refusal.diverged(fence)));
+      waiters.settle(Outcome.refused(fence.refusal()));
     }
   }
 

@@ -3,9 +3,9 @@ package raftkv.node.turn;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Shortage;
 import raftkv.ports.LogCapacity;
 import raftkv.ports.LogStore;
-import raftkv.ports.Shortage;
 
 /**
  * Checks in each turn whether the log has a shortage of disk space, file descriptors or memory.

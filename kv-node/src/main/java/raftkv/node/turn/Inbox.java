@@ -5,13 +5,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.EventLoop;
 import raftkv.ports.LogStore;
-import raftkv.ports.Outcome;
 import raftkv.ports.PeerMessage;
-import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotStore;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.NodeId;
 
 /**

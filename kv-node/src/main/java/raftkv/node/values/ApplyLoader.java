@@ -12,10 +12,10 @@ import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueScope;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.LogEntry;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueScope;
+import raftkv.values.ValueUnavailable;
 
 /**
  * Loads the values that the next command needs, while apply is paused and the loop goes on. A value

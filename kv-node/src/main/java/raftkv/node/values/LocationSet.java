@@ -3,8 +3,8 @@ package raftkv.node.values;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.TreeMap;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /**
  * A set of {@link ValueLocation}s. Values lie at least {@link ValueHandle#MIN_BYTES} apart, so a

@@ -3,7 +3,7 @@ package raftkv.node.values;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.node.turn.NodeContext;
-import raftkv.ports.ValueVersion;
+import raftkv.values.ValueVersion;
 
 /**
  * Logs the results of repair passes: one line of each kind per minute at most. It names no keys,

@@ -6,11 +6,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StoredValue;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueIndex;
-import raftkv.ports.ValueLocation;
-import raftkv.ports.ValueUnavailable;
-import raftkv.ports.ValueVersion;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
+import raftkv.values.ValueUnavailable;
+import raftkv.values.ValueVersion;
 
 /**
  * One walk over the state's large values, in steps, which finds those without an intact copy on

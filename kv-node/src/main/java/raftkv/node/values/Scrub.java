@@ -10,8 +10,8 @@ import raftkv.ports.StateHash;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StoredValue;
 import raftkv.ports.ValueIndex;
-import raftkv.ports.ValueLocation;
-import raftkv.ports.ValueUnavailable;
+import raftkv.values.ValueLocation;
+import raftkv.values.ValueUnavailable;
 
 /**
  * Reads all large values at 2 MiB/s, so that damage in cold data is found while peers still have

@@ -15,9 +15,9 @@ import raftkv.node.turn.NodeContext;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StoredValue;
 import raftkv.ports.Transport;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
+import raftkv.values.ValueHandle;
 
 /**
  * Gets intact copies of one batch of values at a time: from the cache, or else from one peer after

@@ -10,8 +10,8 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StoredValue;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /**
  * Sees to it that every large value has an intact copy on this node's disk (ADR 60).
@@ -138,7 +138,7 @@ final class ValueRepair {
   }
 
   private void step(RepairPass pass) {
-    ports.machine().valueCache().place(ports.log());
+    ports.machine().valueCache().place(ports.log()::locate);
     long durableIndex = context.raft.view().durableIndex();
     Predicate<ValueHandle> wanted = hasMemory() ? handle -> true : loader.unreadable()::contains;
     worker.withIndex(

@@ -7,12 +7,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Transport;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueIndex;
-import raftkv.ports.ValueUnavailable;
-import raftkv.ports.ValueVersion;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueUnavailable;
+import raftkv.values.ValueVersion;
 
 /**
  * Sends values to peers that repair theirs. It needs neither a leader nor progress of apply, and

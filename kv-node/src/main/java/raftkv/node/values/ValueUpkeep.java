@@ -3,8 +3,8 @@ package raftkv.node.values;
 import raftkv.node.snapshots.Snapshotter;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.ValueCache;
-import raftkv.ports.ValueHandle;
+import raftkv.values.ValueCache;
+import raftkv.values.ValueHandle;
 
 /**
  * Evicts values that have reached the disk, and requests the checkpoints that log growth would not
@@ -37,7 +37,7 @@ final class ValueUpkeep {
   /** Called at the end of each turn, after watches have read the turn's values. */
   void check() {
     ValueCache cache = ports.machine().valueCache();
-    cache.place(ports.log());
+    cache.place(ports.log()::locate);
     cache.trim(ports.valueCacheBytes());
     if (ports.machine().level() >= ValueHandle.FIRST_LEVEL) {
       // A checkpoint is smaller than the index in memory.

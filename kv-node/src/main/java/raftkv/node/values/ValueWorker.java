@@ -6,9 +6,9 @@ import java.util.function.Supplier;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueIndex;
-import raftkv.ports.ValueUnavailable;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueUnavailable;
 
 /** Runs short tasks that read values off the loop, and handles their results in a later turn. */
 final class ValueWorker {

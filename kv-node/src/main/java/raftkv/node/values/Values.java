@@ -1,6 +1,7 @@
 package raftkv.node.values;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.snapshots.Snapshots;
@@ -8,10 +9,9 @@ import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.PeerMessage;
-import raftkv.ports.Refusal;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
+import raftkv.values.ValueUnavailable;
 
 /** Loads, evicts, scrubs and repairs a node's large values. Owned by the loop. */
 public final class Values {

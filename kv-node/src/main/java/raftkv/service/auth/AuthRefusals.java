@@ -1,7 +1,7 @@
 package raftkv.service.auth;
 
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Reason;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Reason;
 import raftkv.state.model.Rejection;
 
 /** The refusals of logins and user management that do not come from the state machine. */

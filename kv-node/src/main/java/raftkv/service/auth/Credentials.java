@@ -1,6 +1,6 @@
 package raftkv.service.auth;
 
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.Rights;
 import raftkv.state.model.Principal;

@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.ports.EventLoop;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.ports.Worker;
 
 /**

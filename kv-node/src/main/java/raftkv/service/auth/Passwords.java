@@ -9,9 +9,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.ports.EventLoop;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 
 /**

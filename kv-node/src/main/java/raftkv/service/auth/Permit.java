@@ -1,7 +1,7 @@
 package raftkv.service.auth;
 
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.Rights;
 import raftkv.state.auth.User;

@@ -1,10 +1,10 @@
 package raftkv.service.auth;
 
+import raftkv.errors.Outcome;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.ports.EventLoop;
-import raftkv.ports.Outcome;
 import raftkv.raft.DurableState;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;

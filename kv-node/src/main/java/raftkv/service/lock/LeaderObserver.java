@@ -2,9 +2,8 @@ package raftkv.service.lock;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.Refusal;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.service.ValueLoader;
 import raftkv.service.auth.Permit;
@@ -13,6 +12,7 @@ import raftkv.service.watch.ChangeFeed;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
 import raftkv.state.store.History;
+import raftkv.values.ValueUnavailable;
 
 /**
  * One stream of an election's leaders. It is a cursor that buffers nothing: the line says who led

@@ -1,9 +1,9 @@
 package raftkv.service.lock;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.EventLoop;
-import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;

@@ -3,7 +3,7 @@ package raftkv.service.watch;
 import java.util.List;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.state.model.KeyRange;
 import raftkv.state.store.History;
 import raftkv.state.watch.Batch;

@@ -1,9 +1,8 @@
 package raftkv.service.watch;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.ports.EventLoop;
-import raftkv.ports.Refusal;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Check;
 import raftkv.service.ValueLoader;
 import raftkv.service.WatchStarts;
@@ -12,6 +11,7 @@ import raftkv.state.watch.Batch;
 import raftkv.state.watch.Quota;
 import raftkv.state.watch.Selection;
 import raftkv.state.watch.Watch;
+import raftkv.values.ValueUnavailable;
 
 /** One watch of a {@link Subscription}. Owned by the loop. */
 public final class ClientWatch {

@@ -1,6 +1,6 @@
 package raftkv.service.watch;
 
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.state.watch.Quota;
 
 /** An owner of watches. The {@link WatchRegistry} serves those that have work in rotation. */

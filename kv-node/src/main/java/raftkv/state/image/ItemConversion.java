@@ -3,9 +3,9 @@ package raftkv.state.image;
 import java.io.ByteArrayOutputStream;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.CheckpointSink;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KvEntry;
+import raftkv.values.ValueHandle;
 
 /** Passes verified items on to a {@link CheckpointSink}, with handles in place of large values. */
 final class ItemConversion {

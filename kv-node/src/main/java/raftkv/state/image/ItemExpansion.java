@@ -5,9 +5,9 @@ import java.util.Queue;
 import java.util.function.Function;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.state.model.MalformedInput;
+import raftkv.values.ValueHandle;
 
 /** Expands one item at a time: a small piece of a checkpoint can refer to a gigabyte of values. */
 final class ItemExpansion implements StateReader.Expansion {

@@ -6,7 +6,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueIndex;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
@@ -15,6 +14,7 @@ import raftkv.state.model.KvLimits;
 import raftkv.state.sessions.Session;
 import raftkv.state.store.CapturedTable;
 import raftkv.state.store.KvView;
+import raftkv.values.ValueHandle;
 
 /**
  * The whole replicated state at one log index. Immutable; for any thread.

@@ -8,7 +8,6 @@ import raftkv.ports.CheckpointSink;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
 import raftkv.state.auth.AuthState;
@@ -27,6 +26,7 @@ import raftkv.state.sessions.SessionSlot;
 import raftkv.state.sessions.Sessions;
 import raftkv.state.store.HashSum;
 import raftkv.state.store.History;
+import raftkv.values.ValueHandle;
 
 /**
  * Reads a state that {@link StateWriter} wrote, and computes its hash. Damaged input causes a

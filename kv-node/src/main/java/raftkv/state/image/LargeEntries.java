@@ -12,15 +12,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateHash;
 import raftkv.ports.StoredValue;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueIndex;
-import raftkv.ports.ValueVersion;
 import raftkv.raft.Bytes;
 import raftkv.state.model.ItemHash;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.state.store.History;
 import raftkv.state.store.KvView;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueVersion;
 
 /**
  * Every version with a {@link ValueHandle} in a captured state, including those that are only held

@@ -4,8 +4,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.state.auth.AuthState;
@@ -20,6 +18,8 @@ import raftkv.state.store.CapturedTable;
 import raftkv.state.store.HashSum;
 import raftkv.state.store.History;
 import raftkv.state.store.KvStore;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /**
  * Builds a state from its items. The tree is bulk-loaded. The order of the rings and of the stored

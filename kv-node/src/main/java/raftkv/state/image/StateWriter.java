@@ -10,8 +10,6 @@ import java.util.Queue;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateReader;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
 import raftkv.state.auth.AuthState;
@@ -22,6 +20,8 @@ import raftkv.state.model.KvEntry;
 import raftkv.state.sessions.CompletedRequest;
 import raftkv.state.sessions.Session;
 import raftkv.state.store.History;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /** Writes a captured state in {@link StateFormat}, one piece at a time. For one thread. */
 final class StateWriter implements Iterator<Bytes> {

@@ -3,12 +3,12 @@ package raftkv.state.image;
 import java.nio.ByteBuffer;
 import java.util.function.Function;
 import raftkv.ports.StateReader;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.state.model.ByteReader;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.MalformedInput;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /**
  * Converts between the items of a self-contained state and those of a checkpoint ({@link

@@ -1,8 +1,8 @@
 package raftkv.state.model;
 
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Fate;
-import raftkv.ports.Refusal.Reason;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Fate;
+import raftkv.errors.Refusal.Reason;
 import raftkv.raft.Bytes;
 
 /**

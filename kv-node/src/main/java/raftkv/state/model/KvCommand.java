@@ -2,8 +2,8 @@ package raftkv.state.model;
 
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
+import raftkv.values.ValuesNotLoaded;
 
 /**
  * A command that changes the replicated state; the body of a COMMAND entry. Each kind has one file,

@@ -3,11 +3,11 @@ package raftkv.state.model;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueUnavailable;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueUnavailable;
+import raftkv.values.ValuesNotLoaded;
 
 /**
  * A key, its value and its versions. Immutable. Arrays and hash are plain fields to save memory: an

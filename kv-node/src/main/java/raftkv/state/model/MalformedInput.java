@@ -1,6 +1,6 @@
 package raftkv.state.model;
 
-import raftkv.ports.VersionedRefusal;
+import raftkv.errors.VersionedRefusal;
 import raftkv.raft.Bytes;
 import raftkv.raft.MalformedBody;
 

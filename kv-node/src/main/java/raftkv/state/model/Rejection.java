@@ -1,7 +1,7 @@
 package raftkv.state.model;
 
-import raftkv.ports.Refusal;
-import raftkv.ports.Refusal.Fate;
+import raftkv.errors.Refusal;
+import raftkv.errors.Refusal.Fate;
 
 /**
  * A command that the state does not allow. It has no effect. The reason is a part of the replicated

@@ -3,8 +3,8 @@ package raftkv.state.model;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
+import raftkv.values.ValueHandle;
 
 /**
  * A transaction: conditions, and the operations to perform if they hold or do not. It takes effect

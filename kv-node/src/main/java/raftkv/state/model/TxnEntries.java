@@ -2,8 +2,8 @@ package raftkv.state.model;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
+import raftkv.values.ValuesNotLoaded;
 
 /**
  * The entries as a transaction sees them. Its changes stay apart until {@link #commit}, so that a

@@ -1,8 +1,8 @@
 package raftkv.state.store;
 
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KvEntry;
+import raftkv.values.ValueHandle;
 
 /**
  * What an entry costs (ADR 62). The sizes are fixed numbers, equal on all nodes wherever a value

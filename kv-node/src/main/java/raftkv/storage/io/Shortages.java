@@ -3,7 +3,7 @@ package raftkv.storage.io;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Shortage;
+import raftkv.errors.Shortage;
 
 /**
  * Tells a shortage, which passes, from a broken disk. Java does not give error codes, only the

@@ -5,14 +5,14 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.CheckpointSink;
 import raftkv.ports.StateHash;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.raft.SnapshotMeta;
 import raftkv.storage.io.QuietCleanup;
 import raftkv.storage.values.ValueFiles;
 import raftkv.storage.values.ValueWriter;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
+import raftkv.values.ValueUnavailable;
 
 /**
  * Writes a state that arrives as a stream to a checkpoint and value files. The methods of {@link

@@ -1,8 +1,8 @@
 package raftkv.storage.snapshot;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.VersionedRefusal;
 import raftkv.ports.StateHash;
-import raftkv.ports.VersionedRefusal;
 
 /** These bytes cannot be read as a snapshot by this version. */
 final class DamagedSnapshot extends Exception {

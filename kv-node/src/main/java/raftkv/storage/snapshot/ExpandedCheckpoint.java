@@ -8,10 +8,10 @@ import java.util.Queue;
 import raftkv.ports.DiskFile;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateReader;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.raft.SnapshotMeta;
 import raftkv.storage.values.ValueFiles;
+import raftkv.values.ValueUnavailable;
 
 /**
  * Reads a checkpoint as a self-contained snapshot, in constant memory. The state hash is recomputed

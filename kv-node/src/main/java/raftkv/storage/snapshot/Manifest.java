@@ -8,9 +8,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.DiskFile;
 import raftkv.ports.StateReader;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.SnapshotMeta;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /**
  * The trailer that makes a snapshot file a checkpoint: one whose large values are in other files.

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
+import raftkv.values.ValueLocation;
 
 /**
  * Verifies a snapshot file from its bytes, which may be cut into pieces anywhere: every checksum,

@@ -4,15 +4,14 @@ import java.io.IOException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.ExitCode;
+import raftkv.errors.Refusal;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
-import raftkv.ports.ExitCode;
-import raftkv.ports.Refusal;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.StateReader;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueUnavailable;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
@@ -21,6 +20,7 @@ import raftkv.storage.io.IoCause;
 import raftkv.storage.io.QuietCleanup;
 import raftkv.storage.io.Shortages;
 import raftkv.storage.values.ValueFiles;
+import raftkv.values.ValueUnavailable;
 
 /**
  * Reads a stored snapshot that is sent to a peer, and verifies it on the way: the last bytes of a

@@ -2,10 +2,10 @@ package raftkv.storage.values;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueScope;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueScope;
 
 /** Gives the loop access to the {@link ValueFiles}, through workers. */
 public final class FileValueStore implements ValueStore {

@@ -14,10 +14,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.StateCapture;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
+import raftkv.values.ValueUnavailable;
 
 /**
  * Prepares the values of a captured state for its checkpoint, like a copying garbage collector. The

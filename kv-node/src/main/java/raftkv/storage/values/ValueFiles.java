@@ -13,12 +13,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.storage.io.IoCause;
 import raftkv.storage.io.Shortages;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
+import raftkv.values.ValueUnavailable;
 
 /** The value files of a data directory: reads, adopts and deletes them. For any worker thread. */
 public final class ValueFiles {

@@ -3,7 +3,7 @@ package raftkv.storage.values;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import raftkv.ports.ValueLocation;
+import raftkv.values.ValueLocation;
 
 /** Maps the file ids of {@link ValueLocation} to file names. */
 public final class ValueNames {

@@ -6,9 +6,9 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.DiskFile;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.storage.io.QuietCleanup;
+import raftkv.values.ValueLocation;
 
 /**
  * Appends values to new value files. After any failure it must only be closed: a failed fsync is

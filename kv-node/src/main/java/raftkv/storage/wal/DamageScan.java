@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.MalformedEntry;
 import raftkv.ports.Disk;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.LogFragments;
-import raftkv.ports.MalformedEntry;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
 

@@ -5,17 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.LogFragments;
 import raftkv.ports.LogStore;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
 import raftkv.raft.LogSpan;
 import raftkv.raft.SnapshotMeta;
 import raftkv.raft.TermRuns;
 import raftkv.storage.DataDirectory;
+import raftkv.values.ValueLocation;
 
 /**
  * A log that has lost acknowledged data, and its intact parts (safety rule 6.2). Changes no segment

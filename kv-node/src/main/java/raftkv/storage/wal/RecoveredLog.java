@@ -2,10 +2,10 @@ package raftkv.storage.wal;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.LogSource;
 import raftkv.ports.LogStore;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.DurableState;
 import raftkv.raft.HardState;
 import raftkv.raft.LogEntry;

@@ -2,9 +2,9 @@ package raftkv.storage.wal;
 
 import java.io.IOException;
 import java.util.List;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.LogFragments;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.HardState;
 import raftkv.raft.LogPosition;
 import raftkv.storage.DataDirectory;

@@ -3,10 +3,10 @@ package raftkv.storage.wal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
 import raftkv.storage.FileAccess;
 import raftkv.storage.io.IoCause;
 

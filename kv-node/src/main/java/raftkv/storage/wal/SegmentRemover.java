@@ -2,8 +2,8 @@ package raftkv.storage.wal;
 
 import java.io.IOException;
 import java.util.function.Consumer;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
-import raftkv.ports.StorageFailure;
 import raftkv.ports.Worker;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.io.Shortages;

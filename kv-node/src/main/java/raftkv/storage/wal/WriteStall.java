@@ -1,7 +1,7 @@
 package raftkv.storage.wal;
 
 import java.io.IOException;
-import raftkv.ports.Shortage;
+import raftkv.errors.Shortage;
 
 /**
  * A shortage prevents a write to the log. The {@link SegmentWriter} keeps the data, and tries again

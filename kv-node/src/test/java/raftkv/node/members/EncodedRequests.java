@@ -2,8 +2,8 @@ package raftkv.node.members;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.MemberRequest;
-import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;

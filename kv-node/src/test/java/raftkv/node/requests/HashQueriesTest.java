@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.Answer;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
@@ -12,8 +14,6 @@ import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.NodeContext;
 import raftkv.ports.EntryCodec;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.raft.DurableState;
 import raftkv.raft.EntryKind;

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.errors.Shortage;
 import raftkv.node.Answer;
 import raftkv.node.FixedCluster;
 import raftkv.node.KvNode;
 import raftkv.node.ReadOf;
 import raftkv.ports.LogCapacity;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
-import raftkv.ports.Shortage;
 import raftkv.ports.Written;
 
 /** Full disks (safety rule 7.5). */

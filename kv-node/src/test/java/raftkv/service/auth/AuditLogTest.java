@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.state.auth.AuthState;
 import raftkv.state.model.Access;

@@ -9,14 +9,13 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.ExitCode;
-import raftkv.ports.Shortage;
+import raftkv.errors.ExitCode;
+import raftkv.errors.Shortage;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore.Saved;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueIndex;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
@@ -24,6 +23,7 @@ import raftkv.state.KvStateMachine;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.MemoryDisk.Guard;
 import raftkv.storage.PowerCutOutcome;
+import raftkv.values.ValueHandle;
 
 final class FileSnapshotStoreTest {
   private final MemoryDisk disk = new MemoryDisk();

@@ -11,7 +11,7 @@ import static raftkv.storage.wal.WalFixture.write;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.StorageFailure;
+import raftkv.errors.StorageFailure;
 import raftkv.raft.DurableState;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.PowerCutOutcome;

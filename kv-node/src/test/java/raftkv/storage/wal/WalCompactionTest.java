@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.StorageFailure;
+import raftkv.errors.StorageFailure;
 import raftkv.raft.LogPosition;
 import raftkv.raft.Write;
 import raftkv.storage.MemoryDisk;

@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.PowerCutOutcome;
 

@@ -1,7 +1,7 @@
 package raftkv.admin.etcd;
 
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 
 /** The error for a file that etcd cannot have written. */
 final class Damage {

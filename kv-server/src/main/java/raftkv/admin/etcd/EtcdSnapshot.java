@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.LongStream;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.DiskFile;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.state.auth.AuthState;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.KvEntry;
+import raftkv.values.ValueHandle;
 
 /** A snapshot of etcd 3. Failures are a {@link StorageFailure} with the exit code for restore. */
 public final class EtcdSnapshot {

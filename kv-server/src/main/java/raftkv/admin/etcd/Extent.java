@@ -2,8 +2,8 @@ package raftkv.admin.etcd;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 
 /**
  * A range of the file. Every offset and length that the file contains goes through {@link #part},

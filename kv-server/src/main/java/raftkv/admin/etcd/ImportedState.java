@@ -11,11 +11,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.HeapShares;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.state.image.NewBeginning;
 import raftkv.state.lease.Lease;
@@ -27,6 +25,8 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.ValueKind;
 import raftkv.state.store.Footprint;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /**
  * Converts etcd's leases and keys, and checks them against the limits of a new cluster. Once the

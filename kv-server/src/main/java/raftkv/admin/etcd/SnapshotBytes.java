@@ -5,9 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.DiskFile;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
 import raftkv.storage.io.IoCause;
 
 /** The bytes of a snapshot: a database, then its SHA-256 unless it is a member's own file. */

@@ -3,7 +3,7 @@ package raftkv.api.etcd;
 import com.google.protobuf.ByteString;
 import java.util.Base64;
 import java.util.List;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.state.auth.AuthLimits;
 import raftkv.state.auth.AuthState;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
 import raftkv.api.Caller;
 import raftkv.api.OutboundCall;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.election.CampaignRequest;
 import raftkv.proto.etcd.election.CampaignResponse;

@@ -3,8 +3,8 @@ package raftkv.api.etcd;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import raftkv.api.ErrorStatus;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
-import raftkv.ports.Refusal;
 import raftkv.service.auth.AuthRefusals;
 
 /** Errors in etcd's words. Programs compare code and text, so neither may differ. */

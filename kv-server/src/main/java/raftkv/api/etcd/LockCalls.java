@@ -6,7 +6,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import raftkv.api.Call;
 import raftkv.api.Caller;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.proto.etcd.lock.LockGrpc;
 import raftkv.proto.etcd.lock.LockRequest;
 import raftkv.proto.etcd.lock.LockResponse;

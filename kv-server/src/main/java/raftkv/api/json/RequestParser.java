@@ -25,7 +25,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Causes;
+import raftkv.errors.Causes;
 
 /** Converts the JSON objects of a request body to protobuf's wire format. Thread-safe. */
 final class RequestParser {

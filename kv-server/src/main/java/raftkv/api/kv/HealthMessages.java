@@ -1,9 +1,9 @@
 package raftkv.api.kv;
 
-import raftkv.health.ClusterHealth;
-import raftkv.health.MemberHealth;
-import raftkv.health.NodeReport;
-import raftkv.health.Problem;
+import raftkv.monitoring.health.ClusterHealth;
+import raftkv.monitoring.health.MemberHealth;
+import raftkv.monitoring.health.NodeReport;
+import raftkv.monitoring.health.Problem;
 import raftkv.proto.kv.v1.HealthMember;
 import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;

@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Errors;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.ports.EventLoop;
-import raftkv.ports.Refusal;
 import raftkv.proto.kv.v1.PipelineResponse;
 
 /** The open pipelines. A node that stops or is removed ends them after their calls are answered. */

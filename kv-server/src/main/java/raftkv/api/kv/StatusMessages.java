@@ -1,7 +1,7 @@
 package raftkv.api.kv;
 
 import raftkv.api.ApiServer;
-import raftkv.health.LocalFacts;
+import raftkv.monitoring.health.LocalFacts;
 import raftkv.node.contract.NodeStatus;
 import raftkv.ports.ConnectionLimit;
 import raftkv.proto.kv.v1.Role;

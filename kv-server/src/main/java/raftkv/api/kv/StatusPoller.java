@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
 import raftkv.api.CallMetrics;
 import raftkv.api.PeerMetrics;
-import raftkv.health.Observation;
+import raftkv.monitoring.health.Observation;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;

@@ -3,7 +3,7 @@ package raftkv.api.kv;
 import java.util.ArrayList;
 import java.util.List;
 import raftkv.api.InvalidRequest;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.proto.kv.v1.Condition;
 import raftkv.proto.kv.v1.DeleteOperation;
 import raftkv.proto.kv.v1.GetOperation;

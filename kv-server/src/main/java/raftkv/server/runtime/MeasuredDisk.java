@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.DirectoryNotForced;
+import raftkv.errors.DirectoryNotForced;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.DurationHistogram;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.admin.Tools;
-import raftkv.ports.ExitCode;
+import raftkv.errors.ExitCode;
 
 /** {@code kv-server restore} with a snapshot of etcd. */
 final class EtcdRestoreTest {

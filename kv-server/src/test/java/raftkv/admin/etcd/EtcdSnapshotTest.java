@@ -21,12 +21,12 @@ import java.util.TreeSet;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import raftkv.ports.ExitCode;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueHandle;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.ValueKind;
+import raftkv.values.ValueHandle;
 
 /** Reading etcd's files: real ones, ones at our limits, and damaged ones. */
 final class EtcdSnapshotTest {

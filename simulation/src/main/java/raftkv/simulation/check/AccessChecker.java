@@ -6,7 +6,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.raft.LogEntry;
 import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.findings.Violations;

@@ -3,10 +3,10 @@ package raftkv.simulation.check;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.contract.MemberResult;
-import raftkv.ports.Outcome;
-import raftkv.ports.Refusal;
 import raftkv.raft.NodeId;
 import raftkv.simulation.findings.Violations;
 

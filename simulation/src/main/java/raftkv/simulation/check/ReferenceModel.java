@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
@@ -26,6 +25,7 @@ import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnResult;
 import raftkv.state.store.History;
+import raftkv.values.ValueHandle;
 
 /**
  * Compares answers with those of a simple model of the store, without sessions, hashes and most

@@ -2,8 +2,8 @@ package raftkv.simulation.client;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
-import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.simulation.check.LeaseChecker;
 import raftkv.simulation.check.ReferenceModel;

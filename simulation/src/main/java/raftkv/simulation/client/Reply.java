@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Sighting;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeHeader;
-import raftkv.ports.Refusal;
 import raftkv.state.model.KvEntry;
 
 /** The result of a client's call. */

@@ -1,7 +1,7 @@
 package raftkv.simulation.client;
 
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.Refusal;
+import raftkv.errors.Refusal;
 import raftkv.service.auth.Credentials;
 import raftkv.service.lock.LockService;
 import raftkv.service.lock.Place;

@@ -10,13 +10,13 @@ import raftkv.client.session.Questions;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.RetryPolicy;
 import raftkv.client.session.Sighting;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.Trace;
 import raftkv.simulation.trace.TraceEvent;
+import raftkv.values.ValueHandle;
 
 /** A client that sends random requests until it is stopped. */
 public final class SimClient {

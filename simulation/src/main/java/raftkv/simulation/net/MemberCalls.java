@@ -1,9 +1,9 @@
 package raftkv.simulation.net;
 
 import java.util.function.Consumer;
-import raftkv.ports.Outcome;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.ports.Probe;
-import raftkv.ports.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;

@@ -2,9 +2,9 @@ package raftkv.simulation.node;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Fence;
 import raftkv.ports.FenceStore;
-import raftkv.ports.StorageFailure;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.storage.FileFenceStore;
 

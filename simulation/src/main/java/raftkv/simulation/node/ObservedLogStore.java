@@ -2,11 +2,11 @@ package raftkv.simulation.node;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Shortage;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.LogCapacity;
 import raftkv.ports.LogFiles;
 import raftkv.ports.LogStore;
-import raftkv.ports.Shortage;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.LogPosition;
 import raftkv.raft.LogSpan;
 import raftkv.raft.NodeId;

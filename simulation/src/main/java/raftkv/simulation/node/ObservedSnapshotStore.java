@@ -2,12 +2,12 @@ package raftkv.simulation.node;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateImage;
-import raftkv.ports.StorageFailure;
 import raftkv.raft.Bytes;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.storage.DataDirectory;

@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.EntryCodec;
-import raftkv.ports.ExitCode;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LimitBook;
 import raftkv.ports.StateCapture;
@@ -13,10 +14,6 @@ import raftkv.ports.StateHash;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StateReader;
-import raftkv.ports.StorageFailure;
-import raftkv.ports.ValueCache;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValuesNotLoaded;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
@@ -27,6 +24,9 @@ import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
+import raftkv.values.ValueCache;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValuesNotLoaded;
 
 /** Reports what the production state machine applies, and can flip a bit of its memory. */
 final class ObservedStateMachine implements StateMachine {

@@ -10,13 +10,13 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
-import raftkv.ports.ValueLocation;
 import raftkv.raft.Bytes;
 import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.disk.SimFile;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.values.ValueNames;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /** Inspects the values and checkpoints on a disk, in no virtual time and without faults. */
 public final class DiskValues {

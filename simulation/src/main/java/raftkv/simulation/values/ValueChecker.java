@@ -9,9 +9,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.ValueHandle;
 import raftkv.ports.ValueStore;
-import raftkv.ports.ValueUnavailable;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.simulation.disk.DiskObserver;
@@ -25,6 +23,8 @@ import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.Put;
 import raftkv.storage.values.ValueNames;
+import raftkv.values.ValueHandle;
+import raftkv.values.ValueUnavailable;
 
 /**
  * Checks one node's use of its disk:

@@ -1,8 +1,8 @@
 package raftkv.simulation.values;
 
 import java.util.random.RandomGenerator;
-import raftkv.ports.ValueHandle;
 import raftkv.raft.Xoshiro256;
+import raftkv.values.ValueHandle;
 
 /**
  * How a seed uses large values.

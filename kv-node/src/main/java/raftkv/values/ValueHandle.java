@@ -1,0 +1,111 @@
+package raftkv.values;
+
+import java.util.List;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import raftkv.raft.Bytes;
+
+/**
+ * A large value, which may be in memory, on disk, or both (ADR 59).
+ *
+ * <pre>
+ *   in memory --place--&gt; on disk, cached --evict--&gt; on disk --move--&gt; in another file
+ *       ^                                              |
+ *       +------------------- repair -------------------+
+ * </pre>
+ *
+ * <p>Placement is local: no hash, result or message depends on it. Thread-safe, but only the loop
+ * evicts, so a value that a task of the loop has found in memory stays there during that task.
+ */
+public final class ValueHandle {
+  /** Smaller values stay in the index. Part of level 3, whose limits count values by this size. */
+  public static final int MIN_BYTES = 512;
+
+  /** Below this level all values stay in memory, because released versions must read the files. */
+  public static final int FIRST_LEVEL = 3;
+
+  private final int length;
+  private final int checksum;
+  private volatile long location;
+  private volatile byte @Nullable [] cached;
+
+  /** Wraps a value that is not on disk yet. The array must not be changed afterwards. */
+  public ValueHandle(byte[] value) {
+    this(ValueLocation.NONE, value.length, checksumOf(Bytes.wrap(value)));
+    this.cached = value;
+  }
+
+  /** Refers to a value on disk. */
+  public ValueHandle(long location, int length, int checksum) {
+    this.location = location;
+    this.length = length;
+    this.checksum = checksum;
+  }
+
+  public static int checksumOf(Bytes value) {
+    CRC32C crc = new CRC32C();
+    crc.update(value.array(), value.offset(), value.length());
+    return (int) crc.getValue();
+  }
+
+  public int length() {
+    return length;
+  }
+
+  public int checksum() {
+    return checksum;
+  }
+
+  /** A {@link ValueLocation}. */
+  public long location() {
+    return location;
+  }
+
+  public byte @Nullable [] cached() {
+    return cached;
+  }
+
+  /** Returns the value from memory or from this thread's {@link ValueScope}, or null. */
+  public byte @Nullable [] find() {
+    byte[] value = cached;
+    return value == null ? ValueScope.find(this) : value;
+  }
+
+  /**
+   * Returns the value. Callers must not change the array.
+   *
+   * @throws ValuesNotLoaded if it is only on disk, and this thread may not wait for the disk
+   * @throws ValueUnavailable if reading it fails
+   */
+  public byte[] bytes() {
+    byte[] value = find();
+    if (value == null) {
+      throw new ValuesNotLoaded(List.of(this));
+    }
+    return value;
+  }
+
+  /** Points to a durable copy, unless the location has changed since the caller saw it. */
+  public synchronized void move(long from, long to) {
+    if (location == from) {
+      location = to;
+    }
+  }
+
+  /** Replaces a damaged copy. The value stays in memory until a checkpoint has stored it again. */
+  public synchronized void repair(byte[] value) {
+    cached = value;
+    location = ValueLocation.NONE;
+  }
+
+  void cache(byte[] value) {
+    cached = value;
+  }
+
+  /** Frees the memory if the value is on disk. Called on the loop. */
+  public synchronized void evict() {
+    if (location != ValueLocation.NONE) {
+      cached = null;
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package raftkv.monitoring;
+
+import java.time.Duration;
+import java.util.List;
+import raftkv.monitoring.html.Html;
+import raftkv.monitoring.html.Units;
+import raftkv.node.contract.NodeStatus.LeaderChange;
+import raftkv.node.turn.TextFormat;
+
+/** The recent elections on the status page, each with the first sign of it that this node saw. */
+final class ElectionList {
+  private ElectionList() {}
+
+  static void addTo(Html page, NodeFacts facts) {
+    List<LeaderChange> elections = facts.status().leaders().last();
+    page.section("Recent elections", "as seen by this node").open("div", "card");
+    if (elections.isEmpty()) {
+      page.add("p", "dim", "No leader has been elected since this node started.");
+    }
+    page.open("ul", "elections");
+    for (LeaderChange election : elections) {
+      String ago = Units.age(Duration.ofNanos(facts.nowNanos() - election.atNanos())) + " ago";
+      page.open("li", "").open("div", "spread").open("span", "");
+      page.add("b", "", "Node " + election.leader());
+      page.text("won term " + TextFormat.count(election.term())).end();
+      page.add("span", "dim", ago + ", took " + Units.latency(election.lengthNanos() / 1e9)).end();
+      String cause = election.cause().isEmpty() ? "cause not observed" : election.cause();
+      page.add("small", "", Units.capitalized(cause)).end();
+    }
+    page.end().end().end();
+  }
+
+  /** How long ago each election was, in seconds. */
+  static List<Double> ages(NodeFacts facts) {
+    return facts.status().leaders().last().stream()
+        .map(election -> (facts.nowNanos() - election.atNanos()) / 1e9)
+        .toList();
+  }
+}

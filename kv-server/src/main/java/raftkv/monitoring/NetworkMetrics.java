@@ -1,0 +1,55 @@
+package raftkv.monitoring;
+
+import java.util.Collection;
+import raftkv.api.CallMetrics;
+import raftkv.api.MethodCalls;
+import raftkv.api.PeerMetrics;
+
+/** The metrics of clients' calls and of the traffic between members, under etcd's names. */
+final class NetworkMetrics {
+  private NetworkMetrics() {}
+
+  static void addTo(PrometheusText text, CallMetrics calls) {
+    addCalls(text, calls.methods());
+    // A histogram has 21 series, and a quantile of no calls is undefined anyway.
+    text.histogram("grpc_server_handling_seconds", "Duration of client calls.");
+    calls
+        .calledMethods()
+        .forEach(method -> text.durations(method.durations, method.durationLabels()));
+    text.counter("etcd_network_client_grpc_received_bytes_total", "Bytes of client requests.")
+        .value(calls.traffic.receivedBytes());
+    text.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of responses to clients.")
+        .value(calls.traffic.sentBytes());
+    addPeers(text, calls.peers);
+  }
+
+  private static void addCalls(PrometheusText text, Collection<MethodCalls> methods) {
+    text.counter("grpc_server_started_total", "Client calls started, including pipelined ones.");
+    methods.forEach(calls -> text.value(calls.startedCount(), calls.labels()));
+    text.counter("grpc_server_handled_total", "Client calls completed, by status code.");
+    for (MethodCalls calls : methods) {
+      calls
+          .endedByStatus()
+          .forEach((code, count) -> text.value(count.longValue(), calls.labels("grpc_code", code)));
+    }
+    text.counter("raftkv_redirects_total", "Unavailable calls that were redirects to the leader.")
+        .value(methods.stream().mapToLong(MethodCalls::redirectedCount).sum());
+    text.counter("etcd_server_proposals_failed_total", "Writes that failed with a server error.")
+        .value(
+            methods.stream()
+                .filter(MethodCalls::isWrite)
+                .mapToLong(MethodCalls::failedCount)
+                .sum());
+  }
+
+  private static void addPeers(PrometheusText text, PeerMetrics metrics) {
+    text.counter("etcd_network_peer_received_bytes_total", "Bytes received from other members.")
+        .value(metrics.traffic.receivedBytes());
+    text.counter("etcd_network_peer_sent_bytes_total", "Bytes sent to other members.")
+        .value(metrics.traffic.sentBytes());
+    text.counter("etcd_network_peer_sent_failures_total", "Failed health polls of the member.");
+    metrics.peers().forEach((id, peer) -> text.value(peer.failures.sum(), "To", id.toString()));
+    text.histogram("etcd_network_peer_round_trip_time_seconds", "Round-trip time of health polls.");
+    metrics.peers().forEach((id, peer) -> text.durations(peer.roundTrips, "To", id.toString()));
+  }
+}

@@ -1,0 +1,50 @@
+package raftkv.monitoring;
+
+import raftkv.node.contract.NodeStatus;
+import raftkv.state.WriteCounts;
+import raftkv.state.model.Limit;
+import raftkv.state.model.OnlineLimits;
+
+/**
+ * A node and its state at one moment. Taken on the node's loop, written by another thread.
+ *
+ * @param keys the number of keys
+ * @param dataBytes the size of keys, values and sessions in memory
+ * @param liveBytes the size of keys and values, in memory and on disk
+ * @param historyBytes the size of the kept changes
+ * @param clients the number of connected clients
+ * @param certificateEndMillis when its certificate ends; 0 without TLS
+ * @param nowNanos the loop's time
+ */
+record NodeFacts(
+    NodeStatus status,
+    long keys,
+    int sessions,
+    int leases,
+    long dataBytes,
+    long liveBytes,
+    long historyBytes,
+    WriteCounts.Totals writes,
+    OnlineLimits limits,
+    int watches,
+    int clients,
+    int maxClients,
+    long certificateEndMillis,
+    long nowNanos) {
+  /** The value of a limit; 0 if there is none. */
+  long limit(Limit limit) {
+    return limits.values().getOrDefault(limit, 0L);
+  }
+
+  /**
+   * The live size at which the store or its disk is full, if the sizes of keys and values stay as
+   * they are.
+   */
+  long projectedQuotaBytes(long freeDiskBytes) {
+    double livePerIndexByte = liveBytes <= dataBytes ? 1 : (double) liveBytes / dataBytes;
+    double byHeap = livePerIndexByte * status.store().maxIndexBytes();
+    // Space that history and garbage take in value files is reclaimed as the disk fills.
+    double byDisk = (double) Math.max(liveBytes, status.values().fileBytes()) + freeDiskBytes;
+    return Math.min(limits.bound(Limit.DATA_BYTES), (long) Math.min(byHeap, byDisk));
+  }
+}

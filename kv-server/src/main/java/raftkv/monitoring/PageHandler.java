@@ -1,0 +1,95 @@
+package raftkv.monitoring;
+
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
+import raftkv.monitoring.html.Html;
+import raftkv.net.http.Content;
+import raftkv.net.http.Exchange;
+import raftkv.net.http.Head;
+import raftkv.net.http.HttpHandler;
+import raftkv.net.http.Request;
+
+/** Serves {@link MonitoringPages} over HTTP. */
+public final class PageHandler implements HttpHandler {
+
+  private static final Logger LOG = LogManager.getLogger("raftkv.http");
+  private static final String POLICY = "Content-Security-Policy: " + Html.POLICY;
+
+  private final MonitoringPages pages;
+  private final Executor executor;
+  private final Gate gate;
+
+  /** Decides who may read which page. */
+  interface Gate {
+    /** Returns the refusal, or null if the request may be answered. */
+    @Nullable Answer refuse(Request request, Channel connection);
+  }
+
+  PageHandler(MonitoringPages pages, Executor executor, Gate gate) {
+    this.pages = pages;
+    this.executor = executor;
+    this.gate = gate;
+  }
+
+  /**
+   * The pages for the client port, which chooses the paths. Load balancers probe it under their own
+   * names, so only {@code /metrics} checks the host.
+   *
+   * @param names host names of this machine, besides its addresses and {@code localhost}
+   * @param executor renders the pages, which may wait for the node's loop
+   */
+  public static PageHandler forClientPort(
+      MonitoringPages pages, Set<String> names, Executor executor) {
+    RequestCheck check = new RequestCheck(names);
+    return new PageHandler(
+        pages,
+        executor,
+        (request, connection) -> request.path().equals("/metrics") ? check.refuse(request) : null);
+  }
+
+  @Override
+  public void handle(Request request, Exchange exchange) {
+    Answer refusal = gate.refuse(request, exchange.channel());
+    if (refusal != null) {
+      send(exchange, refusal);
+      return;
+    }
+    try {
+      executor.execute(
+          () -> {
+            Answer answer = render(request);
+            exchange.execute(() -> send(exchange, answer));
+          });
+    } catch (RejectedExecutionException full) {
+      reject(503, "too many requests for monitoring pages", exchange);
+    }
+  }
+
+  @Override
+  public void reject(int status, String reason, Exchange exchange) {
+    send(exchange, Answer.plain(status, reason));
+  }
+
+  private Answer render(Request request) {
+    try {
+      return pages.answer(request);
+    } catch (RuntimeException failure) {
+      LOG.error("cannot render {}", request.path(), failure);
+      return Answer.plain(500, "internal error; see the node's log");
+    }
+  }
+
+  private static void send(Exchange exchange, Answer answer) {
+    List<String> headers =
+        answer.status() == 405 ? List.of(POLICY, "Allow: GET, HEAD") : List.of(POLICY);
+    exchange.respond(
+        new Head(answer.status(), answer.type() + "; charset=utf-8", headers),
+        Content.of(answer.text()));
+  }
+}

@@ -1,0 +1,65 @@
+package raftkv.monitoring.health;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+
+/** What a node reports about itself beyond the state of its event loop. Thread-safe. */
+public final class LocalFacts {
+  private final String monitoringUrl;
+  private final LongSupplier disk;
+  private final LongSupplier nanos;
+  private final LongSupplier wallMillis;
+  private final AtomicLong lastBackupMillis = new AtomicLong();
+  private volatile long freeDiskBytes;
+
+  /**
+   * Measures the disk for the first time.
+   *
+   * @param monitoringUrl empty without a monitoring port
+   * @param disk returns the free space, and may block
+   */
+  public LocalFacts(
+      String monitoringUrl, LongSupplier disk, LongSupplier nanos, LongSupplier wallMillis) {
+    this.monitoringUrl = monitoringUrl;
+    this.disk = disk;
+    this.nanos = nanos;
+    this.wallMillis = wallMillis;
+    this.freeDiskBytes = disk.getAsLong();
+  }
+
+  public String monitoringUrl() {
+    return monitoringUrl;
+  }
+
+  /** The free space at the last check, so that the event loop never waits for the disk. */
+  public long freeDiskBytes() {
+    return freeDiskBytes;
+  }
+
+  /** The cluster's last backup that this node knows of, in Unix time; 0 if none. */
+  public long lastBackupMillis() {
+    return lastBackupMillis.get();
+  }
+
+  /** Records that this node has just sent a complete backup. */
+  public void backupSent() {
+    learnOfBackup(wallMillis());
+  }
+
+  /** Members pass the time on to each other, so that it survives a rolling restart. */
+  void learnOfBackup(long millis) {
+    lastBackupMillis.accumulateAndGet(millis, Math::max);
+  }
+
+  void measureDisk() {
+    freeDiskBytes = disk.getAsLong();
+  }
+
+  long nanos() {
+    return nanos.getAsLong();
+  }
+
+  long wallMillis() {
+    return wallMillis.getAsLong();
+  }
+}

@@ -1,0 +1,66 @@
+package raftkv.monitoring.health;
+
+import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.NodeStatus;
+
+/**
+ * What a node says about itself. Earlier releases report less.
+ *
+ * @param condition as in {@link NodeStatus}; empty if nothing is wrong
+ * @param monitoringUrl its status page, such as "http://10.0.0.2:9102"; empty if none is known
+ * @param capacity null if its release does not report it
+ * @param certificateEndMillis when its certificate expires, in Unix time; 0 if none is known
+ * @param lastBackupMillis the cluster's last backup that it knows of, in Unix time; 0 if none
+ * @param acceptsPlaintextPasswords whether authentication is on, but clients need not use TLS
+ */
+public record NodeReport(
+    String version,
+    long uptimeMillis,
+    String condition,
+    Replication replication,
+    String monitoringUrl,
+    @Nullable Capacity capacity,
+    long certificateEndMillis,
+    long lastBackupMillis,
+    boolean acceptsPlaintextPasswords) {
+
+  boolean isServing() {
+    return NodeStatus.isServing(condition);
+  }
+
+  /** Whether it serves and can append to its log, so that it can stand in for a failed voter. */
+  boolean isWorking() {
+    return isServing() && !NodeStatus.isShort(condition);
+  }
+
+  /** On a leader: whether it has lost contact with its quorum. */
+  boolean lacksLeader() {
+    return condition.equals(NodeStatus.NO_LEADER) || condition.equals(NodeStatus.NO_CONTACT);
+  }
+
+  /**
+   * The node's position in the Raft log.
+   *
+   * @param reachedIndex the last entry that it has both stored and applied
+   * @param counts whether it counts towards a majority
+   */
+  public record Replication(
+      boolean isLeader, long term, long commitIndex, long reachedIndex, boolean counts) {}
+
+  /**
+   * How full the node is. Sizes are in bytes.
+   *
+   * @param indexBytes the data in memory; the store is full above {@code maxIndexBytes}
+   * @param dataBytes the live data in memory and on disk; the store is full above {@code
+   *     quotaBytes}, unless that is 0
+   * @param storedBytes the size of its WAL and value files
+   */
+  public record Capacity(
+      long indexBytes,
+      long maxIndexBytes,
+      long dataBytes,
+      long quotaBytes,
+      long storedBytes,
+      long freeDiskBytes,
+      long historyAgeMillis) {}
+}

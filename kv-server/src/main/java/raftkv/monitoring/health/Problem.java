@@ -1,0 +1,59 @@
+package raftkv.monitoring.health;
+
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import raftkv.raft.NodeId;
+
+/**
+ * One reason for the cluster's state, or a warning.
+ *
+ * @param member the affected member; null if the problem affects the whole cluster
+ * @param description one line in lower case, such as "node 2 is down: connection refused". It may
+ *     name hosts
+ */
+public record Problem(Kind kind, @Nullable NodeId member, String description) {
+
+  /** The kinds of problems, most urgent first. Each has a runbook in docs/troubleshooting.md. */
+  public enum Kind {
+    NO_QUORUM(HealthState.UNAVAILABLE),
+    MEMBER_DOWN(HealthState.DEGRADED),
+    LOOP_STALLED(HealthState.DEGRADED),
+    DISK_FULL(HealthState.DEGRADED),
+    STORE_FULL(HealthState.DEGRADED),
+    /** Any other condition that a node reports about itself. */
+    MEMBER_UNHEALTHY(HealthState.DEGRADED),
+    MEMBER_LAGGING(HealthState.DEGRADED),
+    /** A learner, or a voter that lost its data. */
+    MEMBER_NOT_VOTING(HealthState.DEGRADED),
+    /** The member works, but not at the address that the membership records. */
+    MEMBER_MOVED(HealthState.HEALTHY),
+    CERTIFICATE_EXPIRING(HealthState.HEALTHY),
+    AUTH_WITHOUT_TLS(HealthState.HEALTHY);
+
+    private final HealthState state;
+
+    Kind(HealthState state) {
+      this.state = state;
+    }
+
+    /** The best state that a cluster with this problem can be in. */
+    HealthState state() {
+      return state;
+    }
+
+    /** Whether the cluster is healthy despite it. */
+    public boolean isWarning() {
+      return state == HealthState.HEALTHY;
+    }
+
+    /** The name in the API and in metrics, such as "member_down". */
+    public String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** The runbook's place in the manual, such as "troubleshooting.md#member-down". */
+    public String runbook() {
+      return "troubleshooting.md#" + word().replace('_', '-');
+    }
+  }
+}
