@@ -83,6 +83,7 @@ public final class MemoryDisk implements Disk {
   private boolean off;
   private long writes;
   private long freeSpaceBytes = 1L << 40;
+  private long capacityBytes = Long.MAX_VALUE;
 
   /** An empty disk. */
   public MemoryDisk() {
@@ -110,7 +111,9 @@ public final class MemoryDisk implements Disk {
       }
     }
     left.replaceAll((name, file) -> file.afterCrash(outcome, writes));
-    return new MemoryDisk(left);
+    MemoryDisk next = new MemoryDisk(left);
+    next.capacityBytes = capacityBytes;
+    return next;
   }
 
   /**
@@ -124,6 +127,7 @@ public final class MemoryDisk implements Disk {
         (name, file) -> durable.put(name, copies.computeIfAbsent(file, MemoryFile::copy)));
     MemoryDisk next = new MemoryDisk(durable);
     next.writes = writes;
+    next.capacityBytes = capacityBytes;
     for (NameChange change : unforcedChanges) {
       MemoryFile file =
           change.file == null ? null : copies.computeIfAbsent(change.file, MemoryFile::copy);
@@ -172,9 +176,19 @@ public final class MemoryDisk implements Disk {
     guard = newGuard;
   }
 
-  /** Sets the result of {@link #freeSpaceBytes()}. */
+  /** Caps the result of {@link #freeSpaceBytes()}, whatever is written or deleted. */
   public void freeSpace(long bytes) {
     freeSpaceBytes = bytes;
+  }
+
+  /** Limits the total size of the files, also after a crash. Writes beyond it get ENOSPC. */
+  public void capacity(long bytes) {
+    capacityBytes = bytes;
+  }
+
+  /** The total size of the files. */
+  public long usedBytes() {
+    return names.values().stream().mapToLong(MemoryFile::sizeBytes).sum();
   }
 
   /** Drops the clean pages of the page cache, also those that a failed force has left unwritten. */
@@ -281,7 +295,7 @@ public final class MemoryDisk implements Disk {
 
   @Override
   public long freeSpaceBytes() {
-    return freeSpaceBytes;
+    return Math.min(freeSpaceBytes, Math.max(0, capacityBytes - usedBytes()));
   }
 
   @Override
@@ -335,6 +349,10 @@ public final class MemoryDisk implements Disk {
       }
       String call = "write " + name + " " + offset + "+" + length;
       askOpen(call);
+      long growth = offset + length - file.sizeBytes();
+      if (growth > 0 && growth > capacityBytes - usedBytes()) {
+        throw new IOException("No space left on device");
+      }
       ByteBuffer all = ByteBuffer.allocate(length);
       for (ByteBuffer buffer : buffers) {
         all.put(buffer);

@@ -29,6 +29,21 @@ final class MemoryDiskTest implements DiskConformance {
   }
 
   @Test
+  void refusesToGrowBeyondItsCapacityAlsoAfterACrash() throws IOException {
+    disk.capacity(100);
+    DiskFile file = durableFile("a");
+    write(file, 0, 'x', 100);
+    assertThatThrownBy(() -> write(file, 100, 'x', 1)).hasMessage("No space left on device");
+    write(file, 0, 'y', 100);
+    file.force();
+
+    MemoryDisk restarted = disk.crash(PowerCutOutcome.none());
+    assertThat(restarted.freeSpaceBytes()).isZero();
+    restarted.delete("a");
+    assertThat(restarted.afterKill().freeSpaceBytes()).isEqualTo(100);
+  }
+
+  @Test
   void keepsWhatWasForced() throws IOException {
     DiskFile file = durableFile("a");
     write(file, 0, 'x', 2000);
