@@ -30,7 +30,7 @@ final class StateLevel {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
 
   /** In this time, the members of a new cluster tell its leader which levels they know. */
-  private static final long NEW_CLUSTER_NANOS = 1_000_000_000L;
+  private static final long NEW_CLUSTER_NANOS = 5_000_000_000L;
 
   /** For this long, a leader that began without data may still skip the delay of a raise. */
   private static final long EARLY_WRITES_NANOS = 10_000_000_000L;
@@ -64,8 +64,8 @@ final class StateLevel {
 
   private long lookNanos = Long.MIN_VALUE;
 
-  /** The last term in which this node led, and when it began to. */
-  private long ledTerm;
+  /** The current term, and since when this node knows its leader. */
+  private long term;
 
   private long ledNanos;
 
@@ -161,8 +161,8 @@ final class StateLevel {
   /** Proposes to raise the level if nothing holds it back. Called once a turn. */
   void watch() {
     updateLinks();
-    if (mayRise() && context.raft.isLeader() && ledTerm != context.raft.term()) {
-      ledTerm = context.raft.term();
+    if (mayRise() && (context.raft.leader() == null || term != context.raft.term())) {
+      term = context.raft.term();
       ledNanos = context.now();
     }
     context.levelRises(rises());
@@ -179,11 +179,11 @@ final class StateLevel {
   }
 
   /**
-   * Whether a newer level comes at once, so that commands that need it wait: the raise is on its
+   * Whether a newer level comes at once, so that requests that need it wait: the raise is on its
    * way through the log, or the cluster is new.
    */
   private boolean rises() {
-    if (!mayRise() || !context.raft.isLeader()) {
+    if (!mayRise()) {
       return false;
     }
     if (!raises.isEmpty()) {
@@ -254,7 +254,7 @@ final class StateLevel {
    */
   private boolean isNewCluster() {
     return firstDataTerm == NO_DATA
-        || (firstDataTerm == ledTerm
+        || (firstDataTerm == term
             && !sawOlderProgram
             && context.now() - ledNanos < EARLY_WRITES_NANOS);
   }

@@ -92,7 +92,8 @@ final class StatusReport {
         context.loadsState() ? context.raft.view().appliedIndex() : ports.machine().appliedIndex(),
         leader,
         context.members().committedIndex(),
-        leaderAddress == null ? "" : leaderAddress);
+        leaderAddress == null ? "" : leaderAddress,
+        context.doesLevelRise());
   }
 
   private String condition(NodeView view, long contactAgeNanos) {

@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.ReadRequest;
+import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
@@ -40,6 +41,9 @@ public final class KvService {
 
   /** How long a request waits for the state that can verify its caller. */
   private static final long CATCH_UP_NANOS = 2_000_000_000L;
+
+  /** How often a read that waits for a level checks whether it is still about to come. */
+  private static final long LEVEL_CHECK_NANOS = 100_000_000L;
 
   /** When a write is acknowledged. */
   public enum Acknowledge {
@@ -310,7 +314,7 @@ public final class KvService {
   /** A restarted node has replayed its log by now, so it needs no quorum for a stale read. */
   private void onReadable(ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step)
       throws Rejection {
-    if (request.consistency() instanceof ReadRequest.Stale
+    if (request.consistency() instanceof Stale
         && exchange.responder.credentials().needNewerState(machine)) {
       catchUp(
           request.deadlineNanos(), exchange, () -> requireLevel(request, level, exchange, step));
@@ -320,17 +324,22 @@ public final class KvService {
   }
 
   /**
-   * A node that has just started may not have applied the entry that raised the level, so only a
-   * linearizable read proves that the level is too low.
+   * Only a linearizable read proves that the level is too low, because this node may lag. If the
+   * cluster is about to raise it, the read waits for the next entry (safety rule 5.9).
    */
   private void requireLevel(
       ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step) throws Rejection {
+    long nextCheck = requests.nowNanos() + LEVEL_CHECK_NANOS;
     if (machine.level() >= level) {
       step.run();
-    } else if (request.consistency() instanceof ReadRequest.Linearizable) {
-      exchange.responder.refuse(Refusal.levelTooLow());
-    } else {
+    } else if (!(request.consistency() instanceof ReadRequest.Linearizable)) {
       whenReadable(linearizable(request.deadlineNanos()), level, exchange, step);
+    } else if (requests.header().levelRises() && nextCheck < request.deadlineNanos()) {
+      requests.read(
+          new ReadRequest(new Stale(machine.appliedIndex() + 1, 0), nextCheck),
+          appliedOrNot -> exchange.run(() -> whenReadable(request, level, exchange, step)));
+    } else {
+      exchange.responder.refuse(Refusal.levelTooLow());
     }
   }
 
@@ -384,10 +393,7 @@ public final class KvService {
    * later state will do; but the node may have been fenced since.
    */
   static ReadRequest repeated(ReadRequest request, long nowNanos) {
-    ReadRequest.Stale consistency =
-        request.consistency() instanceof ReadRequest.Stale stale
-            ? stale
-            : new ReadRequest.Stale(0, 0);
+    Stale consistency = request.consistency() instanceof Stale stale ? stale : new Stale(0, 0);
     return new ReadRequest(consistency, nowNanos + RequestDeadline.DEFAULT_NANOS);
   }
 }

@@ -176,6 +176,29 @@ class StateLevelTest {
     assertThat(cluster.await(write)).matches(Outcome::isDone);
   }
 
+  /** Reads that need the level wait for as long as their node expects it. */
+  @Test
+  void everyNodeOfANewClusterExpectsTheLevelUntilItHasIt() {
+    FixedCluster cluster = new FixedCluster(3, 316);
+    for (int id = 1; id <= 3; id++) {
+      cluster.node(id).newestLevel = 2;
+    }
+    cluster.startAll();
+    cluster.awaitLeader();
+
+    cluster.await(
+        "level 2 everywhere",
+        () -> {
+          assertThat(cluster.running())
+              .allMatch(node -> node.machine.level() == 2 || expectsLevel(node));
+          return cluster.running().stream().noneMatch(StateLevelTest::expectsLevel);
+        });
+  }
+
+  private static boolean expectsLevel(KvNode node) {
+    return node.requests().header().levelRises();
+  }
+
   @Test
   void newClusterWithAnOlderProgramStaysAtItsLevel() {
     FixedCluster cluster = new FixedCluster(3, 305);
@@ -184,9 +207,10 @@ class StateLevelTest {
     cluster.startAll();
     cluster.awaitLeader();
 
-    cluster.pass(5_000);
+    cluster.pass(6_000);
 
     cluster.running().forEach(node -> assertThat(node.machine.level()).isEqualTo(1));
+    assertThat(cluster.running()).noneMatch(StateLevelTest::expectsLevel);
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import io.grpc.internal.testing.StreamRecorder;
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -17,6 +18,9 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.proto.etcd.KVGrpc;
+import raftkv.proto.etcd.RangeRequest;
+import raftkv.proto.etcd.RangeResponse;
 import raftkv.proto.kv.v1.CompareAndSetRequest;
 import raftkv.proto.kv.v1.CountRequest;
 import raftkv.proto.kv.v1.CountResponse;
@@ -137,6 +141,48 @@ class LevelTest {
     }
 
     assertThat(put.getValues()).extracting(PutResponse::getVersion).containsExactly(1L);
+  }
+
+  @Test
+  void etcdReadWaitsForTheLevelOfANewCluster() {
+    StreamRecorder<RangeResponse> range = startRangeInANewCluster();
+
+    Objects.requireNonNull(service.requests.log)
+        .apply(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 20)));
+    answerReads();
+
+    assertThat(range.getError()).isNull();
+    assertThat(range.getValues()).hasSize(1);
+  }
+
+  @Test
+  void etcdReadIsRefusedOnceTheLevelIsNoLongerExpected() {
+    StreamRecorder<RangeResponse> range = startRangeInANewCluster();
+
+    service.requests.levelRises = false;
+    answerReads();
+
+    assertThat(range.getError()).hasMessage("UNAVAILABLE: etcdserver: not capable");
+  }
+
+  /** Returns a call that is still waiting after several rounds. */
+  private StreamRecorder<RangeResponse> startRangeInANewCluster() {
+    service.requests.held = new ArrayDeque<>();
+    service.requests.levelRises = true;
+    StreamRecorder<RangeResponse> range = StreamRecorder.create();
+    KVGrpc.newStub(service.channel)
+        .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build(), range);
+    answerReads();
+    assertThat(range.getError()).isNull();
+    assertThat(range.getValues()).isEmpty();
+    return range;
+  }
+
+  private void answerReads() {
+    Deque<Runnable> held = Objects.requireNonNull(service.requests.held);
+    for (int round = 0; round < 10 && !held.isEmpty(); round++) {
+      held.remove().run();
+    }
   }
 
   private static String reason(StreamRecorder<?> failed) {

@@ -64,6 +64,7 @@ final class ScriptedRequests implements Requests {
 
   long configurationIndex;
   String leaderAddress = "";
+  boolean levelRises;
 
   int writes;
   int reads;
@@ -204,7 +205,8 @@ final class ScriptedRequests implements Requests {
         812,
         new NodeId(3),
         configurationIndex,
-        leaderAddress);
+        leaderAddress,
+        levelRises);
   }
 
   @Override

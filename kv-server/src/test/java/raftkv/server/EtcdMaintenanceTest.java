@@ -7,8 +7,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.nio.file.Path;
-import java.time.Duration;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -40,11 +38,9 @@ class EtcdMaintenanceTest {
     cluster = new LocalCluster(directory, 1).start();
     channel =
         ManagedChannelBuilder.forAddress("127.0.0.1", cluster.ports.get(0)).usePlaintext().build();
-    RangeRequest read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("first")).build();
-    Awaitility.await("the new cluster has its format level")
-        .atMost(Duration.ofSeconds(60))
-        .ignoreExceptionsMatching(error -> String.valueOf(error).contains("not capable"))
-        .until(() -> KVGrpc.newBlockingStub(channel).range(read).hasHeader());
+    // The first request to a new cluster waits for its format level.
+    KVGrpc.newBlockingStub(channel)
+        .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("first")).build());
     emptyStatus =
         MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
     put("first");

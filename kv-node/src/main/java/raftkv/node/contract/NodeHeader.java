@@ -12,6 +12,7 @@ import raftkv.raft.NodeId;
  * @param configurationIndex of the newest committed configuration; 0 before the first change
  * @param leaderAddress the leader's address in the configuration; empty if there is no leader, and
  *     before the first change, when the addresses from this node's options apply
+ * @param levelRises whether the state is about to get a newer level, as in a new cluster
  */
 public record NodeHeader(
     @Nullable ClusterId clusterId,
@@ -20,7 +21,8 @@ public record NodeHeader(
     long appliedIndex,
     @Nullable NodeId leader,
     long configurationIndex,
-    String leaderAddress) {
+    String leaderAddress,
+    boolean levelRises) {
 
   /** The header of a cluster that has only ever had its founders. */
   public NodeHeader(
@@ -29,6 +31,6 @@ public record NodeHeader(
       long term,
       long appliedIndex,
       @Nullable NodeId leader) {
-    this(clusterId, node, term, appliedIndex, leader, 0, "");
+    this(clusterId, node, term, appliedIndex, leader, 0, "", false);
   }
 }
