@@ -113,7 +113,9 @@ class GeneratedRequestsTest {
     Footprint end = footprint(calls);
 
     assertThatAllIsWell(calls);
-    assertThat(end.threads()).isLessThanOrEqualTo(warm.threads() + 2);
+    // A node has one thread per job, and starts some of them only on demand.
+    assertThat(end.threads(true)).isNotEmpty().doesNotHaveDuplicates();
+    assertThat(end.threads(false)).hasSizeLessThanOrEqualTo(warm.threads(false).size() + 2);
     assertThat(end.heapBytes()).isLessThan(warm.heapBytes() + (64 << 20));
   }
 
@@ -153,7 +155,11 @@ class GeneratedRequestsTest {
     }
   }
 
-  private record Footprint(long heapBytes, int threads) {}
+  private record Footprint(long heapBytes, List<String> threadNames) {
+    List<String> threads(boolean ofNodes) {
+      return threadNames.stream().filter(name -> name.startsWith("kv-") == ofNodes).toList();
+    }
+  }
 
   /** What the process takes while no call is under way and no key is stored. */
   private Footprint footprint(GeneratedCalls calls) throws InterruptedException {
@@ -167,6 +173,6 @@ class GeneratedRequestsTest {
     System.gc();
     return new Footprint(
         ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
-        ManagementFactory.getThreadMXBean().getThreadCount());
+        Thread.getAllStackTraces().keySet().stream().map(Thread::getName).sorted().toList());
   }
 }
