@@ -23,7 +23,7 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.members.EncodedRequests;
 import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.HeapShares;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KvValue;
@@ -222,12 +222,12 @@ final class JoinTest extends MemberCluster {
     tuning = config -> config.withSnapshots(config.snapshots().withinHeap(512 << 20));
     form(3);
     start(withHeap(joiner(4, address(4), false, true), 64 << 20));
-    eventually(() -> node(1).status().store().maxIndexBytes() == HeapShares.index(64 << 20));
+    eventually(() -> node(1).status().store().maxIndexBytes() == MemoryPlan.index(64 << 20));
 
     change(node(1), new Remove(id(4)));
     pass(1_000);
 
-    assertThat(node(1).status().store().maxIndexBytes()).isEqualTo(HeapShares.index(512 << 20));
+    assertThat(node(1).status().store().maxIndexBytes()).isEqualTo(MemoryPlan.index(512 << 20));
   }
 
   @Test

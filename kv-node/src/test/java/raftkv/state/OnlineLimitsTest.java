@@ -7,7 +7,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import raftkv.ports.HeapShares;
+import raftkv.ports.MemoryPlan;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.NewBeginning;
 import raftkv.state.model.Compact;
@@ -88,9 +88,9 @@ final class OnlineLimitsTest {
     long perChange = machine.heapBytes() - before;
     log.put(KEY, "c".repeat(100));
 
-    assertThat(2_000_000 * perKey).isLessThan(HeapShares.index(GIB));
-    assertThat(600_000 * perChange).isLessThan(HeapShares.history(GIB, 2_000_000 * perKey));
-    assertThat(10_000_000 * machine.dataBytes()).isLessThan(HeapShares.index(4 * GIB));
+    assertThat(2_000_000 * perKey).isLessThan(MemoryPlan.index(GIB));
+    assertThat(600_000 * perChange).isLessThan(MemoryPlan.history(GIB, 2_000_000 * perKey));
+    assertThat(10_000_000 * machine.dataBytes()).isLessThan(MemoryPlan.index(4 * GIB));
   }
 
   @Test

@@ -28,6 +28,7 @@ import raftkv.net.NettyLoop;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.ports.EventLoop;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.Transport;
 import raftkv.ports.ValueStore;
 import raftkv.raft.DurableState;
@@ -238,7 +239,8 @@ final class NodeHost implements Platform.Host {
   /** Responses get half of the direct memory. Requests, peers and the log share the rest. */
   private KvService service(Requests requests, ValueStore values) {
     OutboundBudget budget =
-        new OutboundBudget(loop, OutboundBudget.Limits.of(NettyLoop.directMemoryBytes() / 2));
+        new OutboundBudget(
+            loop, OutboundBudget.Limits.of(MemoryPlan.responses(NettyLoop.directMemoryBytes())));
     return new KvService(
         requests,
         machine,

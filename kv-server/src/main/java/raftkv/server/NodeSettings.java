@@ -17,6 +17,7 @@ import raftkv.node.turn.SnapshotPolicy;
 import raftkv.peers.PeerSecurity;
 import raftkv.peers.PeerSettings;
 import raftkv.ports.EntryCodec;
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
 import raftkv.server.runtime.MachineRandom;
@@ -49,8 +50,8 @@ final class NodeSettings {
             List.copyOf(config.founders()),
             new EntryCodec(),
             ClusterSettings.limitsOfNewCluster(config.sessions()).encode());
-    // The cache can grow to four times this size: a sixteenth of the heap.
-    long cacheBytes = Math.min(defaults.cachedLogBytes(), Runtime.getRuntime().maxMemory() / 64);
+    long cacheBytes =
+        Math.min(defaults.cachedLogBytes(), MemoryPlan.logCache(Runtime.getRuntime().maxMemory()));
     return withTimes(defaults, config.times()).withCachedLogBytes(cacheBytes);
   }
 
@@ -169,12 +170,11 @@ final class NodeSettings {
 
   /** Creates the state machine, whose history takes a sixteenth of the heap at level 2. */
   static KvStateMachine machine(ServerConfig config) {
-    long historyBytes = Runtime.getRuntime().maxMemory() / 16;
+    long historyBytes = MemoryPlan.minHistory(Runtime.getRuntime().maxMemory());
     return new KvStateMachine(RaiseLevel.NEWEST, historyBytes);
   }
 
-  /** A larger cache would cost more in garbage collection than it saves in reads. */
   static long valueCacheBytes() {
-    return Math.min(8L << 20, Runtime.getRuntime().maxMemory() / 16);
+    return MemoryPlan.valueCache(Runtime.getRuntime().maxMemory());
   }
 }

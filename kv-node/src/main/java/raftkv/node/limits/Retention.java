@@ -1,7 +1,7 @@
 package raftkv.node.limits;
 
-import raftkv.ports.HeapShares;
 import raftkv.ports.LimitBook;
+import raftkv.ports.MemoryPlan;
 
 /** The rules for dropping history (ADR 63). Each returns the oldest revision to keep. */
 final class Retention {
@@ -22,12 +22,12 @@ final class Retention {
 
   /** A quiet cluster keeps expired changes, so that yesterday's watch can resume. */
   static long byAge(LimitBook book, long expiredRevision) {
-    long allowance = HeapShares.minHistory(book.smallestHeap());
+    long allowance = MemoryPlan.minHistory(book.smallestHeap());
     return Math.min(expiredRevision, book.oldestWithin(allowance, UNLIMITED));
   }
 
   static long byMemory(LimitBook book, long indexBytes) {
-    return book.oldestWithin(UNLIMITED, HeapShares.history(book.smallestHeap(), indexBytes));
+    return book.oldestWithin(UNLIMITED, MemoryPlan.history(book.smallestHeap(), indexBytes));
   }
 
   static long byDisk(LimitBook book, long freeBytes, long stateHeapBytes) {

@@ -3,8 +3,8 @@ package raftkv.node.limits;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.node.turn.NodeContext;
-import raftkv.ports.HeapShares;
 import raftkv.ports.LimitBook;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.StateMachine;
 
 /** Decides whether the store is full, so that only deletes are accepted. Used on the loop. */
@@ -17,7 +17,7 @@ public record StoreCapacity(NodeContext context, StateMachine machine) {
   /** The cap on {@link StateMachine#dataBytes}. Below level 3, only this node's heap is known. */
   public long maxIndexBytes() {
     LimitBook book = machine.limitBook();
-    return HeapShares.index(book == null ? ownHeap() : Math.min(ownHeap(), book.smallestHeap()));
+    return MemoryPlan.index(book == null ? ownHeap() : Math.min(ownHeap(), book.smallestHeap()));
   }
 
   /** Returns the refusal of writes that add data, or null if they are accepted. */

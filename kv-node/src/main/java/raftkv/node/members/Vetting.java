@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.node.limits.StoreCapacity;
 import raftkv.node.turn.NodeContext;
-import raftkv.ports.HeapShares;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.Probe;
 import raftkv.ports.StateMachine;
 import raftkv.raft.ClusterId;
@@ -50,7 +50,7 @@ record Vetting(NodeContext context, StateMachine machine) {
    * members' always passes, or a cluster whose store is full could not be repaired.
    */
   @Nullable Refusal heap(NodeId node, long heapBytes) {
-    long capacity = HeapShares.index(heapBytes);
+    long capacity = MemoryPlan.index(heapBytes);
     boolean lowersCap = capacity < new StoreCapacity(context, machine).maxIndexBytes();
     return lowersCap && machine.dataBytes() > capacity
         ? MemberRefusals.heapTooSmall(node, heapBytes, capacity, machine.dataBytes())

@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.NodeConfig;
+import raftkv.ports.MemoryPlan;
 
 /**
  * Writes that the leader holds back while it is behind, in arrival order and bounded in number and
@@ -25,7 +26,8 @@ final class HeldWrites {
 
   HeldWrites(NodeConfig config) {
     this.config = config;
-    this.maxBytes = Math.min(config.maxQueuedBytes(), config.snapshots().heapBytes() / 16);
+    this.maxBytes =
+        Math.min(config.maxQueuedBytes(), MemoryPlan.heldWrites(config.snapshots().heapBytes()));
   }
 
   boolean isEmpty() {

@@ -1,5 +1,6 @@
 package raftkv.node.turn;
 
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 
 /**
@@ -72,7 +73,7 @@ public record SnapshotPolicy(
    * write a snapshot before that.
    */
   public SnapshotPolicy withinHeap(long heapBytes) {
-    long overload = Math.min(overloadLogBytes, heapBytes / 4);
+    long overload = Math.min(overloadLogBytes, MemoryPlan.logInMemory(heapBytes));
     long max = Math.min(maxLogBytes, overload / 2);
     return new SnapshotPolicy(
         Math.min(minLogBytes, max),
@@ -145,7 +146,7 @@ public record SnapshotPolicy(
    * log.
    */
   public long overloadBytes(long stateBytes) {
-    long room = (heapBytes / 4 * 3 - stateBytes) / 2;
+    long room = (MemoryPlan.stateWhileSnapshotting(heapBytes) - stateBytes) / 2;
     return Math.min(overloadLogBytes, Math.max(room, leastLogBytes()));
   }
 
@@ -164,10 +165,10 @@ public record SnapshotPolicy(
 
   /** The heap for replaced entries that a capture still refers to. */
   public long captureBytes(long stateBytes) {
-    return Math.max(heapBytes / 4 * 3 - stateBytes, leastLogBytes());
+    return Math.max(MemoryPlan.stateWhileSnapshotting(heapBytes) - stateBytes, leastLogBytes());
   }
 
   private long leastLogBytes() {
-    return heapBytes / 16;
+    return MemoryPlan.minSnapshotBacklog(heapBytes);
   }
 }

@@ -1,5 +1,6 @@
 package raftkv.service.watch;
 
+import raftkv.ports.MemoryPlan;
 import raftkv.state.model.KeyRange;
 import raftkv.state.watch.Quota;
 
@@ -18,7 +19,7 @@ public record WatchLimits(
 
   /** The defaults: about 64,000 watches in a heap of 512 MiB, and 1 MiB or 256 messages a turn. */
   public static WatchLimits forHeap(long heapBytes) {
-    return new WatchLimits(heapBytes / 8, 1 << 20, 16_384, 5_000_000_000L);
+    return new WatchLimits(MemoryPlan.watches(heapBytes), 1 << 20, 16_384, 5_000_000_000L);
   }
 
   long streamBytes() {

@@ -1,8 +1,8 @@
 package raftkv.state.store;
 
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.HeapShares;
 import raftkv.ports.LimitBook;
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 import raftkv.state.model.ItemHash;
 import raftkv.state.model.KvEntry;
@@ -211,8 +211,8 @@ public final class History {
       maxHeapBytes = Long.MAX_VALUE;
       spareBytes = limits.maxHistoryBytes();
     } else {
-      maxHeapBytes = HeapShares.maxHistory(limits.online().smallestHeap());
-      spareBytes = HeapShares.minHistory(limits.online().smallestHeap());
+      maxHeapBytes = MemoryPlan.maxHistory(limits.online().smallestHeap());
+      spareBytes = MemoryPlan.minHistory(limits.online().smallestHeap());
     }
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import raftkv.ports.HeapShares;
+import raftkv.ports.MemoryPlan;
 
 class SnapshotPolicyTest {
   private static final long MIB = 1L << 20;
@@ -40,7 +40,7 @@ class SnapshotPolicyTest {
 
     for (int percent = 0; percent <= 100; percent++) {
       long state = heapMib * MIB / 100 * percent;
-      boolean full = state > HeapShares.index(heapMib * MIB);
+      boolean full = state > MemoryPlan.index(heapMib * MIB);
       assertThat(full).as("%d %%", percent).isEqualTo(percent >= 63);
       if (!full) {
         assertThat(state + 2 * policy.overloadBytes(state))

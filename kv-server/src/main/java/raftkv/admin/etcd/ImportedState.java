@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
-import raftkv.ports.HeapShares;
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.Bytes;
 import raftkv.state.image.NewBeginning;
 import raftkv.state.lease.Lease;
@@ -143,7 +143,7 @@ final class ImportedState {
   }
 
   private boolean fitsHeap() {
-    return indexBytes() <= HeapShares.index(heapBytes);
+    return indexBytes() <= MemoryPlan.index(heapBytes);
   }
 
   /** Throws if anything exceeded a limit, and reports the keys that were dropped. */

@@ -1,6 +1,7 @@
 package raftkv.net.inbound;
 
 import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.Transport;
 
 /**
@@ -18,9 +19,6 @@ public record InboundLimits(
   /** What a client may send on a stream unasked. This is HTTP/2's default. */
   public static final int WINDOW_BYTES = 65_535;
 
-  /** An idle stream takes a few KiB, so that all of them take about an eighth of the heap. */
-  private static final int HEAP_BYTES_PER_STREAM = 32 << 10;
-
   private static final int SHORT_CALLS = 1_024;
 
   /** The limits that fit the memory of this process. */
@@ -28,8 +26,12 @@ public record InboundLimits(
     long heap = Runtime.getRuntime().maxMemory();
     long direct = PlatformDependent.maxDirectMemory();
     // More would overflow the queue of forwarded writes, which rejects instead of waiting.
-    long reserved = Math.min(Transport.MAX_FORWARD_BYTES, Math.min(heap, direct * 2) / 32);
+    long reserved = Math.min(Transport.MAX_FORWARD_BYTES, MemoryPlan.largeRequests(heap, direct));
     return new InboundLimits(
-        (int) (heap / HEAP_BYTES_PER_STREAM), SHORT_CALLS, reserved, direct / 4, messageBytes);
+        MemoryPlan.streams(heap),
+        SHORT_CALLS,
+        reserved,
+        MemoryPlan.receivedData(direct),
+        messageBytes);
   }
 }

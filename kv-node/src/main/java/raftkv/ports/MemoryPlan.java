@@ -1,0 +1,97 @@
+package raftkv.ports;
+
+/**
+ * How a node divides its heap and its direct memory. Each share is a limit, not a reservation.
+ *
+ * <pre>
+ *   heap, in sixteenths                    direct memory
+ *   index and history   9, up to 11        unread responses         1/2
+ *   caches              2                  received data            1/4
+ *   clients             5.5                large requests           1/16
+ * </pre>
+ *
+ * <p>Index and history follow the heap of the smallest member (ADR 62). When the store is nearly
+ * full, the clients cannot use all of their shares at once.
+ */
+public final class MemoryPlan {
+  /** What an idle stream is charged, of which it takes about an eighth. */
+  private static final int HEAP_BYTES_PER_STREAM = 32 << 10;
+
+  private MemoryPlan() {}
+
+  /** The size of keys, small values, leases and sessions above which the store is full. */
+  public static long index(long heapBytes) {
+    return heapBytes / 8 * 5;
+  }
+
+  /** The history that is kept however old it is, and however large the index. */
+  public static long minHistory(long heapBytes) {
+    return heapBytes / 16;
+  }
+
+  /** The most heap that history may take. Apply enforces it, so it is part of level 3. */
+  public static long maxHistory(long heapBytes) {
+    return heapBytes / 4;
+  }
+
+  /** The heap for history beside an index. It is at its minimum well before the store is full. */
+  public static long history(long heapBytes, long indexBytes) {
+    long left = heapBytes / 16 * 9 - indexBytes;
+    return Math.max(minHistory(heapBytes), Math.min(left, maxHistory(heapBytes)));
+  }
+
+  /** The state, together with what a running snapshot keeps alive. */
+  public static long stateWhileSnapshotting(long heapBytes) {
+    return heapBytes / 4 * 3;
+  }
+
+  /** What a running snapshot may keep alive however large the state is. */
+  public static long minSnapshotBacklog(long heapBytes) {
+    return heapBytes / 16;
+  }
+
+  /** The log below level 3, which is held in memory. */
+  public static long logInMemory(long heapBytes) {
+    return heapBytes / 4;
+  }
+
+  /** The cache of log entries. It can grow to four times this size. */
+  public static long logCache(long heapBytes) {
+    return heapBytes / 64;
+  }
+
+  /** A larger cache of values would cost more in garbage collection than it saves in reads. */
+  public static long valueCache(long heapBytes) {
+    return Math.min(8L << 20, heapBytes / 16);
+  }
+
+  /** All watches, with their backlogs. */
+  public static long watches(long heapBytes) {
+    return heapBytes / 8;
+  }
+
+  /** The number of long-lived calls. */
+  public static int streams(long heapBytes) {
+    return (int) (heapBytes / HEAP_BYTES_PER_STREAM);
+  }
+
+  /** Writes that wait while the leader is behind. */
+  public static long heldWrites(long heapBytes) {
+    return heapBytes / 16;
+  }
+
+  /** Large requests, which are received into direct memory and parsed into the heap. */
+  public static long largeRequests(long heapBytes, long directBytes) {
+    return Math.min(heapBytes / 32, directBytes / 16);
+  }
+
+  /** Received data that waits for its turn among the large requests. */
+  public static long receivedData(long directBytes) {
+    return directBytes / 4;
+  }
+
+  /** Responses that clients have not read yet. */
+  public static long responses(long directBytes) {
+    return directBytes / 2;
+  }
+}
