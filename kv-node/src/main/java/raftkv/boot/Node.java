@@ -2,7 +2,6 @@ package raftkv.boot;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.boot.Platform.Job;
-import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.node.NodeAssembly;
 import raftkv.node.RaftRuntime;
@@ -16,20 +15,15 @@ import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.EventLoop;
 import raftkv.ports.FenceStore;
 import raftkv.ports.LogFragments;
-import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore;
-import raftkv.ports.StateImage;
 import raftkv.ports.ValueStore;
 import raftkv.raft.DurableState;
-import raftkv.raft.SnapshotMeta;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.FileFenceStore;
 import raftkv.storage.snapshot.FileSnapshotStore;
-import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.snapshot.WriteThrottle;
 import raftkv.storage.values.FileValueStore;
 import raftkv.storage.wal.DamagedLog;
-import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.SegmentedWal;
 import raftkv.storage.wal.WalConfig;
@@ -70,7 +64,7 @@ public final class Node {
    * @throws StorageFailure if the directory cannot be used, or is damaged and there is no peer
    */
   public static void open(Platform platform, Settings settings) {
-    new Recovery(platform, settings).readLog();
+    new Recovery(platform, settings).proceed();
   }
 
   private Node(Recovery from, Platform.Host host, RecoveredLog recovered, DurableState found) {
@@ -166,46 +160,35 @@ public final class Node {
     }
   }
 
-  /** One pass over the data directory. It begins with the snapshots. */
+  /** One pass over the data directory. */
   private static final class Recovery {
     private final Platform platform;
     private final Settings settings;
     private final KvStateMachine machine;
-    private final SnapshotRecovery.Found stored;
-    private final @Nullable SnapshotMeta snapshot;
+    private final DirectoryRecovery contents;
 
     Recovery(Platform platform, Settings settings) {
       this.platform = platform;
       this.settings = settings;
       this.machine = platform.newMachine();
-      this.stored =
-          SnapshotRecovery.recover(platform.directory(), readers(machine), platform::warn);
-      SnapshotFile newest = stored.newest();
-      this.snapshot = newest == null ? null : newest.meta();
+      this.contents =
+          DirectoryRecovery.read(platform.directory(), settings.wal(), machine, platform::warn);
     }
 
-    void readLog() {
-      RecoveredLog log;
-      try {
-        log = LogRecovery.recover(platform.directory(), settings.wal(), platform::warn);
-        log.checkReaches(snapshot);
-      } catch (StorageFailure failure) {
-        if (failure.exitCode() != ExitCode.DAMAGED) {
-          throw failure;
-        }
-        repair(failure);
-        return;
+    void proceed() {
+      if (contents instanceof DirectoryRecovery.Damaged damaged) {
+        repair(damaged.log(), damaged.failure());
+      } else {
+        finish(((DirectoryRecovery.Intact) contents).log());
       }
-      finish(log);
     }
 
     /**
      * If neither the options nor the intact data name a peer, the start ends (safety rule 13.18).
      */
-    private void repair(StorageFailure failure) {
-      DamagedLog damaged = DamagedLog.examine(platform.directory(), settings.wal(), snapshot);
+    private void repair(DamagedLog damaged, StorageFailure failure) {
       LogFragments intact = damaged.fragments();
-      if (!RepairSources.exist(settings.node(), stored.newest(), intact)) {
+      if (!RepairSources.exist(settings.node(), contents.snapshots().newest(), intact)) {
         throw failure;
       }
       platform.warn(failure.getMessage() + "; asking the other members for the lost entries");
@@ -239,12 +222,8 @@ public final class Node {
     }
 
     private void finish(RecoveredLog log) {
-      DurableState found = log.startingFrom(snapshot);
-      StateImage image = stored.image();
-      if (image != null) {
-        machine.restore(image);
-      }
-      platform.recovered(log, found, stored.newest(), machine);
+      DurableState found = log.startingFrom(contents.snapshot());
+      platform.recovered(log, found, contents.snapshots().newest(), machine);
       long lastIndex = found.base().index() + found.entries().size();
       Platform.Host host = platform.newHost(machine, log.hardState().incarnation(), lastIndex);
       host.opened(new Node(this, host, log, found), found);
@@ -262,13 +241,9 @@ public final class Node {
                   platform.directory().values(),
                   host.worker(Job.SNAPSHOT),
                   WriteThrottle.of(host.loop()),
-                  readers(reader),
-                  stored.stored(),
+                  new FileSnapshotStore.Readers(reader::reader, reader::checker),
+                  contents.snapshots().stored(),
                   platform::warn));
-    }
-
-    private static FileSnapshotStore.Readers readers(KvStateMachine machine) {
-      return new FileSnapshotStore.Readers(machine::reader, machine::checker);
     }
   }
 }

@@ -43,12 +43,11 @@ import raftkv.state.model.RequestIdentity;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileFenceStore;
 import raftkv.storage.MemoryDisk;
+import raftkv.storage.NodeFiles;
 import raftkv.storage.PowerCutOutcome;
 import raftkv.storage.snapshot.FileSnapshotStore;
-import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.snapshot.StoredStates;
 import raftkv.storage.values.ValueFiles;
-import raftkv.storage.wal.LogRecovery;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValueLocation;
 import raftkv.values.ValueUnavailable;
@@ -110,10 +109,7 @@ public final class KvNode extends MemoryPlatform {
   DurableState storedLog() {
     DataDirectory copy =
         DataDirectory.open(disk.afterPowerCut(PowerCutOutcome.none()), id, this::warn);
-    SnapshotFile newest =
-        SnapshotRecovery.recover(copy, StoredStates.readers(), this::warn).newest();
-    return LogRecovery.recover(copy, wal, this::warn)
-        .startingFrom(newest == null ? null : newest.meta());
+    return NodeFiles.intact(copy, wal, new KvStateMachine(), this::warn).durable();
   }
 
   /** A store without snapshots, for tests of a log repair without a node. */

@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import raftkv.boot.DirectoryRecovery;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.EntryCodec;
@@ -28,9 +30,7 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 import raftkv.state.model.RequestIdentity;
 import raftkv.storage.snapshot.FileSnapshotStore;
-import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.wal.LogRecovery;
-import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.SegmentedWal;
 import raftkv.storage.wal.WalConfig;
 import raftkv.storage.wal.WalTimer;
@@ -125,15 +125,8 @@ public final class NodeFiles implements LogStore.Listener, WalTimer {
     List<String> warnings = new ArrayList<>();
     DataDirectory directory = DataDirectory.open(disk, NODE, warnings::add);
     try {
-      RecoveredLog log = LogRecovery.recover(directory, config, warnings::add);
       KvStateMachine state = new KvStateMachine();
-      SnapshotRecovery.Found found =
-          SnapshotRecovery.recover(directory, readers(state), warnings::add);
-      var newest = found.newest();
-      DurableState durable = log.startingFrom(newest == null ? null : newest.meta()).inMemory();
-      if (found.image() != null) {
-        state.restore(found.image());
-      }
+      DurableState durable = intact(directory, config, state, warnings::add).durable().inMemory();
       for (LogEntry entry : durable.entries()) {
         if (entry.index() > state.appliedIndex()) {
           state.apply(entry);
@@ -143,6 +136,16 @@ public final class NodeFiles implements LogStore.Listener, WalTimer {
     } finally {
       directory.close();
     }
+  }
+
+  /** Reads a directory as a node without peers does: damage is a {@link StorageFailure}. */
+  public static DirectoryRecovery.Intact intact(
+      DataDirectory directory, WalConfig config, KvStateMachine state, Consumer<String> warnings) {
+    DirectoryRecovery contents = DirectoryRecovery.read(directory, config, state, warnings);
+    if (contents instanceof DirectoryRecovery.Damaged damaged) {
+      throw damaged.failure();
+    }
+    return (DirectoryRecovery.Intact) contents;
   }
 
   private void writeAll(Disk disk) {

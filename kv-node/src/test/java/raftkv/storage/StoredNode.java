@@ -5,12 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.boot.DirectoryRecovery;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.LogStore;
-import raftkv.ports.SnapshotFile;
-import raftkv.ports.StateImage;
 import raftkv.raft.DurableState;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
@@ -21,10 +20,8 @@ import raftkv.raft.Xoshiro256;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvLimits;
 import raftkv.storage.snapshot.FileSnapshotStore;
-import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.snapshot.StartChoice;
 import raftkv.storage.snapshot.StoredSnapshot;
-import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.SegmentedWal;
 import raftkv.storage.wal.TaskQueue;
@@ -77,18 +74,13 @@ final class StoredNode implements LogStore.Listener, WalTimer {
     try {
       FileSnapshotStore.Readers readers =
           new FileSnapshotStore.Readers(machine::reader, machine::checker);
-      SnapshotRecovery.Found found =
-          SnapshotRecovery.recover(directory, readers, StoredNode::refuseDamage);
-      SnapshotFile newest = found.newest();
-      RecoveredLog log = LogRecovery.recover(directory, NodeFiles.SMALL, ignored -> {});
-      DurableState onDisk = log.startingFrom(newest == null ? null : newest.meta());
+      DirectoryRecovery.Intact found =
+          NodeFiles.intact(directory, NodeFiles.SMALL, machine, StoredNode::refuseDamage);
+      RecoveredLog log = found.log();
+      DurableState onDisk = found.durable();
       durable = onDisk.inMemory();
       choice = StartChoice.of(durable.snapshot(), durable.entries());
-      stored = found.stored();
-      StateImage image = found.image();
-      if (image != null) {
-        machine.restore(image);
-      }
+      stored = found.snapshots().stored();
       snapshots =
           new FileSnapshotStore(
               directory.values(), snapshotWorker, Runnable::run, readers, stored, ignored -> {});
@@ -106,9 +98,11 @@ final class StoredNode implements LogStore.Listener, WalTimer {
     }
   }
 
-  /** A power cut never damages a finished snapshot. */
+  /** A power cut can tear the end of the log, but never damages a finished snapshot. */
   private static void refuseDamage(String warning) {
-    throw new AssertionError(warning);
+    if (!warning.contains("torn tail")) {
+      throw new AssertionError(warning);
+    }
   }
 
   /** Runs one task of that worker, unless it is running one. */

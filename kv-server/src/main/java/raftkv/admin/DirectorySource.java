@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
+import raftkv.boot.DirectoryRecovery;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Fence;
@@ -19,8 +20,6 @@ import raftkv.state.model.KvEntry;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileFenceStore;
 import raftkv.storage.OverlayDisk;
-import raftkv.storage.wal.DamagedLog;
-import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.WalConfig;
 import raftkv.values.ValueHandle;
@@ -34,6 +33,7 @@ final class DirectorySource implements RestoreSource {
   private final DataDirectory directory;
   private final boolean skipDamaged;
   private final Consumer<String> notes;
+  private final DirectoryRecovery contents;
   private final Replay replay;
   private List<String> report = List.of();
 
@@ -41,7 +41,9 @@ final class DirectorySource implements RestoreSource {
     this.directory = directory;
     this.skipDamaged = skipDamaged;
     this.notes = notes;
-    this.replay = new Replay(directory, skipDamaged, notes);
+    KvStateMachine machine = new KvStateMachine();
+    this.contents = DirectoryRecovery.read(directory, WalConfig.DEFAULT, machine, notes);
+    this.replay = new Replay(directory.values(), machine, contents.snapshot(), skipDamaged);
   }
 
   static DirectorySource read(
@@ -94,29 +96,23 @@ final class DirectorySource implements RestoreSource {
   }
 
   private LogEnd applyLog(boolean uncommitted) {
-    RecoveredLog log;
-    try {
-      log = LogRecovery.recover(directory, WalConfig.DEFAULT, notes);
-      log.checkReaches(replay.snapshot());
-    } catch (StorageFailure failure) {
-      if (failure.exitCode() != ExitCode.DAMAGED) {
-        throw failure;
-      }
-      requireSkipping(failure);
-      notes.accept("warning: acknowledged writes may be missing: " + failure.getMessage());
-      DamagedLog damaged = DamagedLog.examine(directory, WalConfig.DEFAULT, replay.snapshot());
-      LogFragments intact = damaged.fragments();
+    if (contents instanceof DirectoryRecovery.Damaged damaged) {
+      requireSkipping(damaged.failure());
+      notes.accept(
+          "warning: acknowledged writes may be missing: " + damaged.failure().getMessage());
+      LogFragments intact = damaged.log().fragments();
       long end = intact.last().index();
-      apply(intact.entries(), damaged::locate, uncommitted ? end : intact.commitIndex(), end);
+      apply(intact.entries(), damaged.log()::locate, uncommitted ? end : intact.commitIndex(), end);
       return LogEnd.of(intact);
     }
+    RecoveredLog log = ((DirectoryRecovery.Intact) contents).log();
     long end = log.entries().last().index();
     apply(
         log.entries().after(last().index() - 1),
         log::locate,
         uncommitted ? end : log.commitIndex(),
         end);
-    return LogEnd.of(replay.snapshot(), log);
+    return LogEnd.of(contents.snapshot(), log);
   }
 
   private void requireSkipping(Exception damage) {

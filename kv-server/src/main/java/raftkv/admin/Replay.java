@@ -2,21 +2,16 @@ package raftkv.admin;
 
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.LogStore;
-import raftkv.ports.SnapshotFile;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.SnapshotMeta;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
-import raftkv.storage.DataDirectory;
-import raftkv.storage.snapshot.FileSnapshotStore;
-import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.values.ValueFiles;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValueScope;
@@ -27,9 +22,8 @@ import raftkv.values.ValuesNotLoaded;
 final class Replay {
   private static final int OPEN_FILES = 128;
 
-  private final KvStateMachine machine = new KvStateMachine();
+  private final KvStateMachine machine;
   private final ValueFiles values;
-  private final @Nullable SnapshotMeta snapshot;
   private final boolean salvaging;
   private LogPosition last;
 
@@ -43,31 +37,24 @@ final class Replay {
   }
 
   /**
-   * Loads the newest valid snapshot.
+   * Continues from the snapshot that the machine has loaded, if any.
    *
    * @param salvaging whether commands may get {@link StandIns} for damaged values
    */
-  Replay(DataDirectory directory, boolean salvaging, Consumer<String> warnings) {
-    SnapshotRecovery.Found found =
-        SnapshotRecovery.recover(
-            directory, new FileSnapshotStore.Readers(machine::reader, machine::checker), warnings);
-    SnapshotFile newest = found.newest();
-    this.values = directory.values();
+  Replay(
+      ValueFiles values,
+      KvStateMachine machine,
+      @Nullable SnapshotMeta snapshot,
+      boolean salvaging) {
+    this.values = values;
+    this.machine = machine;
     this.salvaging = salvaging;
-    this.snapshot = newest == null ? null : newest.meta();
     this.last = snapshot == null ? LogPosition.ZERO : snapshot.lastIncluded();
-    if (found.image() != null) {
-      machine.restore(found.image());
-    }
     values.configure(values.fileBytes(), OPEN_FILES);
   }
 
   KvStateMachine machine() {
     return machine;
-  }
-
-  @Nullable SnapshotMeta snapshot() {
-    return snapshot;
   }
 
   /** The position of the last applied entry. */

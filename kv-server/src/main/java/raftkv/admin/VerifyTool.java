@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.boot.DirectoryRecovery;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
@@ -25,7 +26,6 @@ import raftkv.storage.FileFenceStore;
 import raftkv.storage.MembershipDump;
 import raftkv.storage.OverlayDisk;
 import raftkv.storage.snapshot.SnapshotDump;
-import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.WalConfig;
 
@@ -126,13 +126,22 @@ record VerifyTool(Path path) implements Tool {
     try (DataDirectory opened =
         DataDirectory.open(disk, owner.node(), line -> warn(printer, "identity", line))) {
       progress.begin("loading the index", 0);
-      Replay replay = new Replay(opened, false, line -> warn(printer, "snapshot-*", line));
+      KvStateMachine machine = new KvStateMachine();
+      DirectoryRecovery contents =
+          DirectoryRecovery.read(
+              opened,
+              WalConfig.DEFAULT,
+              machine,
+              line -> warn(printer, "snapshot-*", line),
+              line -> warn(printer, LOG, line));
       progress.begin("replaying the log", 0);
-      boolean started = start(opened, replay, printer);
-      progress.begin("checking values", replay.machine().storedValueBytes());
+      boolean started =
+          start(
+              contents, new Replay(opened.values(), machine, contents.snapshot(), false), printer);
+      progress.begin("checking values", machine.storedValueBytes());
       ValueCheck values = new ValueCheck(opened.values(), printer);
       if (started) {
-        values.state(replay.machine());
+        values.state(machine);
       }
       for (String name : checkpoints) {
         if (disk.exists(name)) {
@@ -148,14 +157,19 @@ record VerifyTool(Path path) implements Tool {
   }
 
   /** Applies the committed entries. Returns whether that leaves a consistent state to check. */
-  private static boolean start(DataDirectory opened, Replay replay, Printer printer) {
+  private static boolean start(DirectoryRecovery contents, Replay replay, Printer printer) {
+    if (contents instanceof DirectoryRecovery.Damaged damaged) {
+      fault(printer, ExitCode.DAMAGED, LOG, String.valueOf(damaged.failure().getMessage()));
+      return false;
+    }
+    DirectoryRecovery.Intact intact = (DirectoryRecovery.Intact) contents;
+    RecoveredLog log = intact.log();
+    LogEnd end = LogEnd.of(intact.snapshot(), log);
+    log(intact.durable(), end, printer);
     try {
-      RecoveredLog log =
-          LogRecovery.recover(opened, WalConfig.DEFAULT, line -> warn(printer, LOG, line));
-      log(log.startingFrom(replay.snapshot()), LogEnd.of(replay.snapshot(), log), printer);
       replay.apply(log.entries().after(replay.last().index() - 1), log::locate, log.commitIndex());
       state(replay.machine(), printer);
-      pendingChanges(log, replay, printer);
+      pendingChanges(log, end.last().index(), replay, printer);
       return true;
     } catch (Replay.Blocked | IllegalStateException stopped) {
       fault(printer, ExitCode.DAMAGED, LOG, String.valueOf(stopped.getMessage()));
@@ -195,8 +209,7 @@ record VerifyTool(Path path) implements Tool {
   }
 
   /** A node acts on these entries although they may not be committed (safety rule 13.2). */
-  private static void pendingChanges(RecoveredLog log, Replay replay, Printer printer) {
-    long last = LogEnd.of(replay.snapshot(), log).last().index();
+  private static void pendingChanges(RecoveredLog log, long last, Replay replay, Printer printer) {
     for (LogEntry entry : log.entries().controlEntries()) {
       boolean isPending = entry.index() > replay.last().index() && entry.index() <= last;
       if (isPending && entry.kind() != EntryKind.NOOP) {

@@ -37,7 +37,6 @@ import raftkv.storage.NodeFiles;
 import raftkv.storage.OverlayDisk;
 import raftkv.storage.ReadOnlyDisk;
 import raftkv.storage.snapshot.BackupFile;
-import raftkv.storage.snapshot.SnapshotRecovery;
 import raftkv.storage.wal.DamagedLog;
 import raftkv.storage.wal.LogRecovery;
 import raftkv.storage.wal.RecoveredLog;
@@ -345,11 +344,8 @@ final class RestoreToolTest {
   private DurableState start(int id) {
     try (DataDirectory opened =
         DataDirectory.open(FileDisk.open(directory(id)), new NodeId(id), line -> {})) {
-      RecoveredLog log = LogRecovery.recover(opened, WalConfig.DEFAULT, line -> {});
-      KvStateMachine machine = new KvStateMachine();
-      SnapshotRecovery.Found found =
-          SnapshotRecovery.recover(opened, NodeFiles.readers(machine), line -> {});
-      return log.startingFrom(found.newest().meta());
+      return NodeFiles.intact(opened, WalConfig.DEFAULT, new KvStateMachine(), line -> {})
+          .durable();
     }
   }
 
