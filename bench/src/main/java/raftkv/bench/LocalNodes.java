@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import raftkv.bench.machine.Launcher;
 import raftkv.bench.machine.Processes;
 
 /** Three nodes on this machine with empty data directories, for one measurement. */
@@ -26,7 +27,7 @@ record LocalNodes(Processes processes, List<Integer> ports) implements AutoClose
     LocalNodes nodes = new LocalNodes(new Processes(parent, "bench"), freePorts());
     try {
       for (int id = 1; id <= NODES; id++) {
-        nodes.processes.start(id, nodes.command(home, id));
+        nodes.processes.start(id, nodes.launcher(home, id));
       }
       return nodes;
     } catch (IOException failed) {
@@ -35,23 +36,15 @@ record LocalNodes(Processes processes, List<Integer> ports) implements AutoClose
     }
   }
 
-  private List<String> command(Path home, int id) {
+  private Launcher launcher(Path home, int id) {
     int port = ports.get(id - 1);
     String peers =
         ports.stream()
             .filter(other -> other != port)
             .map(String::valueOf)
             .collect(Collectors.joining(","));
-    return List.of(
-        home.resolve("bin/kv-server").toString(),
-        "--id",
-        Integer.toString(id),
-        "--port",
-        Integer.toString(port),
-        "--peers",
-        peers,
-        "--data-dir",
-        processes.data(id).toString());
+    return Launcher.node(home.resolve("bin/kv-server"), id, port, processes.data(id))
+        .with("--peers", peers);
   }
 
   private static List<Integer> freePorts() throws IOException {

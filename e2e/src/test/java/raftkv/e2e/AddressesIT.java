@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.bench.machine.Launcher;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
 
@@ -77,16 +78,12 @@ class AddressesIT {
   }
 
   private void start(int id, String peers) throws IOException {
-    ProcessBuilder builder =
-        new ProcessBuilder(
-            Installation.launcher("kv-server").toString(),
-            "--id=" + id,
-            "--port=" + ports.get(id - 1),
-            "--peers=" + peers,
-            "--data-dir=" + directory.resolve("node" + id));
-    builder.environment().putAll(names);
-    builder.redirectErrorStream(true).redirectOutput(directory.resolve("out" + id).toFile());
-    nodes.add(builder.start());
+    Path data = directory.resolve("node" + id);
+    nodes.add(
+        Launcher.node(Installation.launcher("kv-server"), id, ports.get(id - 1), data)
+            .with("--peers", peers)
+            .environment(names)
+            .start(directory.resolve("out" + id)));
   }
 
   private Program cli(String... words) {

@@ -1,6 +1,5 @@
 package raftkv.bench.controlplane;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -13,6 +12,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import raftkv.bench.machine.Launcher;
 import raftkv.bench.machine.Processes;
 
 /**
@@ -168,7 +168,7 @@ final class Nodes implements AutoCloseable {
   }
 
   synchronized void start(int id) throws IOException {
-    Process node = builder(List.of("bash", file(id, ".sh").toString()), output(id)).start();
+    Process node = launcher("bash", file(id, ".sh").toString()).start(output(id));
     running.put(id, node.toHandle());
     Files.writeString(file(id, ".pid"), Long.toString(node.pid()));
   }
@@ -176,29 +176,21 @@ final class Nodes implements AutoCloseable {
   /** Starts {@code kv-cli} or a tool of {@code kv-server}, without the nodes' profiling options. */
   synchronized Process startTool(Path output, String program, String... arguments)
       throws IOException {
-    List<String> command = new ArrayList<>(List.of(arguments));
-    command.add(0, settings.programs().resolve("bin").resolve(program).toString());
-    ProcessBuilder builder = builder(command, output);
-    builder.environment().remove("KV_JAVA_OPTS");
-    Process tool = builder.start();
+    String path = settings.programs().resolve("bin").resolve(program).toString();
+    Process tool = launcher("env", "-u", "KV_JAVA_OPTS", path).with(arguments).start(output);
     tools.add(tool);
     return tool;
   }
 
-  private ProcessBuilder builder(List<String> command, Path output) throws IOException {
+  private Launcher launcher(String... command) throws IOException {
     if (closed) {
       throw new IOException("the benchmark is shutting down");
     }
-    ProcessBuilder builder =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectInput(new File("/dev/null"))
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
-    builder.environment().put("KV_DISK_QUOTA", settings.diskCapGb + "000000000");
+    Launcher launcher = new Launcher(List.of(command));
     if (Files.exists(heapFile())) {
-      builder.environment().put("KV_HEAP", Files.readString(heapFile()));
+      launcher.environment(Map.of("KV_HEAP", Files.readString(heapFile())));
     }
-    return builder;
+    return launcher.environment(Map.of("KV_DISK_QUOTA", settings.diskCapGb + "000000000"));
   }
 
   /** Sends SIGTERM and waits for the exit. Kills the node and throws if that takes a minute. */

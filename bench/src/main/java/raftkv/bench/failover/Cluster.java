@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import raftkv.bench.machine.Launcher;
 import raftkv.bench.machine.Processes;
 
 /** The nodes of one contender, with new data directories, and their logs. */
@@ -35,7 +36,8 @@ final class Cluster implements AutoCloseable {
 
   /** Starts a node, or restarts it after its process has ended. */
   void start(int id) throws IOException {
-    processes.start(id, contender.command(id, processes.data(id)));
+    Launcher node = contender.launcher(id, processes.data(id)).with(contender.launch().options());
+    processes.start(id, node.through("ip", "netns", "exec", "node" + id));
   }
 
   long pid(int id) {

@@ -1,9 +1,9 @@
 package raftkv.bench.failover;
 
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import raftkv.bench.machine.Launcher;
 
 /** A kind of cluster to measure. */
 interface Contender extends AutoCloseable {
@@ -19,8 +19,8 @@ interface Contender extends AutoCloseable {
   /** How to start the nodes. */
   Launch launch();
 
-  /** The command that starts a node with its data in that directory. */
-  List<String> command(int id, Path data);
+  /** Launches a node with its data in that directory, before the options of {@link #launch}. */
+  Launcher launcher(int id, Path data);
 
   default String name() {
     return launch().name();

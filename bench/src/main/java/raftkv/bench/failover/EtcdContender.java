@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import raftkv.bench.machine.Launcher;
 import raftkv.proto.etcd.MaintenanceGrpc;
 import raftkv.proto.etcd.StatusRequest;
 import raftkv.proto.etcd.StatusResponse;
@@ -48,19 +49,8 @@ final class EtcdContender implements Contender {
   }
 
   @Override
-  public List<String> command(int id, Path data) {
-    return launch.command(
-        id,
-        List.of(
-            "--name=node" + id,
-            "--data-dir=" + data,
-            "--listen-client-urls=http://" + Launch.client(id),
-            "--advertise-client-urls=http://" + Launch.client(id),
-            "--listen-peer-urls=http://" + Launch.peer(id),
-            "--initial-advertise-peer-urls=http://" + Launch.peer(id),
-            "--initial-cluster="
-                + launch.members(member -> "node" + member + "=http://" + Launch.peer(member)),
-            "--initial-cluster-state=new"));
+  public Launcher launcher(int id, Path data) {
+    return Launcher.etcd(launch.binary(), id, Launch.client(id), launch.each(Launch::peer), data);
   }
 
   @Override

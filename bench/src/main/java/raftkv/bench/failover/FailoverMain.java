@@ -122,14 +122,13 @@ public final class FailoverMain implements Callable<Integer> {
           isDefault
               ? List.of()
               : List.of("--heartbeat-interval=" + parts[1], "--election-timeout=" + parts[2]);
-      return new EtcdContender(new Launch(name, nodes, etcd, times));
+      return new EtcdContender(new Launch(name, nodes, Path.of(etcd), times));
     }
     List<String> times =
         isDefault
             ? List.of()
             : List.of("--election-timeout-min-ms", parts[1], "--election-timeout-max-ms", parts[2]);
-    String binary = home.resolve("bin/kv-server").toString();
-    return new KvContender(new Launch(name, nodes, binary, times));
+    return new KvContender(new Launch(name, nodes, home.resolve("bin/kv-server"), times));
   }
 
   private ParameterException wrong(String sentence) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import raftkv.bench.machine.Launcher;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.KvValue;
@@ -37,22 +38,10 @@ final class KvContender implements Contender {
   }
 
   @Override
-  public List<String> command(int id, Path data) {
-    return launch.command(
-        id,
-        List.of(
-            "--id",
-            Integer.toString(id),
-            "--port",
-            Integer.toString(Launch.CLIENT_PORT),
-            "--listen",
-            Launch.host(id),
-            "--peers",
-            launch.members(member -> member + "=" + Launch.client(member)),
-            "--data-dir",
-            data.toString(),
-            "--log-to",
-            "console"));
+  public Launcher launcher(int id, Path data) {
+    String peers = String.join(",", launch.each(member -> member + "=" + Launch.client(member)));
+    return Launcher.node(launch.binary(), id, Launch.CLIENT_PORT, data)
+        .with("--listen", Launch.host(id), "--peers", peers, "--log-to", "console");
   }
 
   @Override

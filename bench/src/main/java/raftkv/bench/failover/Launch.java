@@ -1,9 +1,8 @@
 package raftkv.bench.failover;
 
-import java.util.ArrayList;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntFunction;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -15,7 +14,7 @@ import java.util.stream.IntStream;
  * @param binary the program, in the foreground
  * @param options for each node, beside those that make them a cluster
  */
-record Launch(String name, int nodes, String binary, List<String> options) {
+record Launch(String name, int nodes, Path binary, List<String> options) {
   static final int CLIENT_PORT = 9_001;
   private static final int PEER_PORT = 9_101;
 
@@ -35,21 +34,8 @@ record Launch(String name, int nodes, String binary, List<String> options) {
     return host(id) + ":" + PEER_PORT;
   }
 
-  /** The command of one node: the program with what makes it this node, and the options. */
-  List<String> command(int id, List<String> own) {
-    List<String> command = new ArrayList<>(List.of("ip", "netns", "exec", "node" + id, binary));
-    command.addAll(own);
-    command.addAll(options);
-    return command;
-  }
-
   /** Something of each node, that of node 1 first. */
   <T> List<T> each(IntFunction<T> one) {
     return IntStream.rangeClosed(1, nodes).mapToObj(one).toList();
-  }
-
-  /** All members with commas, as a node wants to be told. */
-  String members(IntFunction<String> member) {
-    return each(member).stream().collect(Collectors.joining(","));
   }
 }

@@ -1,6 +1,5 @@
 package raftkv.bench.machine;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -39,13 +38,8 @@ public final class Processes implements AutoCloseable {
   }
 
   /** Starts the next server, or restarts one that has ended. */
-  public void start(int id, List<String> command) throws IOException {
-    Process process =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectInput(ProcessBuilder.Redirect.from(new File("/dev/null")))
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(log(id).toFile()))
-            .start();
+  public void start(int id, Launcher server) throws IOException {
+    Process process = server.start(log(id));
     if (id > processes.size()) {
       processes.add(process);
     } else {

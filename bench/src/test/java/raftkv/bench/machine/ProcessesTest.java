@@ -16,7 +16,7 @@ class ProcessesTest {
   void endsWhatItStartedAndRemovesAllOfItsDataButNothingThatItLinksTo() throws IOException {
     Path kept = Files.writeString(outside.resolve("kept"), "x");
     Processes processes = new Processes(outside.resolve("data"), "run");
-    processes.start(1, List.of("sleep", "600"));
+    processes.start(1, new Launcher(List.of("sleep", "600")));
     Files.createDirectories(processes.data(1).resolve("deep"));
     Files.createSymbolicLink(processes.data(1).resolve("link"), outside);
     assertThat(processes.isAlive(1)).isTrue();

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.bench.machine.Launcher;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
@@ -300,21 +301,11 @@ class ImportedRolesComparisonIT {
   }
 
   private Channel startEtcd() throws IOException {
-    String peers = "http://127.0.0.1:" + etcdPorts.get(1);
+    List<String> peers = List.of("127.0.0.1:" + etcdPorts.get(1));
     processes.add(
-        new ProcessBuilder(
-                EtcdPrograms.etcd().toString(),
-                "--data-dir=" + directory.resolve("etcd"),
-                "--listen-client-urls=http://" + etcdEndpoint,
-                "--advertise-client-urls=http://" + etcdEndpoint,
-                "--listen-peer-urls=" + peers,
-                "--initial-advertise-peer-urls=" + peers,
-                "--initial-cluster=default=" + peers,
-                "--bcrypt-cost=4",
-                "--log-level=error")
-            .redirectErrorStream(true)
-            .redirectOutput(directory.resolve("etcd" + processes.size() + ".out").toFile())
-            .start());
+        Launcher.etcd(EtcdPrograms.etcd(), 1, etcdEndpoint, peers, directory.resolve("etcd"))
+            .with("--bcrypt-cost=4", "--log-level=error")
+            .start(directory.resolve("etcd.out")));
     return connect(etcdEndpoint);
   }
 

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import raftkv.bench.machine.Launcher;
 
 /**
  * One node of a cluster. It can be started several times on the same directory. Owned by one
@@ -106,18 +107,16 @@ public final class NodeProcess {
 
   /** Returns the command that starts the node. */
   public List<String> command() {
-    List<String> command = new ArrayList<>();
-    Path launcher =
-        otherHome == null
-            ? Installation.launcher("kv-server")
-            : otherHome.resolve("bin").resolve("kv-server");
-    command.add(launcher.toString());
-    command.addAll(List.of("--id", Integer.toString(id), "--port", Integer.toString(port())));
-    command.addAll(clusterOptions);
-    command.addAll(List.of("--data-dir", dataDirectory().toString()));
-    command.addAll(moreOptions);
-    command.addAll(programOptions);
-    return command;
+    return launcher().command();
+  }
+
+  private Launcher launcher() {
+    Path program =
+        otherHome == null ? Installation.launcher("kv-server") : otherHome.resolve("bin/kv-server");
+    return Launcher.node(program, id, port, dataDirectory())
+        .with(clusterOptions)
+        .with(moreOptions)
+        .with(programOptions);
   }
 
   /**
@@ -140,16 +139,13 @@ public final class NodeProcess {
       throw new IllegalStateException("node " + id + " is already running");
     }
     runs++;
-    List<String> command = command();
+    Launcher launcher = launcher().in(directory).environment(environment);
     if (openFiles > 0) {
-      String limited = "ulimit -n \"$0\"; exec \"$@\"";
-      command.addAll(0, List.of("sh", "-c", limited, Integer.toString(openFiles)));
+      launcher.through("sh", "-c", "ulimit -n \"$0\"; exec \"$@\"", Integer.toString(openFiles));
     }
-    ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
-    builder.environment().putAll(environment);
-    builder.redirectErrorStream(true).redirectOutput(consoleFile().toFile());
     try {
-      process = builder.start();
+      Files.deleteIfExists(consoleFile());
+      process = launcher.start(consoleFile());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -17,12 +17,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.bench.machine.Launcher;
+import raftkv.bench.machine.Processes;
 import raftkv.e2e.cluster.Installation;
 import raftkv.proto.etcd.MaintenanceGrpc;
 import raftkv.proto.etcd.StatusRequest;
@@ -109,19 +110,12 @@ final class Server implements AutoCloseable {
   /** Starts etcd's gRPC proxy in front of this server, and connects to it. */
   Server behindProxy() {
     int port = Installation.freePorts(1).get(0);
-    return whenServing(
-        start(
-            port,
-            false,
-            data ->
-                List.of(
-                    requireEtcd().toString(),
-                    "grpc-proxy",
-                    "start",
-                    "--endpoints=" + address,
-                    "--listen-addr=127.0.0.1:" + port,
-                    "--advertise-client-url=127.0.0.1:" + port,
-                    "--data-dir=" + data.resolve("data"))));
+    String own = "127.0.0.1:" + port;
+    Launcher proxy =
+        new Launcher(List.of(requireEtcd().toString(), "grpc-proxy", "start"))
+            .with(
+                "--endpoints=" + address, "--listen-addr=" + own, "--advertise-client-url=" + own);
+    return whenServing(start(port, false, data -> proxy.with("--data-dir=" + data)));
   }
 
   private static Server whenServing(Server server) {
@@ -161,55 +155,34 @@ final class Server implements AutoCloseable {
   private static Server startEtcd() {
     Path binary = requireEtcd();
     List<Integer> ports = Installation.freePorts(2);
-    String clients = "http://127.0.0.1:" + ports.get(0);
-    String peers = "http://127.0.0.1:" + ports.get(1);
+    String client = "127.0.0.1:" + ports.get(0);
+    List<String> peers = List.of("127.0.0.1:" + ports.get(1));
     return start(
         ports.get(0),
         false,
-        directory ->
-            List.of(
-                binary.toString(),
-                "--name=one",
-                "--data-dir=" + directory.resolve("data"),
-                "--listen-client-urls=" + clients,
-                "--advertise-client-urls=" + clients,
-                "--listen-peer-urls=" + peers,
-                "--initial-advertise-peer-urls=" + peers,
-                "--initial-cluster=one=" + peers,
-                "--log-level=error",
-                "--bcrypt-cost=4",
-                "--unsafe-no-fsync"));
+        data ->
+            Launcher.etcd(binary, 1, client, peers, data)
+                .with("--log-level=error", "--bcrypt-cost=4", "--unsafe-no-fsync"));
   }
 
   private static Server startOurs() {
     int port = Installation.freePorts(1).get(0);
     return start(
-        port,
-        true,
-        directory ->
-            List.of(
-                Installation.launcher("kv-server").toString(),
-                "--id=1",
-                "--port=" + port,
-                "--data-dir=" + directory.resolve("data")));
+        port, true, data -> Launcher.node(Installation.launcher("kv-server"), 1, port, data));
   }
 
-  private interface Command {
-    List<String> in(Path directory);
-  }
-
-  private static Server start(int port, boolean isOurs, Command command) {
+  /** Starts the server that the function returns for a data directory. */
+  private static Server start(int port, boolean isOurs, Function<Path, Launcher> launcher) {
     try {
       Path directory =
           Files.isWritable(MEMORY)
               ? Files.createTempDirectory(MEMORY, "kv-differential")
               : Files.createTempDirectory("kv-differential");
       Process process =
-          new ProcessBuilder(command.in(directory))
-              .directory(directory.toFile())
-              .redirectErrorStream(true)
-              .redirectOutput(directory.resolve("console").toFile())
-              .start();
+          launcher
+              .apply(directory.resolve("data"))
+              .in(directory)
+              .start(directory.resolve("console"));
       Server server = new Server("127.0.0.1:" + port, isOurs, process, directory);
       Runtime.getRuntime().addShutdownHook(new Thread(server::end, "kv-differential-end"));
       return server;
@@ -279,12 +252,6 @@ final class Server implements AutoCloseable {
       return;
     }
     process.destroyForcibly().onExit().join();
-    if (Files.exists(directory)) {
-      try (Stream<Path> files = Files.walk(directory)) {
-        files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(java.io.File::delete);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
+    Processes.remove(directory);
   }
 }
