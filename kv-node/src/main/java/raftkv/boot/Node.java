@@ -61,7 +61,8 @@ public final class Node {
    * other nodes. The result goes to {@link Platform.Host#opened}: before this method returns if the
    * log is intact, and otherwise once the peers have repaired it.
    *
-   * @throws StorageFailure if the directory cannot be used, or is damaged and there is no peer
+   * @throws StorageFailure if the directory cannot be used, or has lost entries and there is no
+   *     peer
    */
   public static void open(Platform platform, Settings settings) {
     new Recovery(platform, settings).proceed();
@@ -184,14 +185,18 @@ public final class Node {
     }
 
     /**
-     * If neither the options nor the intact data name a peer, the start ends (safety rule 13.18).
+     * If entries are lost, and neither the options nor the intact data name a peer, the start ends
+     * (safety rule 13.18).
      */
     private void repair(DamagedLog damaged, StorageFailure failure) {
       LogFragments intact = damaged.fragments();
-      if (!RepairSources.exist(settings.node(), contents.snapshots().newest(), intact)) {
+      if (intact.isWhole()) {
+        platform.warn(failure.getMessage() + "; no needed entry is lost, rewriting the WAL");
+      } else if (RepairSources.exist(settings.node(), contents.snapshots().newest(), intact)) {
+        platform.warn(failure.getMessage() + "; asking the other members for the lost entries");
+      } else {
         throw failure;
       }
-      platform.warn(failure.getMessage() + "; asking the other members for the lost entries");
       damaged.damages().forEach(damage -> platform.warn("damaged: " + damage));
       KvStateMachine empty = platform.newMachine();
       Platform.Host host = platform.newHost(empty, intact.hardState().incarnation(), 0);

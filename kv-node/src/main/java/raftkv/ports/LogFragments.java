@@ -48,6 +48,13 @@ public record LogFragments(
     List<LogEntry> controlEntries();
   }
 
+  /** Whether nothing that a node needs is lost, because a snapshot covers the damaged entries. */
+  public boolean isWhole() {
+    long entries =
+        intact.stream().mapToLong(span -> span.lastIndex() - span.firstIndex() + 1).sum();
+    return !hardStateLost && entries == last.index() - base.index();
+  }
+
   /** Streams the certain entries. */
   public Iterable<LogEntry> entries() {
     return store.entries(intact);

@@ -289,7 +289,10 @@ public final class KvNode extends MemoryPlatform {
 
   /** Flips a bit in the current value of the key. */
   ValueHandle corrupt(String key) {
-    ValueHandle handle = handle(key);
+    return corrupt(handle(key));
+  }
+
+  ValueHandle corrupt(ValueHandle handle) {
     byte[] contents = disk.contents(fileOf(handle));
     contents[(int) ValueLocation.offset(handle.location())] ^= 1;
     disk.damage(fileOf(handle), contents);

@@ -1,0 +1,88 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static raftkv.node.ValueCluster.key;
+import static raftkv.node.ValueCluster.keys;
+
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
+import raftkv.node.recovery.LogRestoration;
+import raftkv.state.model.Compact;
+
+/** Damage on a node without peers costs only the data that has no other copy. */
+final class SingleNodeDamageTest extends MemberCluster {
+  private static final String[] KEYS = keys(8);
+
+  private KvNode node;
+
+  @BeforeEach
+  void storeLargeValues() {
+    tuning = config -> config.withLog(config.log().withRetainedBytes(0));
+    form(1);
+    node = node(1);
+    until(() -> node.machine.level() == 3);
+    Arrays.stream(KEYS).forEach(key -> write(node, ValueCluster.put(key)));
+    pass(200);
+  }
+
+  @Test
+  void startsIfASnapshotCoversTheDamagedEntry() {
+    node.checkpoint();
+    write(node, put("after the snapshot"));
+    node.corrupt("k7");
+
+    restart();
+    restart();
+
+    assertIntactExcept("k7");
+    assertThat(node.machine.get(key("after the snapshot"))).isNotNull();
+    assertThat(node.probe.repairs).singleElement().isInstanceOf(LogRestoration.Result.Healed.class);
+  }
+
+  @Test
+  void refusesToStartIfAnEntryAfterTheSnapshotIsLost() {
+    node.checkpoint();
+    write(node, ValueCluster.put("after the snapshot"));
+    pass(200);
+    node.corrupt("after the snapshot");
+
+    StorageFailure failure = catchThrowableOfType(StorageFailure.class, node::restart);
+
+    assertThat(failure.exitCode()).isEqualTo(ExitCode.DAMAGED);
+  }
+
+  @Test
+  void startsAfterTheLostValueWasOverwrittenAndCompacted() {
+    node.read(node.corrupt("k7"));
+    write(node, ValueCluster.put("k7"));
+    write(node, put("one more"));
+    write(node, new Compact(null, node.machine.revision()));
+    eventually(() -> node.status().values().damaged() == 0);
+    node.checkpoint();
+
+    restart();
+
+    assertIntactExcept();
+    assertThat(node.backsUp()).isTrue();
+  }
+
+  private void restart() {
+    node.restart();
+    eventually(() -> leads(node));
+    assertServes(node);
+  }
+
+  private void assertIntactExcept(String... lost) {
+    for (String key : KEYS) {
+      byte[] value = node.machine.get(key(key)) == null ? null : node.read(node.handle(key));
+      assertThat(value)
+          .as(key)
+          .isEqualTo(List.of(lost).contains(key) ? null : ValueCluster.valueOf(key));
+    }
+  }
+}
