@@ -16,9 +16,7 @@ public interface SnapshotSource {
   void read(long offset, int maxBytes, Consumer<@Nullable Bytes> piece);
 
   /** The error for a client. Only for the callback of a read that has yielded null. */
-  default Refusal failure() {
-    return Refusal.notReady("replacing a damaged snapshot");
-  }
+  Refusal failure();
 
   /** Closes the file. */
   void close();

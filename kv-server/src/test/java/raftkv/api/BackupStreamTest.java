@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.Backup;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
@@ -63,6 +64,11 @@ class BackupStreamTest {
       boolean last = end == content.length;
       piece.accept(
           damaged && last ? null : Bytes.wrap(Arrays.copyOfRange(content, (int) offset, end)));
+    }
+
+    @Override
+    public Refusal failure() {
+      return Refusal.notReady("replacing a damaged snapshot");
     }
 
     @Override

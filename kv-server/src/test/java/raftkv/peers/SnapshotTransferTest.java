@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.errors.Refusal;
 import raftkv.net.TestPorts;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.SnapshotAnswer;
@@ -66,6 +67,11 @@ class SnapshotTransferTest {
       int size = (int) Math.min(maxBytes, content.length - offset);
       readTo.set(offset + size);
       piece.accept(Bytes.wrap(content, (int) offset, size));
+    }
+
+    @Override
+    public Refusal failure() {
+      return Refusal.notReady("replacing a damaged snapshot");
     }
 
     @Override

@@ -87,7 +87,9 @@ final class SnapshotSender implements SnapshotSource {
 
   @Override
   public Refusal failure() {
-    return unreadable == null ? SnapshotSource.super.failure() : unreadable.refusal();
+    return unreadable == null
+        ? Refusal.notReady("replacing a damaged snapshot")
+        : unreadable.refusal();
   }
 
   @Override

@@ -2,6 +2,7 @@ package raftkv.simulation.node;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
@@ -103,6 +104,11 @@ final class ObservedSnapshotStore implements SnapshotStore {
       @Override
       public void read(long offset, int maxBytes, Consumer<@Nullable Bytes> piece) {
         source.read(offset, maxBytes, bytes -> report(() -> piece.accept(bytes)));
+      }
+
+      @Override
+      public Refusal failure() {
+        return source.failure();
       }
 
       @Override
