@@ -11,6 +11,9 @@ public interface LimitBook {
   /** Dropping less history would not save a disk, and would cancel watches. Part of level 3. */
   long MIN_BYTES_ON_FULL_DISK = 32L << 20;
 
+  /** The history that a full disk keeps: {@link #MIN_BYTES_ON_FULL_DISK}, unless scaled down. */
+  long floorBytes();
+
   /** The heap that a member reported last; 0 if it never did. */
   long heapOf(NodeId member);
 

@@ -85,6 +85,7 @@ public final class KvStateMachine implements StateMachine {
   private long releasedRevision = 1;
   private final int newestLevel;
   private final long historyBytes;
+  private final long historyFloorBytes;
 
   /** Creates an empty state that stays at level 1. */
   public KvStateMachine() {
@@ -98,8 +99,17 @@ public final class KvStateMachine implements StateMachine {
    * @param historyBytes the size of the history that it would then have
    */
   public KvStateMachine(int newestLevel, long historyBytes) {
+    this(newestLevel, historyBytes, LimitBook.MIN_BYTES_ON_FULL_DISK);
+  }
+
+  /**
+   * Creates an empty state with another {@link LimitBook#floorBytes}, to test with small disks. It
+   * affects the result of applying the log, so all nodes of a cluster need the same.
+   */
+  public KvStateMachine(int newestLevel, long historyBytes, long historyFloorBytes) {
     this.newestLevel = newestLevel;
     this.historyBytes = historyBytes;
+    this.historyFloorBytes = historyFloorBytes;
   }
 
   /** Also checks the command against the cluster's limits. */
@@ -146,6 +156,7 @@ public final class KvStateMachine implements StateMachine {
    */
   @Override
   public Bytes apply(LogEntry entry) {
+    operations.historyFloorBytes = historyFloorBytes;
     Check.that(
         entry.index() == appliedIndex + 1,
         "entries are applied without gaps",
@@ -347,7 +358,7 @@ public final class KvStateMachine implements StateMachine {
     History history = operations.history();
     return history == null || level() < 3
         ? null
-        : new LimitCommands(onlineLimits(), history, liveBytes());
+        : new LimitCommands(onlineLimits(), history, liveBytes(), historyFloorBytes);
   }
 
   @Override

@@ -16,7 +16,8 @@ import raftkv.state.store.History;
  *
  * @param liveBytes see {@link KvStateMachine#liveBytes}
  */
-record LimitCommands(OnlineLimits limits, History history, long liveBytes) implements LimitBook {
+record LimitCommands(OnlineLimits limits, History history, long liveBytes, long floorBytes)
+    implements LimitBook {
   @Override
   public long heapOf(NodeId member) {
     return limits.heaps().getOrDefault(member.value(), 0L);

@@ -40,6 +40,9 @@ final class Operations implements Entries {
   final LeaseTable leases;
   final AuthTable auth;
 
+  /** Set by the state machine before it applies an entry. */
+  long historyFloorBytes;
+
   private final HashSum hash;
   private KvLimits limits = KvLimits.DEFAULTS;
   private KvLimits widestLimits = limits.widest();
@@ -371,6 +374,6 @@ final class Operations implements Entries {
 
   @Override
   public void trimHistory(long oldest) {
-    Check.present(history, "the history needs level 2").trimBefore(oldest);
+    Check.present(history, "the history needs level 2").trimBefore(oldest, historyFloorBytes);
   }
 }

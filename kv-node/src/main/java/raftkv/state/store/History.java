@@ -1,7 +1,6 @@
 package raftkv.state.store;
 
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.LimitBook;
 import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 import raftkv.state.model.ItemHash;
@@ -235,7 +234,7 @@ public final class History {
 
   /** Drops the oldest changes until the rest fits. Called after each applied entry. */
   public void trim() {
-    trimBefore(oldestWithin(maxBytes, maxHeapBytes));
+    trimBefore(oldestWithin(maxBytes, maxHeapBytes), Long.MAX_VALUE);
     release();
   }
 
@@ -248,15 +247,15 @@ public final class History {
 
   /**
    * Drops the changes before an index. This is not a client's compaction. The newest revision is
-   * dropped only if it is large; the history then restarts at the index after it.
+   * dropped only if it exceeds {@code floorBytes}; the history then restarts at the index after it.
    */
-  public void trimBefore(long index) {
+  public void trimBefore(long index, long floorBytes) {
     long before = first;
     forgetBefore(Math.min(index, newest()));
     if (first > before) {
       bounds(indexOf(first), compacted);
     }
-    if (index > newest() && sizeBytes() > LimitBook.MIN_BYTES_ON_FULL_DISK) {
+    if (index > newest() && sizeBytes() > floorBytes) {
       long next = newest() + 1;
       forgetBefore(next);
       bounds(next, compacted);
