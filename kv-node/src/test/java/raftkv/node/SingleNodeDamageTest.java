@@ -9,10 +9,13 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.node.recovery.LogRestoration;
 import raftkv.state.model.Compact;
+import raftkv.state.model.Delete;
+import raftkv.values.ValueHandle;
 
 /** Damage on a node without peers costs only the data that has no other copy. */
 final class SingleNodeDamageTest extends MemberCluster {
@@ -69,6 +72,50 @@ final class SingleNodeDamageTest extends MemberCluster {
 
     assertIntactExcept();
     assertThat(node.backsUp()).isTrue();
+  }
+
+  @Test
+  void readOfADamagedValueInTheLogLeadsToACheckpoint() {
+    assertThat(node.read(node.corrupt("k7"))).isNull();
+    pass(300);
+
+    restart();
+
+    assertIntactExcept("k7");
+  }
+
+  @Test
+  void damageThatIsFoundWhileAnOlderStateIsWrittenGetsItsOwnCheckpoint() {
+    node.hang(Job.SNAPSHOT);
+    node.snapshot(5_000);
+    write(node, ValueCluster.put("newer"));
+    pass(200);
+    node.read(node.corrupt("newer"));
+    pass(300);
+    node.unhang(Job.SNAPSHOT);
+    pass(300);
+
+    restart();
+
+    assertIntactExcept();
+  }
+
+  @Test
+  void commandThatReadAValueBeforeItWasDamagedIsNotReplayed() {
+    checkpointAndDropLog();
+    ValueHandle deleted = node.handle("k0");
+    write(node, new Delete(null, key("k0")));
+
+    node.read(node.corrupt(deleted));
+    pass(300);
+    restart();
+
+    assertIntactExcept("k0");
+  }
+
+  private void checkpointAndDropLog() {
+    node.checkpoint();
+    until(() -> !node.files(".wal").contains("segment-0000000002.wal"));
   }
 
   private void restart() {

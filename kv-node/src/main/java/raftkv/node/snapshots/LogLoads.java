@@ -25,12 +25,19 @@ public final class LogLoads {
   private final NodePorts ports;
   private final Inbox inbox;
   private final LogRetention retention;
+  private final Snapshotter snapshotter;
 
-  LogLoads(NodeContext context, NodePorts ports, Inbox inbox, LogRetention retention) {
+  LogLoads(
+      NodeContext context,
+      NodePorts ports,
+      Inbox inbox,
+      LogRetention retention,
+      Snapshotter snapshotter) {
     this.context = context;
     this.ports = ports;
     this.inbox = inbox;
     this.retention = retention;
+    this.snapshotter = snapshotter;
   }
 
   /** Performs a load for the core. A failure is reported late, because the core retries at once. */
@@ -60,8 +67,9 @@ public final class LogLoads {
     if (failure != null && failure.exitCode() == ExitCode.DAMAGED && isInLog) {
       if (span.firstIndex() > context.raft.view().appliedIndex()) {
         inbox.failed(failure);
-      } else {
-        retention.onDamaged(span.firstIndex(), failure);
+      } else if (retention.onDamaged(span.firstIndex(), failure)
+          && span.firstIndex() > retention.newestIndex()) {
+        snapshotter.onDamage();
       }
     }
     done.accept(loaded.entries());

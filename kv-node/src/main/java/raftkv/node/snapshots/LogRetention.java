@@ -44,20 +44,17 @@ final class LogRetention {
     checkNanos = Long.MIN_VALUE;
   }
 
-  /** Records that an applied entry cannot be read. */
-  void onDamaged(long index, StorageFailure failure) {
-    if (index > damagedIndex) {
+  /** Records that an applied entry cannot be read, and returns whether that is new. */
+  boolean onDamaged(long index, StorageFailure failure) {
+    boolean isNew = index > damagedIndex;
+    if (isNew) {
       damagedIndex = index;
       LOG.warn(
           "{}; a snapshot will replace this part of the log node={}",
           failure.getMessage(),
           context.self());
     }
-  }
-
-  /** Whether the log has a damaged entry that no snapshot covers yet. */
-  boolean needsSnapshot() {
-    return hasDamage() && damagedIndex > newestIndex();
+    return isNew;
   }
 
   /** Called once a turn. */

@@ -41,7 +41,7 @@ public final class Snapshots {
     LogRetention retention = new LogRetention(context, ports, catchUps);
     this.own = new Snapshotter(context, ports, replicas, retention, inbox::snapshotSaved);
     this.sending = new SnapshotSending(context, ports, own, catchUps);
-    this.loads = new LogLoads(context, ports, inbox, retention);
+    this.loads = new LogLoads(context, ports, inbox, retention, own);
     this.pages = new LogPages(LogReader.of(context.raft), ports.snapshots(), loads, sending);
     this.backups = new Backups(context, ports, routers.reads, own);
     this.receiving = new SnapshotReceiving(context, ports, inbox, own, replicas, routers);

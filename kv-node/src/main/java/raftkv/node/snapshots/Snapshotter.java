@@ -85,6 +85,9 @@ public final class Snapshotter {
 
   private long rewriteFrom;
 
+  /** The node may be unable to restart until a stored snapshot reaches this index. */
+  private long neededIndex;
+
   /** Whether a peer's snapshot is arriving. No snapshot is written meanwhile. */
   private boolean held;
 
@@ -164,6 +167,19 @@ public final class Snapshotter {
     want();
   }
 
+  /**
+   * Reports damage in files that a restart may read: a log entry, or a value that replaying one
+   * needs. A snapshot of the present state makes the restart independent of them.
+   */
+  public void onDamage() {
+    neededIndex = Math.max(neededIndex, applied.index());
+    context.wake();
+  }
+
+  private boolean mustReplaceDamage() {
+    return retention.newestIndex() < neededIndex;
+  }
+
   /** Whether a snapshot is being confirmed, written or received. */
   public boolean isBusy() {
     return unconfirmed != null || saving != null || held;
@@ -227,11 +243,11 @@ public final class Snapshotter {
 
   /** Continues with the next step if possible. Called once a turn. */
   void watch() {
-    if ((wanted || isLate() || wouldMakeRoom() || retention.needsSnapshot()) && !applied.isZero()) {
+    if ((wanted || isLate() || wouldMakeRoom() || mustReplaceDamage()) && !applied.isZero()) {
       maybeCapture();
     }
     maybeSave();
-    if (saving != null && (heapPressure() > 0.75 || context.isDiskFull())) {
+    if (saving != null && (heapPressure() > 0.75 || context.isDiskFull() || mustReplaceDamage())) {
       ports.snapshots().hurry();
     }
     retention.watch();
@@ -402,6 +418,7 @@ public final class Snapshotter {
   void onRestored(LogPosition position) {
     applied = position;
     rewriteFrom = 0;
+    neededIndex = 0;
     coveredBytes = appliedBytes;
     unconfirmed = null;
     SnapshotFile newest = ports.snapshots().newest();

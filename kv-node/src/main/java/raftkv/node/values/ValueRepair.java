@@ -22,6 +22,9 @@ import raftkv.values.ValueLocation;
  *      +--no peer has it--&gt; lost: retried; if apply waits for it, a snapshot is requested
  * </pre>
  *
+ * <p>New damage also gets a checkpoint at once, whatever becomes of the value: a restart might
+ * otherwise need the damaged bytes to replay the log.
+ *
  * <p>Passes repeat, with backoff, until one finds nothing to do. Every new state gets a pass too,
  * because values from before level 3 are also only in memory. Owned by the loop.
  */
@@ -116,6 +119,9 @@ final class ValueRepair {
       return;
     }
     LocationSet fresh = suspects.drain();
+    if (!fresh.isEmpty()) {
+      snapshots.own.onDamage();
+    }
     RepairPass pass = new RepairPass(damaged.copy(), fresh);
     running = pass;
     checkpointSeen = snapshots.own.isBusy();
