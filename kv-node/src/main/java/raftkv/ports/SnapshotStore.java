@@ -15,7 +15,7 @@ import raftkv.raft.Bytes;
  * <p>A snapshot is reported as durable after its file and its name are forced (safety rule 8.1).
  */
 public interface SnapshotStore {
-  /** The newest snapshot, or null. */
+  /** The newest snapshot, or null. It goes back to an older one if a read finds damage. */
   @Nullable SnapshotFile newest();
 
   /**
@@ -63,6 +63,18 @@ public interface SnapshotStore {
    * callbacks is called, on any thread.
    */
   void load(SnapshotFile file, Consumer<StateImage> loaded, Consumer<StorageFailure> failed);
+
+  /** Begins to read and verify all stored snapshots. The caller continues it to its end. */
+  Scan scan();
+
+  /** A pass over the stored snapshots. Like a transfer, it quarantines those that are damaged. */
+  interface Scan {
+    /** The approximate number of bytes that a step reads. */
+    int STEP_BYTES = 512 << 10;
+
+    /** Does one step, and then calls back on any thread. */
+    void next(Consumer<Boolean> hasMore);
+  }
 
   /** The outcome of {@link #save}. */
   sealed interface Saved {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static raftkv.node.ValueCluster.key;
 import static raftkv.node.ValueCluster.keys;
 
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -13,6 +14,7 @@ import raftkv.boot.Platform.Job;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.node.recovery.LogRestoration;
+import raftkv.ports.SnapshotSource;
 import raftkv.state.model.Compact;
 import raftkv.state.model.Delete;
 import raftkv.values.ValueHandle;
@@ -101,6 +103,18 @@ final class SingleNodeDamageTest extends MemberCluster {
   }
 
   @Test
+  void scrubFindsADamagedEntryWithoutALargeValue() {
+    write(node, put("small"));
+    pass(200);
+    node.corruptEntry(node.machine.get(key("small")).modIndex());
+    pass(10_000);
+
+    restart();
+
+    assertThat(node.machine.get(key("small"))).isNotNull();
+  }
+
+  @Test
   void commandThatReadAValueBeforeItWasDamagedIsNotReplayed() {
     checkpointAndDropLog();
     ValueHandle deleted = node.handle("k0");
@@ -113,9 +127,92 @@ final class SingleNodeDamageTest extends MemberCluster {
     assertIntactExcept("k0");
   }
 
+  @Test
+  void damagedSnapshotThatABackupFindsIsReplaced() {
+    checkpointAndDropLog();
+    corruptSnapshot();
+
+    assertThat(node.backsUp()).isFalse();
+    pass(100);
+    restart();
+
+    assertIntactExcept();
+    assertThat(node.backsUp()).isTrue();
+  }
+
+  @Test
+  void deletedSnapshotThatABackupMissesIsReplaced() throws IOException {
+    checkpointAndDropLog();
+    node.disk.delete(snapshots().get(0));
+    node.disk.forceDirectory();
+
+    assertThat(node.backsUp()).isFalse();
+    pass(100);
+    restart();
+
+    assertIntactExcept();
+  }
+
+  @Test
+  void scrubReplacesADamagedSnapshotEachTime() {
+    checkpointAndDropLog();
+
+    for (int round = 0; round < 2; round++) {
+      corruptSnapshot();
+      pass(65_000);
+      assertThat(node.probe.taken).isEqualTo(2 + round);
+    }
+    restart();
+
+    assertIntactExcept();
+  }
+
+  @Test
+  void replacementOfADamagedSnapshotWaitsForDiskSpace() {
+    checkpointAndDropLog();
+    corruptSnapshot();
+    node.rejectSnapshots();
+    assertThat(node.backsUp()).isFalse();
+    pass(3_000);
+    assertThat(snapshots()).isEmpty();
+
+    node.acceptSnapshots();
+    until(() -> !snapshots().isEmpty());
+    restart();
+
+    assertIntactExcept();
+  }
+
+  @Test
+  void readerThatFindsTheDamageLateLeavesTheReplacementAlone() {
+    node.checkpoint();
+    corruptSnapshot();
+    SnapshotSource late = node.probe.snapshots.open(node.probe.snapshots.newest());
+    late.read(0, 1, header -> {});
+    assertThat(node.backsUp()).isFalse();
+    until(() -> node.probe.taken == 2);
+
+    Answer<Boolean> failed = new Answer<>();
+    late.read(1, Integer.MAX_VALUE, piece -> failed.accept(piece == null));
+
+    assertThat(await(failed)).isTrue();
+    assertThat(snapshots()).hasSize(1);
+  }
+
   private void checkpointAndDropLog() {
     node.checkpoint();
     until(() -> !node.files(".wal").contains("segment-0000000002.wal"));
+  }
+
+  private List<String> snapshots() {
+    return node.files(".snap").stream().filter(name -> !name.startsWith("damaged-")).toList();
+  }
+
+  private void corruptSnapshot() {
+    assertThat(snapshots()).hasSize(1);
+    byte[] contents = node.disk.contents(snapshots().get(0));
+    contents[contents.length / 2] ^= 1;
+    node.disk.damage(snapshots().get(0), contents);
   }
 
   private void restart() {

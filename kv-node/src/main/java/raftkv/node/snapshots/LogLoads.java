@@ -2,6 +2,7 @@ package raftkv.node.snapshots;
 
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.node.turn.Inbox;
@@ -53,6 +54,25 @@ public final class LogLoads {
             context.raft.loaded(span, entries);
           }
         });
+  }
+
+  /**
+   * Reads the next applied entries in a range, only to find damage. Skips what a snapshot covers.
+   *
+   * @param next called on the loop with the index at which to continue, or 0 at the end
+   */
+  public void verify(long fromIndex, long throughIndex, int maxBytes, LongConsumer next) {
+    long covered = Math.max(retention.newestIndex(), context.raft.logBase().index());
+    long from = Math.max(fromIndex, covered + 1);
+    long through = Math.min(throughIndex, context.raft.view().durableIndex());
+    if (from > through) {
+      next.accept(0);
+    } else {
+      read(
+          LogReader.of(context.raft).span(from, through),
+          maxBytes,
+          entries -> next.accept(entries.isEmpty() ? 0 : from + entries.size()));
+    }
   }
 
   /** Calls {@code done} on the loop with a prefix of the span, which is empty after a failure. */

@@ -176,6 +176,7 @@ public final class Snapshotter {
     context.wake();
   }
 
+  /** Whether damage was reported, or the store has quarantined the newest snapshot. */
   private boolean mustReplaceDamage() {
     return retention.newestIndex() < neededIndex;
   }
@@ -379,6 +380,7 @@ public final class Snapshotter {
   private void onDurable(SnapshotFile file, Captured captured) {
     wanted = rewrite;
     lacksRoom = false;
+    neededIndex = Math.max(neededIndex, captured.position().index());
     coveredBytes = captured.appliedBytes();
     context.raft.snapshotSaved(file.meta(), 0);
     retention.coveredBy(file);
@@ -418,7 +420,7 @@ public final class Snapshotter {
   void onRestored(LogPosition position) {
     applied = position;
     rewriteFrom = 0;
-    neededIndex = 0;
+    neededIndex = position.index();
     coveredBytes = appliedBytes;
     unconfirmed = null;
     SnapshotFile newest = ports.snapshots().newest();

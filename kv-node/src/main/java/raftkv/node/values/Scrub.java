@@ -4,8 +4,11 @@ import java.util.function.Consumer;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.node.snapshots.LogLoads;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
 import raftkv.ports.Fence;
+import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StoredValue;
@@ -14,15 +17,20 @@ import raftkv.values.ValueLocation;
 import raftkv.values.ValueUnavailable;
 
 /**
- * Reads all large values at 2 MiB/s, so that damage in cold data is found while peers still have
- * intact copies. It keeps only a cursor between its steps. Owned by the loop.
+ * Reads at 2 MiB/s what the node depends on but rarely reads, so that damage is found while the
+ * peers or the state in memory still have an intact copy. It keeps no state or value file alive
+ * between its steps. Owned by the loop.
+ *
+ * <pre>
+ *   large values --&gt; stored snapshots --&gt; log entries after the newest snapshot --&gt; rest
+ * </pre>
  *
  * <p>A value that matches its checksum but not its entry's hash was corrupted in memory, and may
  * have been used. That is divergence, not disk damage, and fences the replica (safety rule 7.1).
  */
 final class Scrub {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
-  private static final long STEP_BYTES = 512 << 10;
+  private static final int STEP_BYTES = SnapshotStore.Scan.STEP_BYTES;
   private static final long STEP_NANOS = 250_000_000L;
   private static final long START_DELAY_NANOS = 5_000_000_000L;
   private static final long MIN_REST_NANOS = 60_000_000_000L;
@@ -32,23 +40,36 @@ final class Scrub {
 
   private final NodeContext context;
   private final StateMachine machine;
+  private final SnapshotStore snapshots;
+  private final LogLoads log;
   private final ValueWorker worker;
   private final Consumer<Fence> onWrongHash;
 
-  private ValueIndex.Cursor cursor = ValueIndex.Cursor.START;
-  private @Nullable Step running;
+  /** The next step; null while one is running. */
+  private @Nullable Runnable next;
+
   private long dueNanos;
   private long passNanos;
+
+  /** Counts replacements of the state. Cursors and indexes are valid in only one state. */
+  private int state;
+
   private long verifiedBytes;
   private long passes;
 
   Scrub(
-      NodeContext context, StateMachine machine, ValueWorker worker, Consumer<Fence> onWrongHash) {
+      NodeContext context,
+      NodePorts ports,
+      LogLoads log,
+      ValueWorker worker,
+      Consumer<Fence> onWrongHash) {
     this.context = context;
-    this.machine = machine;
+    this.machine = ports.machine();
+    this.snapshots = ports.snapshots();
+    this.log = log;
     this.worker = worker;
     this.onWrongHash = onWrongHash;
-    reset();
+    restartAfter(START_DELAY_NANOS);
   }
 
   long verifiedBytes() {
@@ -59,47 +80,84 @@ final class Scrub {
     return passes;
   }
 
-  /** Starts over, since a cursor is only valid in one state. */
+  /** Ends the walk over the values and the log of a state that is being replaced. */
   void reset() {
-    running = null;
-    restartAfter(START_DELAY_NANOS);
-  }
-
-  private void restartAfter(long nanos) {
-    cursor = ValueIndex.Cursor.START;
-    passNanos = 0;
-    dueNanos = context.now() + nanos;
+    state++;
   }
 
   /** Starts a step if one is due. Called once a turn. */
   void check() {
-    if (running != null || context.now() < dueNanos) {
-      return;
+    Runnable step = next;
+    if (step != null && context.now() >= dueNanos) {
+      next = null;
+      step.run();
     }
-    if (!worker.hasIndex() || machine.storedValueBytes() == 0 || context.isFenced()) {
-      reset();
-      return;
-    }
-    Step step = new Step(machine.appliedIndex());
-    ValueIndex.Cursor from = cursor;
-    running = step;
-    worker.withIndex(index -> index.scan(from, step::verify), next -> onStep(step, next));
   }
 
-  private void onStep(Step step, ValueIndex.Cursor next) {
-    if (!step.equals(running)) {
-      return;
-    }
-    running = null;
-    cursor = next;
-    verifiedBytes += step.bytes;
-    long pause = STEP_NANOS * Math.max(STEP_BYTES, step.bytes) / STEP_BYTES;
+  private void restartAfter(long nanos) {
+    passNanos = 0;
+    dueNanos = context.now() + nanos;
+    next = () -> verifyValues(state, ValueIndex.Cursor.START);
+  }
+
+  /** Schedules a step after one that has read this much. */
+  private void continueWith(Runnable step, long bytesRead) {
+    long pause = STEP_NANOS * Math.max(STEP_BYTES, bytesRead) / STEP_BYTES;
     passNanos += pause;
     dueNanos = context.now() + pause;
-    if (next.isAtEnd()) {
-      passes++;
-      restartAfter(Math.max(MIN_REST_NANOS, REST_FACTOR * passNanos));
+    next = step;
+  }
+
+  private void verifyValues(int ofState, ValueIndex.Cursor from) {
+    if (ofState != state || context.loadsState() || context.isFenced()) {
+      restartAfter(START_DELAY_NANOS);
+    } else if (!worker.hasIndex() || machine.storedValueBytes() == 0) {
+      verifyFiles();
+    } else {
+      Step step = new Step(machine.appliedIndex());
+      worker.withIndex(index -> index.scan(from, step::verify), to -> onValues(ofState, step, to));
     }
+  }
+
+  private void verifyFiles() {
+    if (snapshots.newest() == null) {
+      verifyLog(state, 1, machine.appliedIndex());
+    } else {
+      verifySnapshots(snapshots.scan());
+    }
+  }
+
+  private void verifySnapshots(SnapshotStore.Scan scan) {
+    scan.next(
+        worker.inTurn(
+            hasMore ->
+                continueWith(
+                    hasMore
+                        ? () -> verifySnapshots(scan)
+                        : () -> verifyLog(state, 1, machine.appliedIndex()),
+                    STEP_BYTES)));
+  }
+
+  private void verifyLog(int ofState, long fromIndex, long throughIndex) {
+    if (fromIndex == 0 || ofState != state) {
+      restartAfter(Math.max(MIN_REST_NANOS, REST_FACTOR * passNanos));
+    } else {
+      log.verify(
+          fromIndex,
+          throughIndex,
+          STEP_BYTES,
+          index -> continueWith(() -> verifyLog(ofState, index, throughIndex), STEP_BYTES));
+    }
+  }
+
+  private void onValues(int ofState, Step step, ValueIndex.Cursor to) {
+    if (ofState != state) {
+      restartAfter(START_DELAY_NANOS);
+      return;
+    }
+    verifiedBytes += step.bytes;
+    passes += to.isAtEnd() ? 1 : 0;
+    continueWith(to.isAtEnd() ? this::verifyFiles : () -> verifyValues(ofState, to), step.bytes);
     Fence mismatch = step.mismatch;
     if (mismatch != null && !context.isFenced()) {
       LOG.error(

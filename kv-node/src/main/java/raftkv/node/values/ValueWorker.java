@@ -23,17 +23,17 @@ final class ValueWorker {
   }
 
   <T> void run(Supplier<T> task, Consumer<T> then) {
-    ports
-        .values()
-        .loader()
-        .execute(
+    Consumer<T> done = inTurn(then);
+    ports.values().loader().execute(() -> done.accept(task.get()));
+  }
+
+  /** Returns a callback for any thread, which hands its result to {@code then} in the next turn. */
+  <T> Consumer<T> inTurn(Consumer<T> then) {
+    return result ->
+        inbox.onLoop(
             () -> {
-              T result = task.get();
-              inbox.onLoop(
-                  () -> {
-                    context.deadlines.at(context.now(), () -> then.accept(result));
-                    context.wake();
-                  });
+              context.deadlines.at(context.now(), () -> then.accept(result));
+              context.wake();
             });
   }
 

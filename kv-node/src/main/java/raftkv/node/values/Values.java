@@ -39,7 +39,7 @@ public final class Values {
     this.server = new ValueServer(ports.transport(), worker);
     this.fetcher = new ValueFetcher(context, ports.transport(), worker);
     this.repair = new ValueRepair(context, ports, snapshots, loader, worker, fetcher);
-    this.scrub = new Scrub(context, ports.machine(), worker, replicas::onOwnStateWrong);
+    this.scrub = new Scrub(context, ports, snapshots.loads, worker, replicas::onOwnStateWrong);
     ports.values().onDamage(repair::onDamage);
   }
 

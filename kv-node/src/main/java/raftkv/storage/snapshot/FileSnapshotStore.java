@@ -126,7 +126,13 @@ public final class FileSnapshotStore implements SnapshotStore {
     return sender(file).withoutSecrets();
   }
 
+  @Override
+  public Scan scan() {
+    return new SnapshotScan(disk, worker, stored, readers.checking(), this::quarantine);
+  }
+
   private SnapshotSender sender(SnapshotFile file) {
+    StoredSnapshot opened = stored.at(file.meta().lastIncluded());
     stored.hold(file.meta().lastIncluded());
     return new SnapshotSender(
         values,
@@ -134,7 +140,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         file,
         readers.checking().get(),
         warnings,
-        this::quarantine,
+        what -> quarantine(opened, what),
         () -> {
           stored.release(file.meta().lastIncluded());
           prune(KEPT);
@@ -295,15 +301,25 @@ public final class FileSnapshotStore implements SnapshotStore {
     values.references().release(file.position());
   }
 
-  /** Renames a damaged snapshot, so that no restart uses it. */
-  private void quarantine(SnapshotFile file, String what) {
+  /**
+   * Renames a damaged snapshot, so that no restart uses it. A reader that finds the damage late
+   * must not quarantine the replacement, which may have the same name.
+   */
+  private void quarantine(@Nullable StoredSnapshot file, String what) {
+    if (file == null || !stored.isCurrent(file)) {
+      return;
+    }
     // Even if the rename fails: a damaged checkpoint is never loaded.
-    values.references().release(file.meta().lastIncluded());
-    stored.remove(file.meta().lastIncluded());
+    values.references().release(file.position());
+    stored.remove(file.position());
+    String name = SnapshotNames.of(file.position());
     try {
+      if (!disk.exists(name)) {
+        warnings.accept("the snapshot " + disk.describe(name) + " is missing");
+        return;
+      }
       Quarantine quarantine = new Quarantine(disk, warnings);
-      quarantine.put(SnapshotNames.of(file.meta().lastIncluded()), what);
-
+      quarantine.put(name, what);
       SnapshotFile newest = newest();
       if (newest != null) {
         quarantine.deleteOlder(newest.meta().lastIncluded().index());

@@ -2,9 +2,13 @@ package raftkv.storage.snapshot;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.StorageFailure;
+import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.raft.Bytes;
+import raftkv.storage.FileAccess;
 
 /** Reads and verifies a snapshot file from its beginning to its end, a piece at a time. */
 final class SnapshotFileReader implements AutoCloseable {
@@ -22,6 +26,23 @@ final class SnapshotFileReader implements AutoCloseable {
   SnapshotFileReader(DiskFile file, SnapshotParser parser) {
     this.file = file;
     this.parser = parser;
+  }
+
+  /**
+   * Opens a snapshot that the store lists.
+   *
+   * @throws DamagedSnapshot if the file is missing
+   * @throws StorageFailure if it cannot be opened for another reason, and may be intact
+   */
+  static DiskFile openStored(Disk disk, String name) throws DamagedSnapshot {
+    try {
+      return FileAccess.open(disk, name);
+    } catch (StorageFailure unopened) {
+      if (unopened.getCause() instanceof NoSuchFileException) {
+        throw new DamagedSnapshot(0, "the file is missing");
+      }
+      throw unopened;
+    }
   }
 
   /** Reads and verifies the rest of the file. */

@@ -1,7 +1,6 @@
 package raftkv.storage.snapshot;
 
 import java.io.IOException;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
@@ -15,7 +14,6 @@ import raftkv.ports.StateReader;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
-import raftkv.storage.FileAccess;
 import raftkv.storage.io.IoCause;
 import raftkv.storage.io.QuietCleanup;
 import raftkv.storage.io.Shortages;
@@ -34,7 +32,7 @@ final class SnapshotSender implements SnapshotSource {
   private final SnapshotFile file;
   private final StateReader checker;
   private final Consumer<String> warnings;
-  private final BiConsumer<SnapshotFile, String> whenDamaged;
+  private final Consumer<String> whenDamaged;
   private final Runnable whenClosed;
 
   private @Nullable SnapshotFileReader reading;
@@ -62,7 +60,7 @@ final class SnapshotSender implements SnapshotSource {
       SnapshotFile file,
       StateReader checker,
       Consumer<String> warnings,
-      BiConsumer<SnapshotFile, String> whenDamaged,
+      Consumer<String> whenDamaged,
       Runnable whenClosed) {
     this.values = values;
     this.disk = values.disk();
@@ -159,7 +157,7 @@ final class SnapshotSender implements SnapshotSource {
     SnapshotFileReader open = reading;
     if (open == null) {
       String name = SnapshotNames.of(file.meta().lastIncluded());
-      DiskFile opened = FileAccess.open(disk, name);
+      DiskFile opened = SnapshotFileReader.openStored(disk, name);
       open = new SnapshotFileReader(opened, new SnapshotParser(checker));
       reading = open;
       Manifest manifest = Manifest.read(opened, open.sizeBytes());
@@ -199,7 +197,7 @@ final class SnapshotSender implements SnapshotSource {
 
   private @Nullable Bytes afterDamage(@Nullable String sentence) {
     ended = true;
-    whenDamaged.accept(file, String.valueOf(sentence));
+    whenDamaged.accept(String.valueOf(sentence));
     return null;
   }
 }

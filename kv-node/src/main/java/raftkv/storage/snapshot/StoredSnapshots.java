@@ -41,6 +41,12 @@ final class StoredSnapshots {
     return null;
   }
 
+  /** Whether this file is still stored, and was not replaced by one with the same contents. */
+  @SuppressWarnings("ReferenceEquality")
+  synchronized boolean isCurrent(StoredSnapshot file) {
+    return at(file.position()) == file;
+  }
+
   /** Adds a snapshot; replaces one of the same position. */
   synchronized void add(StoredSnapshot file) {
     remove(file.position());

@@ -80,6 +80,12 @@ final class ObservedSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public Scan scan() {
+    Scan scan = store.scan();
+    return hasMore -> scan.next(more -> report(() -> hasMore.accept(more)));
+  }
+
+  @Override
   public void trim() {
     store.trim();
   }
