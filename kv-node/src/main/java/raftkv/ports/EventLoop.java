@@ -15,6 +15,12 @@ public interface EventLoop {
   /** Runs the task on the loop after the delay. Called on the loop. */
   Timer schedule(Runnable task, long delayNanos);
 
+  /**
+   * Fails the node unless the caller runs on the loop's thread. For code that has no locks, and
+   * that gRPC or the transport calls directly (ADR 35).
+   */
+  void checkThread();
+
   /** A scheduled task. */
   interface Timer {
     /** Cancels the task unless it has begun. Called on the loop. */

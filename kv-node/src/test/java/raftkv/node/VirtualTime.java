@@ -80,6 +80,9 @@ public final class VirtualTime {
     }
 
     @Override
+    public void checkThread() {}
+
+    @Override
     public Timer schedule(Runnable task, long delayNanos) {
       boolean[] cancelled = new boolean[1];
       after(

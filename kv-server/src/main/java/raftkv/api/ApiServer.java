@@ -115,7 +115,7 @@ public final class ApiServer {
     this.shared = shared(node, services, errors);
     this.apis = factories.stream().map(factory -> factory.create(node, shared)).toList();
     this.access = new AccessGuard(node, shared, apis, services.authenticator(), log);
-    MessageGuard guard = new MessageGuard(errors, log);
+    MessageGuard guard = new MessageGuard(loop, errors, log);
     OutboundGuard outbound = new OutboundGuard(services.data().budget(), node.connections(), loop);
     List<ServerInterceptor> guards =
         List.of(

@@ -14,19 +14,22 @@ import java.io.InputStream;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Causes;
+import raftkv.ports.EventLoop;
 
 /**
  * Refuses requests that cannot be parsed, for every method. The caller gets an error with details,
  * and the handler does not see the request. Without this guard gRPC would answer UNKNOWN and log a
  * stack trace.
  *
- * <p>A server calls the methods of a listener one after the other, so the fields need no lock.
+ * <p>Every event of every call passes here, so this is also where the thread is checked (ADR 35).
  */
 final class MessageGuard {
+  private final EventLoop loop;
   private final Errors errors;
   private final RefusalLog log;
 
-  MessageGuard(Errors errors, RefusalLog log) {
+  MessageGuard(EventLoop loop, Errors errors, RefusalLog log) {
+    this.loop = loop;
     this.errors = errors;
     this.log = log;
   }
@@ -149,6 +152,7 @@ final class MessageGuard {
 
     @Override
     public void onMessage(Received<Q> received) {
+      loop.checkThread();
       if (call.refused) {
         return;
       }
@@ -172,6 +176,7 @@ final class MessageGuard {
 
     @Override
     public void onHalfClose() {
+      loop.checkThread();
       if (call.refused) {
         return;
       }
@@ -188,6 +193,7 @@ final class MessageGuard {
      */
     @Override
     public void onCancel() {
+      loop.checkThread();
       if (call.refused) {
         return;
       }
@@ -203,6 +209,7 @@ final class MessageGuard {
 
     @Override
     public void onComplete() {
+      loop.checkThread();
       if (!call.refused) {
         handler.onComplete();
       }
@@ -210,6 +217,7 @@ final class MessageGuard {
 
     @Override
     public void onReady() {
+      loop.checkThread();
       if (!call.refused) {
         handler.onReady();
       }

@@ -46,6 +46,7 @@ final class OutboundGuard extends ServerTransportFilter implements ServerInterce
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    loop.checkThread();
     if (RaftPeerGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
       return next.startCall(call, headers);
     }

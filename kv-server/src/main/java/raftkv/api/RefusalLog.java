@@ -42,6 +42,7 @@ final class RefusalLog {
   }
 
   private boolean isDue() {
+    loop.checkThread();
     long now = loop.nowNanos();
     if (logged && now - lastNanos < INTERVAL_NANOS) {
       unlogged++;

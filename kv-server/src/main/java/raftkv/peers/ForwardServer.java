@@ -117,6 +117,7 @@ final class ForwardServer {
     }
 
     private synchronized void respond(long id, Outcome<Written> reply) {
+      loop.checkThread();
       if (closed) {
         return;
       }

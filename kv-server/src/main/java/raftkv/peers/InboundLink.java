@@ -91,6 +91,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
 
   @Override
   public void onNext(ExchangeRequest frame) {
+    context.loop().checkThread();
     if (isClosed()) {
       return;
     }
@@ -274,6 +275,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
 
   /** Ends the stream, once. The status is null if the connection is lost. */
   private void end(@Nullable Status status) {
+    context.loop().checkThread();
     synchronized (this) {
       if (closed) {
         return;

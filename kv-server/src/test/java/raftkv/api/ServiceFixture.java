@@ -99,7 +99,7 @@ final class ServiceFixture implements AutoCloseable {
     watches = new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(64 << 20));
     ApiServer.Shared shared = new ApiServer.Shared(service, errors, watches, users(service));
     api = KvServices.of(node, shared);
-    MessageGuard guard = new MessageGuard(errors, log);
+    MessageGuard guard = new MessageGuard(loop, errors, log);
     OutboundGuard outbound = new OutboundGuard(budget, node.connections(), loop);
     String name = InProcessServerBuilder.generateName();
     try {

@@ -47,6 +47,9 @@ final class TestLoop implements EventLoop {
   }
 
   @Override
+  public void checkThread() {}
+
+  @Override
   public Timer schedule(Runnable task, long delayNanos) {
     if (delayNanos == 0) {
       execute(task);

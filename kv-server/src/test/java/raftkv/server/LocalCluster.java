@@ -100,13 +100,14 @@ final class LocalCluster implements AutoCloseable {
   Outcome<Written> write(KvCommand command) {
     CompletableFuture<Outcome<Written>> written = new CompletableFuture<>();
     Requests requests = running.firstEntry().getValue().requests();
-    requests.write(
+    WriteRequest request =
         new WriteRequest(
             CommandCodec.encode(command),
             false,
             WriteRequest.Routing.ANY,
-            requests.nowNanos() + RequestDeadline.MAX_NANOS),
-        written::complete);
+            requests.nowNanos() + RequestDeadline.MAX_NANOS);
+    // The status arrives on the loop, where requests have to be made.
+    requests.status(status -> requests.write(request, written::complete));
     return written.join();
   }
 

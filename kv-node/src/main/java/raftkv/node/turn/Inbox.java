@@ -143,6 +143,7 @@ public final class Inbox implements LogStore.Listener {
   }
 
   public void linkLost(NodeId peer) {
+    loop.checkThread();
     peers.linkLost(peer);
     wake();
   }
@@ -176,6 +177,7 @@ public final class Inbox implements LogStore.Listener {
 
   /** Queues a message from a peer, or drops it if the peer's queue is full. */
   public void fromPeer(NodeId peer, PeerMessage message, int sizeBytes) {
+    loop.checkThread();
     if (peers.offer(peer, message, sizeBytes)) {
       wake();
     }
@@ -185,6 +187,7 @@ public final class Inbox implements LogStore.Listener {
 
   /** Queues a request; returns false if the queue is full. */
   public boolean offerRequest(int sizeBytes, Runnable request) {
+    loop.checkThread();
     boolean taken = clients.offer(request, sizeBytes);
     if (taken) {
       wake();

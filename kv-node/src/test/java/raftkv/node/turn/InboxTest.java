@@ -92,6 +92,9 @@ class InboxTest {
           }
 
           @Override
+          public void checkThread() {}
+
+          @Override
           public Timer schedule(Runnable task, long delayNanos) {
             asked.add("timer " + delayNanos);
             return () -> {};

@@ -28,6 +28,9 @@ final class ManualLoop implements EventLoop {
   }
 
   @Override
+  public void checkThread() {}
+
+  @Override
   public Timer schedule(Runnable task, long delayNanos) {
     Scheduled timer = new Scheduled(now + delayNanos, task);
     timers.add(timer);

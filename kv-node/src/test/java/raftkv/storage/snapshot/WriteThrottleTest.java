@@ -40,6 +40,9 @@ final class WriteThrottleTest {
     }
 
     @Override
+    public void checkThread() {}
+
+    @Override
     public Timer schedule(Runnable task, long delayNanos) {
       queue.add(new Due(now + delayNanos, number++, task));
       return () -> {};

@@ -53,6 +53,18 @@ public final class ExecutorEventLoop implements EventLoop, AutoCloseable {
     return () -> timer.cancel(false);
   }
 
+  /** The failure is reported as well as thrown, because gRPC would only log it. */
+  @Override
+  public void checkThread() {
+    Thread caller = Thread.currentThread();
+    if (caller != thread) {
+      IllegalStateException failure =
+          new IllegalStateException("calls and messages are handled on the loop");
+      fatalListener.threadFailed(caller.getName(), failure);
+      throw failure;
+    }
+  }
+
   private void run(Runnable task) {
     if (ended) {
       return;

@@ -1,6 +1,7 @@
 package raftkv.server.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -134,6 +135,19 @@ class ExecutorEventLoopTest {
     assertThat(failures.poll(10, TimeUnit.SECONDS)).isEqualTo("kv-1-loop: broken");
     loop.close();
     assertThat(order).isEmpty();
+  }
+
+  @Test
+  void onlyTheLoopsThreadPassesTheCheck() throws Exception {
+    onLoop(
+        done -> {
+          loop.checkThread();
+          done.complete(true);
+        });
+    assertThat(failures).isEmpty();
+
+    assertThatThrownBy(loop::checkThread).isInstanceOf(IllegalStateException.class);
+    assertThat(failures).singleElement().asString().endsWith("are handled on the loop");
   }
 
   @Test

@@ -46,6 +46,9 @@ public final class SimEventLoop implements EventLoop {
   }
 
   @Override
+  public void checkThread() {}
+
+  @Override
   public Timer schedule(Runnable task, long delayNanos) {
     Timeline.Event event = timeline.after(realNanos(Math.max(0, delayNanos)), () -> execute(task));
     return event::cancel;
