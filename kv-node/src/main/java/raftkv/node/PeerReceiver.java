@@ -18,7 +18,7 @@ import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 
-/** Puts messages and requests from other nodes into the inbox. Can be called from any thread. */
+/** Puts messages and requests from other nodes into the inbox. */
 final class PeerReceiver implements Transport.Receiver {
   private static final int QUESTION_BYTES = 64;
 

@@ -2,7 +2,7 @@ package raftkv.ports;
 
 /**
  * Limits the number of items that wait or are under way, and their total size. One item always
- * fits, even if it is larger than the limit. Thread-safe.
+ * fits, even if it is larger than the limit.
  */
 public final class Budget {
   private final int maxCount;
@@ -28,12 +28,12 @@ public final class Budget {
   }
 
   /** Whether an item of this size fits. */
-  public synchronized boolean hasRoom(int sizeBytes) {
+  public boolean hasRoom(int sizeBytes) {
     return count == 0 || (count < maxCount && bytes + sizeBytes <= maxBytes);
   }
 
   /** Adds an item if it fits; returns whether it did. */
-  public synchronized boolean begin(int sizeBytes) {
+  public boolean begin(int sizeBytes) {
     if (!hasRoom(sizeBytes)) {
       return false;
     }
@@ -42,19 +42,19 @@ public final class Budget {
   }
 
   /** Adds an item without checking the limits. */
-  public synchronized void add(int sizeBytes) {
+  public void add(int sizeBytes) {
     count++;
     bytes += sizeBytes;
   }
 
   /** Removes all items. */
-  public synchronized void clear() {
+  public void clear() {
     count = 0;
     bytes = 0;
   }
 
   /** Removes an item. */
-  public synchronized void end(int sizeBytes) {
+  public void end(int sizeBytes) {
     count--;
     bytes -= sizeBytes;
   }

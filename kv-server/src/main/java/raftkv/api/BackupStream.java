@@ -73,7 +73,7 @@ public final class BackupStream<T> {
   }
 
   /**
-   * Begins a backup. Runs on gRPC's thread, inside the handler.
+   * Begins a backup. Runs inside the handler.
    *
    * @param errors makes the error of a refused backup
    * @param onComplete runs once the whole file was sent
@@ -87,14 +87,14 @@ public final class BackupStream<T> {
       Runnable onComplete) {
     ServerCallStreamObserver<T> paced = (ServerCallStreamObserver<T>) client;
     BackupStream<T> stream = new BackupStream<>(loop, paced, messages, errors, onComplete);
-    paced.setOnReadyHandler(() -> loop.execute(stream::next));
-    paced.setOnCancelHandler(() -> loop.execute(stream::close));
+    paced.setOnReadyHandler(stream::next);
+    paced.setOnCancelHandler(stream::close);
     Deadline deadline = Context.current().getDeadline();
     long left = deadline == null ? MAX_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);
     requests.backup(
         new SnapshotRequest(
             RequestDeadline.endOfStream(requests.nowNanos(), Math.min(left, MAX_NANOS))),
-        outcome -> loop.execute(() -> stream.beginOrFail(outcome)));
+        stream::beginOrFail);
   }
 
   /** A fault in the first message fails the call, and not the node. */

@@ -181,7 +181,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
   private final class ClientTracer extends TrafficTracer {
     private final long startNanos = nowNanos();
-    private volatile @Nullable MethodCalls calls;
+    private @Nullable MethodCalls calls;
     private @Nullable InetAddress host;
 
     ClientTracer() {
@@ -214,9 +214,8 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
     @Override
     public void streamClosed(Status status) {
-      MethodCalls own = calls;
-      if (own != null) {
-        end(own, isDisconnect(status) ? Status.CANCELLED : status, startNanos);
+      if (calls != null) {
+        end(calls, isDisconnect(status) ? Status.CANCELLED : status, startNanos);
       }
     }
   }

@@ -174,10 +174,7 @@ public final class Errors {
     return from(header, refusal, status(refusal));
   }
 
-  /**
-   * Adds the node's header. OVERLOADED has none: it can be raised on gRPC's thread, where the
-   * node's state cannot be read.
-   */
+  /** Adds the node's header. OVERLOADED has none, whether a guard or the node raises it. */
   private StatusRuntimeException from(
       Supplier<NodeHeader> header, Refusal refusal, ErrorStatus status) {
     boolean known = refusal.reason() != Reason.OVERLOADED;

@@ -6,7 +6,7 @@ import raftkv.ports.EventLoop;
 
 /**
  * Logs calls that were refused or failed, at most one line a second. A faulty client can send
- * thousands of calls a second, and they must not flood the log.
+ * thousands of calls a second, and they must not flood the log. Owned by the loop.
  */
 final class RefusalLog {
   private static final Logger LOG = LogManager.getLogger(RefusalLog.class);
@@ -14,10 +14,7 @@ final class RefusalLog {
 
   private final EventLoop loop;
 
-  /**
-   * Refusals since the last line. All fields below are guarded by this: calls and connections are
-   * refused on different threads.
-   */
+  /** Refusals since the last line. */
   private long unlogged;
 
   private long lastNanos;
@@ -28,14 +25,14 @@ final class RefusalLog {
   }
 
   /** Logs the refusal, or counts it for the next line. */
-  synchronized void refused(String what, String why) {
+  void refused(String what, String why) {
     if (isDue()) {
       LOG.warn("refused {}: {}{}", what, why, others());
     }
   }
 
   /** Logs why a call cannot be answered, or counts it for the next line. */
-  synchronized void fault(RuntimeException fault) {
+  void fault(RuntimeException fault) {
     if (isDue()) {
       LOG.warn("internal error while handling a call{}", others(), fault);
     }

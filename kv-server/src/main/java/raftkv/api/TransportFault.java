@@ -21,7 +21,7 @@ final class TransportFault extends ServerStreamTracer {
 
   private static final Context.Key<TransportFault> KEY = Context.key("transport-fault");
 
-  private volatile @Nullable Status status;
+  private @Nullable Status status;
 
   private TransportFault() {}
 

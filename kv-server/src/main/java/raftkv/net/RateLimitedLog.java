@@ -17,7 +17,7 @@ public final class RateLimitedLog {
 
   private final LongSupplier nowNanos;
 
-  /** Guarded by this: the loop and gRPC's thread both log warnings. */
+  /** Guarded by this: TrustMonitor logs on a worker. */
   private final TreeMap<String, Long> lastNanos = new TreeMap<>();
 
   public RateLimitedLog(LongSupplier nowNanos) {

@@ -13,7 +13,7 @@ import raftkv.raft.NodeId;
  * Decides which cluster a blank node belongs to (safety rule 13.6). Another cluster may still list
  * a member at its address, so the first to connect proves nothing. The node asks the addresses in
  * its options instead: those in {@code --join}, and if they report no cluster, those in {@code
- * --peers}. Used by the loop and by gRPC's thread, guarded by this.
+ * --peers}. Owned by the loop.
  */
 final class ExpectedCluster {
   private static final Status UNDECIDED =
@@ -40,7 +40,7 @@ final class ExpectedCluster {
   }
 
   /** Like {@link #refusal}, for a node that this one has dialled. */
-  synchronized @Nullable Status refusalOfDialled(Remote reached, @Nullable ClusterId theirs) {
+  @Nullable Status refusalOfDialled(Remote reached, @Nullable ClusterId theirs) {
     NodeAddress listed = settings.addresses().get(reached.node());
     if (theirs != null && listed != null && listed.equals(reached.address())) {
       atPeers.put(listed, theirs);
@@ -52,7 +52,7 @@ final class ExpectedCluster {
    * Why a node that shows this cluster id is refused, or null. The status is UNAVAILABLE until the
    * addresses have responded. Each refusal makes this node ask them again.
    */
-  synchronized @Nullable Status refusal(NodeId sender, @Nullable ClusterId theirs) {
+  @Nullable Status refusal(NodeId sender, @Nullable ClusterId theirs) {
     boolean onlyJoins = settings.founders().isEmpty() && !settings.contacts().isEmpty();
     boolean isBlank = context.handshake().clusterId() == null && context.members().isBlank();
     if (!isBlank || (theirs == null && !onlyJoins)) {
@@ -94,7 +94,7 @@ final class ExpectedCluster {
                 atJoin.isEmpty() ? "--peers" : "--join");
   }
 
-  private synchronized void ask() {
+  private void ask() {
     if (probesInFlight > 0) {
       return;
     }
@@ -115,7 +115,7 @@ final class ExpectedCluster {
     calls.probe(address, probe -> onProbe(address, listed, probe));
   }
 
-  private synchronized void onProbe(NodeAddress address, @Nullable NodeId listed, Probe probe) {
+  private void onProbe(NodeAddress address, @Nullable NodeId listed, Probe probe) {
     if (probe instanceof Probe.Answered found && found.clusterId() != null) {
       if (listed == null) {
         atJoin.put(address, found.clusterId());

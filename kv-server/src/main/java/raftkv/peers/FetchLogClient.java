@@ -65,7 +65,7 @@ final class FetchLogClient {
     loop.execute(() -> answer.accept(page));
   }
 
-  /** Receives the answer to one request, on gRPC's thread. */
+  /** Receives the answer to one request. */
   private final class Listener extends ClientCall.Listener<FetchLogResponse> {
     private final LogQuestion question;
     private final Consumer<LogPage> answer;

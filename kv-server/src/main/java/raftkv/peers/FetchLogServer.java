@@ -19,7 +19,7 @@ final class FetchLogServer {
     this.links = links;
   }
 
-  /** Handles a request, on gRPC's thread. */
+  /** Handles a request. */
   void fetch(FetchLogRequest request, StreamObserver<FetchLogResponse> responses) {
     // With a cancel handler, answering a peer that has cancelled the call does not throw.
     ((ServerCallStreamObserver<FetchLogResponse>) responses).setOnCancelHandler(() -> {});

@@ -2,7 +2,8 @@ package raftkv.peers;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -14,20 +15,18 @@ import raftkv.proto.raft.v1.ForwardRequest;
 import raftkv.proto.raft.v1.ForwardResponse;
 import raftkv.raft.NodeId;
 
-/** Takes writes that peers pass on, and answers each with what became of it. */
+/** Takes writes that peers pass on, and answers each with what became of it. Owned by the loop. */
 final class ForwardServer {
   private final EventLoop loop;
   private final InboundLinks links;
-
-  /** Filled by gRPC's thread; looked up by key alone. */
-  private final ConcurrentHashMap<NodeId, Budget> inFlight = new ConcurrentHashMap<>();
+  private final Map<NodeId, Budget> inFlight = new HashMap<>();
 
   ForwardServer(EventLoop loop, InboundLinks links) {
     this.loop = loop;
     this.links = links;
   }
 
-  /** A stream of one peer. On gRPC's thread. */
+  /** A stream of one peer. */
   StreamObserver<ForwardRequest> open(StreamObserver<ForwardResponse> responses) {
     Stream stream = new Stream(responses);
     // With a handler, answering a forwarder that has given up is no exception any more.
@@ -49,17 +48,10 @@ final class ForwardServer {
     return inFlight.computeIfAbsent(peer, any -> Budget.ofForwards());
   }
 
-  /**
-   * One stream. Messages come on gRPC's thread; answers are collected during a turn of the loop and
-   * leave together behind it.
-   */
+  /** One stream. The answers of a turn are collected, and sent together after it. */
   private final class Stream implements StreamObserver<ForwardRequest> {
     private final StreamObserver<ForwardResponse> responses;
-
-    /** Guarded by this: answers may come from both threads. */
     private final Batches<ForwardResponse.Answer> unsent = new Batches<>();
-
-    /** Guarded by this. */
     private boolean closed;
 
     Stream(StreamObserver<ForwardResponse> responses) {
@@ -116,7 +108,7 @@ final class ForwardServer {
       respond(id, Outcome.refused(refusal));
     }
 
-    private synchronized void respond(long id, Outcome<Written> reply) {
+    private void respond(long id, Outcome<Written> reply) {
       loop.checkThread();
       if (closed) {
         return;
@@ -127,13 +119,13 @@ final class ForwardServer {
       unsent.add(ForwardCodec.write(id, reply));
     }
 
-    private synchronized void flush() {
+    private void flush() {
       while (!unsent.isEmpty()) {
         responses.onNext(ForwardResponse.newBuilder().addAllAnswers(unsent.next()).build());
       }
     }
 
-    private synchronized void close() {
+    private void close() {
       closed = true;
       unsent.clear();
     }
@@ -144,7 +136,7 @@ final class ForwardServer {
     }
 
     @Override
-    public synchronized void onCompleted() {
+    public void onCompleted() {
       if (!closed) {
         flush();
         closed = true;

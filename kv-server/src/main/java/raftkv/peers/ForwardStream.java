@@ -21,7 +21,7 @@ import raftkv.raft.NodeId;
 
 /**
  * Writes that one stream passes on, each with who waits for its answer. What is given during a turn
- * of the loop leaves in one message behind it. Owned by the loop; gRPC's thread hands over.
+ * of the loop leaves in one message behind it. Owned by the loop.
  *
  * <p>Without the receiver's own words nobody knows what became of a write (safety rule 3.4): when
  * the stream ends, or an answer is overdue.
@@ -157,8 +157,6 @@ final class ForwardStream extends ClientCall.Listener<ForwardResponse> {
     stopTimer();
     List.copyOf(waiting.keySet()).forEach(id -> answer(id, ForwardCodec.UNKNOWN));
   }
-
-  // On gRPC's thread.
 
   @Override
   public void onMessage(ForwardResponse message) {

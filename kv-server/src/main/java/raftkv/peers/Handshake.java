@@ -12,8 +12,8 @@ import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
 
 /**
- * Creates this node's Hello, and checks those of peers (safety rules 5.5 and 5.8). Used by the loop
- * and by gRPC's thread: the fields that change are volatile.
+ * Creates this node's Hello, and checks those of peers (safety rules 5.5 and 5.8). Owned by the
+ * loop.
  *
  * <p>The versions of the protocol are the levels of the replicated state. The oldest one in a Hello
  * is the level of the sender's data, the newest one is what its program knows. So the first
@@ -26,14 +26,13 @@ final class Handshake {
   private final KnownMembers members;
   private final BooleanSupplier requiresAuthentication;
 
-  /** Written on the loop, read by gRPC's thread; null until it is known. */
-  private volatile @Nullable ClusterId clusterId;
+  /** Null until it is known. */
+  private @Nullable ClusterId clusterId;
 
-  /** Written on the loop, read by gRPC's thread. */
-  private volatile Incarnation incarnation = Incarnation.NONE;
+  private Incarnation incarnation = Incarnation.NONE;
 
-  /** The level of this node's data. Written on the loop, read by gRPC's thread. */
-  private volatile int level = 1;
+  /** The level of this node's data. */
+  private int level = 1;
 
   Handshake(
       PeerSettings settings,

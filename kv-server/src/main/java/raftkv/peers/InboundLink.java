@@ -17,31 +17,21 @@ import raftkv.raft.Check;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 
-/**
- * A stream that a peer has opened. Messages arrive on gRPC's thread, one at a time. Both that
- * thread and the loop send responses, which is guarded by this.
- */
+/** A stream that a peer has opened. Owned by the loop. */
 final class InboundLink implements StreamObserver<ExchangeRequest> {
   private final InboundLinks links;
   private final LinkContext context;
   private final StreamObserver<ExchangeResponse> responses;
   private final Runnable whenMembers;
 
-  /**
-   * The peer's Hello, accepted or not. Written by gRPC's thread under this lock; only that thread
-   * reads it without the lock.
-   */
+  /** The peer's Hello, accepted or not. */
   private @Nullable Hello hello;
 
   private @Nullable MessageReader reader;
-
-  // Written by gRPC's thread, read by the loop too.
-  private volatile @Nullable Remote remote;
-  private volatile long pingedNanos;
-  private volatile long usedNanos;
-  private volatile boolean hasDelivered;
-
-  // Guarded by this.
+  private @Nullable Remote remote;
+  private long pingedNanos;
+  private long usedNanos;
+  private boolean hasDelivered;
   private boolean closed;
   private boolean greeted;
   private long notifiedRemoval;
@@ -77,22 +67,21 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     return usedNanos;
   }
 
-  synchronized @Nullable ClusterId clusterId() {
+  @Nullable ClusterId clusterId() {
     return hello == null ? null : WireBytes.clusterId(hello.getClusterId());
   }
 
   /** Whether this stream is at least as new as that Hello, which is of the same run. */
-  synchronized boolean isNewerThan(Hello other) {
-    Hello own = hello;
-    return own != null
-        && own.getRun() == other.getRun()
-        && own.getLinkNumber() >= other.getLinkNumber();
+  boolean isNewerThan(Hello other) {
+    return hello != null
+        && hello.getRun() == other.getRun()
+        && hello.getLinkNumber() >= other.getLinkNumber();
   }
 
   @Override
   public void onNext(ExchangeRequest frame) {
     context.loop().checkThread();
-    if (isClosed()) {
+    if (closed) {
       return;
     }
     try {
@@ -118,9 +107,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
       return;
     }
     remote = sender;
-    synchronized (this) {
-      hello = theirs;
-    }
+    hello = theirs;
     pingedNanos = context.loop().nowNanos();
     usedNanos = pingedNanos;
     Status refusal = links.accept(this, theirs, sender);
@@ -137,14 +124,14 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     links.opened(sender, theirs, dialled);
   }
 
-  private synchronized void greet(Hello own) {
+  private void greet(Hello own) {
     respond(ExchangeResponse.newBuilder().setHello(own).build());
     greeted = true;
     notifyIfRemoved();
   }
 
   /** Tells the peer about its committed removal, once. */
-  synchronized void notifyIfRemoved() {
+  void notifyIfRemoved() {
     long index = context.members().removedAt(remote().node());
     if (greeted && index > notifiedRemoval) {
       notifiedRemoval = index;
@@ -221,14 +208,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
 
   /** Ends the stream if the peer's program cannot read this node's data any more. */
   void checkLevel() {
-    Hello theirs;
-    synchronized (this) {
-      theirs = hello;
-    }
-    if (theirs == null) {
-      return;
-    }
-    String refusal = context.handshake().levelRefusal(theirs);
+    String refusal = hello == null ? null : context.handshake().levelRefusal(hello);
     if (refusal != null) {
       refuse(refusal);
     }
@@ -263,11 +243,7 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
     end(Status.OK);
   }
 
-  private synchronized boolean isClosed() {
-    return closed;
-  }
-
-  private synchronized void respond(ExchangeResponse response) {
+  private void respond(ExchangeResponse response) {
     if (!closed) {
       responses.onNext(response);
     }
@@ -276,16 +252,14 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
   /** Ends the stream, once. The status is null if the connection is lost. */
   private void end(@Nullable Status status) {
     context.loop().checkThread();
-    synchronized (this) {
-      if (closed) {
-        return;
-      }
-      closed = true;
-      if (status != null && status.isOk()) {
-        responses.onCompleted();
-      } else if (status != null) {
-        responses.onError(status.asRuntimeException());
-      }
+    if (closed) {
+      return;
+    }
+    closed = true;
+    if (status != null && status.isOk()) {
+      responses.onCompleted();
+    } else if (status != null) {
+      responses.onError(status.asRuntimeException());
     }
     if (reader != null) {
       links.closed(sender(), this);

@@ -22,7 +22,8 @@ import raftkv.raft.NodeId;
 /**
  * The streams that peers have opened to this node. Only the newest stream of each peer delivers
  * messages (safety rule 1.4). Nodes outside this node's membership, the guests, are heard too
- * (safety rule 13.5); above {@link PeerSettings#MAX_GUESTS}, the quietest loses its stream.
+ * (safety rule 13.5); above {@link PeerSettings#MAX_GUESTS}, the quietest loses its stream. Owned
+ * by the loop.
  */
 final class InboundLinks {
   private final LinkContext context;
@@ -31,14 +32,13 @@ final class InboundLinks {
   private final ExpectedCluster expected;
   private final Consumer<Remote> peerHeard;
 
-  /** Guarded by this: gRPC's thread opens and closes, the loop announces. */
   private final TreeMap<NodeId, InboundLink> current = new TreeMap<>();
 
-  /** The processes that this node's own links lead to. Guarded by this. */
+  /** The processes that this node's own links lead to. */
   private final Map<NodeId, Remote> dialled = new TreeMap<>();
 
-  /** Set on the loop before the first delivery; until then streams are refused. */
-  private volatile Transport.@Nullable Receiver receiver;
+  /** Set before the first delivery; until then streams are refused. */
+  private Transport.@Nullable Receiver receiver;
 
   /**
    * Creates the object, without any stream.
@@ -86,19 +86,16 @@ final class InboundLinks {
    */
   @Nullable Status accept(InboundLink link, Hello hello, Remote sender) {
     NodeId peer = sender.node();
-    InboundLink before;
-    synchronized (this) {
-      // Under the lock: a stream is either checked against the new level here, or by checkLevels.
-      Status refusal = refusal(hello, sender);
-      if (refusal != null) {
-        return refusal;
-      }
-      before = current.get(peer);
-      if (before != null && before.isNewerThan(hello)) {
-        return unfit("a newer stream of node " + peer + " is open");
-      }
-      current.put(peer, link);
+
+    Status refusal = refusal(hello, sender);
+    if (refusal != null) {
+      return refusal;
     }
+    InboundLink before = current.get(peer);
+    if (before != null && before.isNewerThan(hello)) {
+      return unfit("a newer stream of node " + peer + " is open");
+    }
+    current.put(peer, link);
     if (before != null) {
       before.superseded();
     }
@@ -120,10 +117,12 @@ final class InboundLinks {
       return unfit(refusal);
     }
     // A founder must not form a cluster while it finds out whether this one is its own.
-    Transport.Receiver target = receiver;
     ClusterId shown = WireBytes.clusterId(hello.getClusterId());
-    if (target != null && shown != null && members.isBlank() && !members.isMember(sender.node())) {
-      target.formedClusterSeen(sender.node(), shown);
+    if (receiver != null
+        && shown != null
+        && members.isBlank()
+        && !members.isMember(sender.node())) {
+      receiver.formedClusterSeen(sender.node(), shown);
     }
     return expected.refusal(sender.node(), shown);
   }
@@ -145,11 +144,8 @@ final class InboundLinks {
    * earlier loses its stream: a link tries the configured address first, and carries all replies.
    */
   void dialled(NodeId peer, @Nullable Remote reached) {
-    InboundLink link;
-    synchronized (this) {
-      dialled.compute(peer, (node, before) -> reached);
-      link = current.get(peer);
-    }
+    dialled.compute(peer, (node, before) -> reached);
+    InboundLink link = current.get(peer);
     if (reached != null && link != null && link.remote().sharesDataWith(reached)) {
       link.refuse(copyRefusal(reached));
     }
@@ -181,19 +177,19 @@ final class InboundLinks {
 
   /** The process whose stream is open under that id and has not gone silent, or null. */
   @Nullable Remote runningAs(NodeId peer) {
-    InboundLink link = find(peer);
+    InboundLink link = current.get(peer);
     return link != null && link.isAlive() ? link.remote() : null;
   }
 
   /** Whether the latest messages under that process's id came from it. */
   boolean hasDeliveredFrom(Remote process) {
-    InboundLink link = find(process.node());
+    InboundLink link = current.get(process.node());
     return link != null && link.hasDelivered() && link.remote().run() == process.run();
   }
 
   /** The cluster id in the Hello of the peer's stream, or null. */
   @Nullable ClusterId clusterIdOf(NodeId peer) {
-    InboundLink link = find(peer);
+    InboundLink link = current.get(peer);
     return link == null ? null : link.clusterId();
   }
 
@@ -205,7 +201,10 @@ final class InboundLinks {
     }
   }
 
-  /** Called when both sides have sent their Hello. */
+  /**
+   * Called when both sides have sent their Hello. This may dial the peer, so it runs in a task of
+   * its own: a call that starts inside a gRPC handler is cancelled with the handler's call.
+   */
   void opened(Remote sender, Hello hello, @Nullable NodeAddress dialled) {
     context
         .loop()
@@ -219,7 +218,7 @@ final class InboundLinks {
   /** Why a call beside the stream is refused, or null. A guest must have an open stream. */
   @Nullable String callRefusal(NodeId sender, int addressee, @Nullable ClusterId theirs) {
     NodeId self = context.settings().self();
-    if (sender.equals(self) || (!members.isMember(sender) && find(sender) == null)) {
+    if (sender.equals(self) || (!members.isMember(sender) && current.get(sender) == null)) {
       return "node " + sender + " is not a member";
     }
     if (addressee != self.value()) {
@@ -241,13 +240,8 @@ final class InboundLinks {
    * is lost, after the stream's last message.
    */
   void closed(NodeId peer, InboundLink link) {
-    boolean wasNewest;
-    synchronized (this) {
-      wasNewest = current.remove(peer, link);
-    }
-    Transport.Receiver target = receiver;
-    if (wasNewest && target != null) {
-      target.linkLost(peer);
+    if (current.remove(peer, link) && receiver != null) {
+      receiver.linkLost(peer);
     }
   }
 
@@ -282,11 +276,7 @@ final class InboundLinks {
     }
   }
 
-  private synchronized @Nullable InboundLink find(NodeId peer) {
-    return current.get(peer);
-  }
-
-  private synchronized List<InboundLink> links() {
+  private List<InboundLink> links() {
     return new ArrayList<>(current.values());
   }
 }

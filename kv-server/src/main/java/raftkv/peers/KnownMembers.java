@@ -7,11 +7,11 @@ import raftkv.raft.Incarnation;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 
-/** What the links know about the membership. Written on the loop, read by gRPC's thread too. */
+/** What the links know about the membership. Owned by the loop. */
 final class KnownMembers {
   private final List<NodeId> founders;
-  private volatile @Nullable Membership latest;
-  private volatile @Nullable Membership committed;
+  private @Nullable Membership latest;
+  private @Nullable Membership committed;
 
   /** How strong a process's claim to its id is, weakest first. */
   private enum Claim {

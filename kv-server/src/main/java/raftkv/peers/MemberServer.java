@@ -18,7 +18,7 @@ import raftkv.proto.raft.v1.ProbeResponse;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 
-/** Answers probes, and passes joins and membership requests to the node. On gRPC's thread. */
+/** Answers probes, and passes joins and membership requests to the node. */
 final class MemberServer {
   private final LinkContext context;
   private final InboundLinks links;

@@ -26,8 +26,8 @@ import raftkv.raft.NodeId;
 
 /**
  * The link from this node to one peer: dials, sends Hello and then messages, and dials again after
- * a failure. Owned by the event loop. Events from gRPC's thread carry the number of their link, so
- * that those of old links are ignored.
+ * a failure. Owned by the event loop. Events from gRPC carry the number of their link, so that
+ * those of old links are ignored.
  *
  * <pre>
  *   WAITING --time, or the peer was heard--> DIALING --its Hello--> CONNECTED
@@ -381,7 +381,7 @@ final class PeerLink {
         });
   }
 
-  /** Receives the events of one link, on gRPC's thread. */
+  /** Receives the events of one link. */
   private final class Listener extends ClientCall.Listener<ExchangeResponse> {
     private final long number;
 

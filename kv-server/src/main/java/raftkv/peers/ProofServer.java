@@ -14,7 +14,7 @@ import raftkv.tls.ClusterSecret;
 
 /**
  * The accepting end of one {@code Prove} call. It sends its own proof last, so that a stranger gets
- * nothing to guess the secret from. Runs on the network thread.
+ * nothing to guess the secret from. Owned by the loop.
  */
 final class ProofServer extends ServerCall.Listener<ProveRequest> {
   private final LinkContext context;

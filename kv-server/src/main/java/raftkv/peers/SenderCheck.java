@@ -82,7 +82,7 @@ final class SenderCheck {
 
   /** Drops what the handler still answers after a refusal. */
   private static final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    /** Written by gRPC's thread, read by the loop too. */
+    /** Read by the workers that respond to snapshots and log requests. */
     private volatile boolean refused;
 
     private boolean closed;

@@ -9,7 +9,7 @@ import raftkv.proto.raft.v1.InstallSnapshotResponse;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 
-/** Receives snapshots from peers, on gRPC's thread. */
+/** Receives snapshots from peers. */
 final class SnapshotServer {
   private final PeerSettings settings;
   private final InboundLinks links;

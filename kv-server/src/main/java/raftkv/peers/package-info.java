@@ -14,10 +14,13 @@
  * </pre>
  *
  * <p>Each node dials each peer, and sends all its messages to it on that one stream, replies
- * included. The event loop owns the links; gRPC's thread only parses, checks and enqueues.
- * Invariants: a message is delivered only if it came on its sender's newest stream, after a valid
- * Hello (safety rules 1.4, 5.5); the queue of a link is bounded, and new messages are dropped when
- * it is full; everything that peers send is checked here, before the node sees it.
+ * included. The loop owns the links, and incoming calls arrive on it. The listeners of outgoing
+ * calls pass each event on as a task: gRPC may call them on the thread that resolves names, or
+ * inside the method that starts or cancels the call.
+ *
+ * <p>Invariants: a message is delivered only if it came on its sender's newest stream, after a
+ * valid Hello (safety rules 1.4, 5.5); the queue of a link is bounded, and new messages are dropped
+ * when it is full; everything that peers send is checked here, before the node sees it.
  *
  * <p>The links follow the membership: {@code KnownMembers} says who is a member, {@code
  * AddressBook} where to find it, and {@code OutboundLinks} opens and closes the links.

@@ -13,10 +13,10 @@ import raftkv.raft.NodeId;
  * The requests that a node answers. The node does the routing, waiting and forwarding, and keeps
  * the deadlines. The API only translates, and the simulator's clients call the same interface.
  *
- * <p>All methods except {@link #header} and {@link #whenTurnEnds} can be called from any thread and
- * return at once. Each callback is called exactly once. It runs on the event loop, where the state
- * machine may be read, and must neither block nor throw. One refusal is delivered on the calling
- * thread instead: {@code OVERLOADED}, if the loop's queue is full.
+ * <p>Methods are called on the loop and return at once. {@link #status}, {@link #onChange}, {@link
+ * #onSuspension} and {@link #nowNanos} can be called from any thread. Each callback is called
+ * exactly once. It runs on the loop, where the state machine may be read, and must neither block
+ * nor throw. If the loop's queue is full, it gets {@code OVERLOADED} before the method returns.
  */
 public interface Requests {
   /** Writes through the cluster's leader, on this or another node. */
@@ -68,7 +68,7 @@ public interface Requests {
 
   /**
    * Runs a task at the end of the present turn, so that the answers of one turn are sent together.
-   * Called on the loop only; the task must neither block nor throw.
+   * The task must neither block nor throw.
    */
   void whenTurnEnds(Runnable task);
 
@@ -79,7 +79,7 @@ public interface Requests {
    */
   void onChange(BooleanSupplier task);
 
-  /** Returns the data for response headers. Called on the loop only. */
+  /** Returns the data for response headers. */
   NodeHeader header();
 
   /** Returns the time of the loop's clock. Deadlines refer to it. */

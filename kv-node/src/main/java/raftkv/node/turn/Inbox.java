@@ -20,7 +20,7 @@ import raftkv.raft.NodeId;
  * Requests of clients have one queue, and are refused while it is full. A flag tells whether a turn
  * is scheduled, so that many arrivals cause one wake-up.
  *
- * <p>Filled by the threads of disk, transport and API; emptied by the loop.
+ * <p>Completions arrive on any thread, messages and requests on the loop.
  */
 public final class Inbox implements LogStore.Listener {
   /** The longest time for turns without a pause, in which the loop's thread does its other work. */
@@ -195,7 +195,7 @@ public final class Inbox implements LogStore.Listener {
     return taken;
   }
 
-  /** Queues a request, or refuses it on the calling thread if the queue is full. */
+  /** Queues a request, or refuses it at once if the queue is full. */
   public <T> void submit(int sizeBytes, Consumer<Outcome<T>> answer, Runnable request) {
     if (!offerRequest(sizeBytes, request)) {
       answer.accept(Outcome.refused(Refusal.overloaded("queued requests")));

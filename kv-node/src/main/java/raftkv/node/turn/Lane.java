@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.Budget;
 
-/** A bounded queue, filled by any thread and emptied by the loop. */
+/** A bounded queue. Owned by the loop. */
 final class Lane<T> {
   record Item<T>(T content, int sizeBytes) {}
 
@@ -19,7 +19,7 @@ final class Lane<T> {
     this.smallBytes = maxBytes / maxItems / 4;
   }
 
-  synchronized boolean offer(T content, int sizeBytes) {
+  boolean offer(T content, int sizeBytes) {
     boolean fits = budget.begin(counted(sizeBytes));
     if (fits) {
       items.add(new Item<>(content, sizeBytes));
@@ -28,7 +28,7 @@ final class Lane<T> {
   }
 
   /** Removes the first item; returns null if there is none. */
-  synchronized @Nullable Item<T> take() {
+  @Nullable Item<T> take() {
     Item<T> item = items.poll();
     if (item != null) {
       budget.end(counted(item.sizeBytes()));
@@ -40,7 +40,7 @@ final class Lane<T> {
     return sizeBytes <= smallBytes ? 0 : sizeBytes;
   }
 
-  synchronized int size() {
+  int size() {
     return items.size();
   }
 }

@@ -9,7 +9,7 @@ import raftkv.raft.NodeId;
 
 /**
  * One bounded queue for each node that sends messages, member or not (safety rule 13.5). There are
- * at most {@link NodeId#MAX}. Filled by the transport's threads, emptied by the loop.
+ * at most {@link NodeId#MAX}. Owned by the loop.
  */
 public final class PeerQueues {
   private final class Queue {
@@ -25,11 +25,11 @@ public final class PeerQueues {
     this.config = config;
   }
 
-  synchronized boolean offer(NodeId peer, PeerMessage message, int sizeBytes) {
+  boolean offer(NodeId peer, PeerMessage message, int sizeBytes) {
     return queueOf(peer).messages.offer(message, sizeBytes);
   }
 
-  synchronized void linkLost(NodeId peer) {
+  void linkLost(NodeId peer) {
     queueOf(peer).linkLost = true;
   }
 
@@ -44,11 +44,11 @@ public final class PeerQueues {
   }
 
   /** The nodes that have a queue, in ascending order. */
-  public synchronized List<NodeId> senders() {
+  public List<NodeId> senders() {
     return senders;
   }
 
-  public synchronized boolean takeLinkLost(NodeId peer) {
+  public boolean takeLinkLost(NodeId peer) {
     Queue queue = queues.get(peer);
     if (queue == null || !queue.linkLost) {
       return false;
@@ -57,17 +57,17 @@ public final class PeerQueues {
     return true;
   }
 
-  public synchronized int waitingFrom(NodeId peer) {
+  public int waitingFrom(NodeId peer) {
     Queue queue = queues.get(peer);
     return queue == null ? 0 : queue.messages.size();
   }
 
-  public synchronized PeerMessage takeFrom(NodeId peer) {
+  public PeerMessage takeFrom(NodeId peer) {
     return Check.present(queueOf(peer).messages.take(), "a message is waiting").content();
   }
 
   /** Drops the peer's queue unless something is waiting in it. */
-  public synchronized void dropIfIdle(NodeId peer) {
+  public void dropIfIdle(NodeId peer) {
     Queue queue = queues.get(peer);
     if (queue != null && queue.messages.size() == 0 && !queue.linkLost) {
       queues.remove(peer);

@@ -59,9 +59,7 @@ import raftkv.raft.NodeView;
 import raftkv.service.KvService;
 import raftkv.state.KvStateMachine;
 
-/**
- * The service for operators. Handlers run on gRPC's thread; responses are made on the node's loop.
- */
+/** The service for operators. */
 final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   private final Requests requests;
   private final KvStateMachine machine;

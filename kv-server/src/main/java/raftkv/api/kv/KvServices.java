@@ -10,7 +10,7 @@ public final class KvServices {
   /** Creates the services. */
   public static ApiServer.Api of(ApiServer.Node node, ApiServer.Shared shared) {
     DataRequests data = new DataRequests(node, shared);
-    Pipelines pipelines = new Pipelines(node.loop(), node.requests(), data, shared.errors());
+    Pipelines pipelines = new Pipelines(node.requests(), data, shared.errors());
     WatchStreams watches = new WatchStreams(node.requests(), data, shared.watches());
     return new ApiServer.Api(
         List.of(

@@ -93,7 +93,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
   /** Starts reading. Runs inside the handler that opened the stream. */
   void begin() {
     out.disableAutoRequest();
-    out.setOnReadyHandler(() -> pipelines.loop().execute(this::resume));
+    out.setOnReadyHandler(this::resume);
     out.setOnCancelHandler(this::abandon);
     outbound.onProgress(
         () -> {
@@ -114,11 +114,10 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     String fault = message.fault();
     int count = message.calls().size() + message.unreadable().size();
     if (fault != null || count > StreamBudget.MAX_CALLS) {
-      StatusRuntimeException violation =
+      end(
           fault != null
               ? pipelines.errors().malformed(fault)
-              : pipelines.errors().invalid(tooManyCalls(count));
-      pipelines.loop().execute(() -> end(violation));
+              : pipelines.errors().invalid(tooManyCalls(count)));
       return;
     }
     if (!budget.take(count, sizeOf(message.calls()))) {
@@ -187,12 +186,12 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
   @Override
   public void onCompleted() {
     budget.endReading();
-    pipelines.loop().execute(this::closeIfDone);
+    closeIfDone();
   }
 
   @Override
   public void onError(Throwable gone) {
-    pipelines.loop().execute(this::abandon);
+    abandon();
   }
 
   /** The caller of one call of this pipeline. */

@@ -13,17 +13,18 @@ import raftkv.api.Errors;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
-import raftkv.ports.EventLoop;
 import raftkv.proto.kv.v1.PipelineResponse;
 
-/** The open pipelines. A node that stops or is removed ends them after their calls are answered. */
+/**
+ * The open pipelines. A node that stops or is removed ends them after their calls are answered.
+ * Owned by the loop.
+ */
 final class Pipelines {
-  private final EventLoop loop;
+
   private final Requests requests;
   private final DataRequests data;
   private final Errors errors;
 
-  /** Owned by the loop, like the fields below. */
   private final Set<PipelineStream> open = new LinkedHashSet<>();
 
   private boolean stopped;
@@ -31,19 +32,20 @@ final class Pipelines {
   /** Why this node does not serve while it is not a member. */
   private @Nullable Refusal suspension;
 
-  Pipelines(EventLoop loop, Requests requests, DataRequests data, Errors errors) {
-    this.loop = loop;
+  Pipelines(Requests requests, DataRequests data, Errors errors) {
+
     this.requests = requests;
     this.data = data;
     this.errors = errors;
     requests.onSuspension(this::onSuspension);
   }
 
-  /** Opens a stream. Runs on gRPC's thread, inside the handler. */
+  /** Opens a stream. Runs inside the handler. */
   StreamObserver<PipelineFrame> open(ServerCallStreamObserver<PipelineResponse> observer) {
     PipelineStream stream = new PipelineStream(this, observer, endNanos());
-    loop.execute(() -> opened(stream));
+    open.add(stream);
     stream.begin();
+    endIfNotServing(stream);
     return stream;
   }
 
@@ -56,16 +58,11 @@ final class Pipelines {
         : RequestDeadline.endOfStream(now, deadline.timeRemaining(TimeUnit.NANOSECONDS));
   }
 
-  private void opened(PipelineStream stream) {
-    open.add(stream);
-    endIfNotServing(stream);
-  }
-
   void closed(PipelineStream stream) {
     open.remove(stream);
   }
 
-  /** Stops reading. Each stream ends once the calls it has read are answered. Runs on the loop. */
+  /** Stops reading. Each stream ends once the calls it has read are answered. */
   void stop() {
     stopped = true;
     List.copyOf(open).forEach(this::endIfNotServing);
@@ -93,9 +90,5 @@ final class Pipelines {
 
   Errors errors() {
     return errors;
-  }
-
-  EventLoop loop() {
-    return loop;
   }
 }
