@@ -30,6 +30,11 @@ public sealed interface DirectoryRecovery {
     return metaOf(snapshots());
   }
 
+  /** Whether a node can start without entries from a peer. */
+  default boolean opensAlone() {
+    return !(this instanceof Damaged damaged) || damaged.log().fragments().isWhole();
+  }
+
   /** The log is complete and continues the snapshot: a node can start. */
   record Intact(SnapshotRecovery.Found snapshots, RecoveredLog log) implements DirectoryRecovery {
     /** The state from which the Raft core starts. */
@@ -39,7 +44,7 @@ public sealed interface DirectoryRecovery {
   }
 
   /**
-   * Log entries are lost: a node can start only after its peers have supplied them.
+   * The log is damaged: a node rewrites it before it starts, with entries from its peers if needed.
    *
    * @param failure describes the first damage
    */

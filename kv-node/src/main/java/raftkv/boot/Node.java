@@ -190,7 +190,7 @@ public final class Node {
      */
     private void repair(DamagedLog damaged, StorageFailure failure) {
       LogFragments intact = damaged.fragments();
-      if (intact.isWhole()) {
+      if (contents.opensAlone()) {
         platform.warn(failure.getMessage() + "; no needed entry is lost, rewriting the WAL");
       } else if (RepairSources.exist(settings.node(), contents.snapshots().newest(), intact)) {
         platform.warn(failure.getMessage() + "; asking the other members for the lost entries");

@@ -31,10 +31,14 @@ public final class EntryCodec implements EntryFormat {
   /** The size of the fields before the body. */
   public static final int HEADER_BYTES = 25;
 
+  /** The offset of the body's length. */
+  public static final int LENGTH_OFFSET = 17;
+
+  /** The offset of the checksum. */
+  public static final int CHECKSUM_OFFSET = 21;
+
   private static final int TERM_OFFSET = 8;
   private static final int KIND_OFFSET = 16;
-  private static final int LENGTH_OFFSET = 17;
-  private static final int CHECKSUM_OFFSET = 21;
 
   @Override
   public LogEntry encode(LogPosition position, EntryKind kind, Bytes body) {

@@ -82,12 +82,12 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Locks an empty directory for a node of a restored cluster. Nothing says so on the disk before
-   * {@link #complete}: until then, a start refuses the files in it.
+   * Locks a directory without reading its identity: an empty one for a node of a restored cluster,
+   * or one to be salvaged. Until {@link #complete}, a start refuses the files in it.
    *
    * @throws StorageFailure as {@link #open}
    */
-  public static DataDirectory claim(Disk disk, NodeId node, ClusterId cluster) {
+  public static DataDirectory claim(Disk disk, NodeId node, @Nullable ClusterId cluster) {
     return new DataDirectory(disk, lock(disk), new Identity(node, cluster));
   }
 

@@ -5,14 +5,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 import raftkv.boot.DirectoryRecovery;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
+import raftkv.ports.Disk;
 import raftkv.ports.Fence;
-import raftkv.ports.LogFragments;
 import raftkv.raft.Bytes;
-import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
@@ -20,7 +19,7 @@ import raftkv.state.model.KvEntry;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileFenceStore;
 import raftkv.storage.OverlayDisk;
-import raftkv.storage.wal.RecoveredLog;
+import raftkv.storage.wal.LogSalvage;
 import raftkv.storage.wal.WalConfig;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValueUnavailable;
@@ -31,19 +30,21 @@ final class DirectorySource implements RestoreSource {
       "; use another node's directory, or salvage the rest with " + RestoreRequest.SKIP_DAMAGED;
 
   private final DataDirectory directory;
-  private final boolean skipDamaged;
-  private final Consumer<String> notes;
   private final DirectoryRecovery contents;
   private final Replay replay;
+
+  /** Null unless damage is to be skipped. */
+  private final @Nullable Salvage salvage;
+
   private List<String> report = List.of();
 
-  private DirectorySource(DataDirectory directory, boolean skipDamaged, Consumer<String> notes) {
-    this.directory = directory;
-    this.skipDamaged = skipDamaged;
-    this.notes = notes;
+  private DirectorySource(
+      DataDirectory directory, @Nullable LogSalvage corrections, Consumer<String> notes) {
     KvStateMachine machine = new KvStateMachine();
+    this.directory = directory;
     this.contents = DirectoryRecovery.read(directory, WalConfig.DEFAULT, machine, notes);
-    this.replay = new Replay(directory.values(), machine, contents.snapshot(), skipDamaged);
+    this.replay = new Replay(directory.values(), machine, contents.snapshot(), corrections != null);
+    this.salvage = corrections == null ? null : new Salvage(directory, corrections, replay, notes);
   }
 
   static DirectorySource read(
@@ -52,7 +53,41 @@ final class DirectorySource implements RestoreSource {
       boolean skipDamaged,
       Progress progress,
       Consumer<String> notes) {
-    OverlayDisk disk = new OverlayDisk(progress.reading(source));
+    return read(
+        progress.reading(source), source.toString(), uncommitted, skipDamaged, progress, notes);
+  }
+
+  /**
+   * Reads the files, and changes none.
+   *
+   * @param source the directory's name, for messages
+   */
+  static DirectorySource read(
+      Disk files,
+      String source,
+      boolean uncommitted,
+      boolean skipDamaged,
+      Progress progress,
+      Consumer<String> notes) {
+    OverlayDisk disk = new OverlayDisk(files);
+    checkFence(source, disk, notes);
+    progress.begin("checking the log", 0);
+    LogSalvage corrections =
+        skipDamaged ? LogSalvage.correct(disk, Salvage::isWellFormed, notes) : null;
+    DataDirectory opened = open(source, disk, corrections, notes);
+    progress.begin("loading the index", 0);
+    DirectorySource state = new DirectorySource(opened, corrections, notes);
+    progress.begin("replaying the log", 0);
+    LogEnd end = state.applyLog(uncommitted, notes);
+    Membership members = state.machine().membership();
+    if (members == null) {
+      throw new StorageFailure(ExitCode.IDENTITY, "the directory has no committed entries");
+    }
+    state.report = new Survivor(opened.node(), members, end, state.last().index()).report();
+    return state;
+  }
+
+  private static void checkFence(String source, Disk disk, Consumer<String> notes) {
     Fence fence = FileFenceStore.find(disk);
     if (fence != null) {
       throw new StorageFailure(
@@ -67,20 +102,24 @@ final class DirectorySource implements RestoreSource {
               + " belongs to a node that had not finished catching up, so keys and users may be"
               + " missing; prefer another node's directory or a backup");
     }
-    DataDirectory opened = DataDirectory.open(disk, ownerOf(source, disk).node(), notes);
-    progress.begin("loading the index", 0);
-    DirectorySource state = new DirectorySource(opened, skipDamaged, notes);
-    progress.begin("replaying the log", 0);
-    LogEnd end = state.applyLog(uncommitted);
-    Membership members = state.machine().membership();
-    if (members == null) {
-      throw new StorageFailure(ExitCode.IDENTITY, "the directory has no committed entries");
-    }
-    state.report = new Survivor(opened.node(), members, end, state.last().index()).report();
-    return state;
   }
 
-  private static DataDirectory.Owner ownerOf(Path source, OverlayDisk disk) {
+  /** A salvage takes the owner from the log if the identity file is damaged or missing. */
+  private static DataDirectory open(
+      String source, Disk disk, @Nullable LogSalvage log, Consumer<String> notes) {
+    try {
+      return DataDirectory.open(disk, ownerOf(source, disk).node(), notes);
+    } catch (StorageFailure failure) {
+      DataDirectory.Owner owner = log == null ? null : log.owner();
+      if (failure.exitCode() != ExitCode.IDENTITY || owner == null) {
+        throw failure;
+      }
+      notes.accept("warning: " + failure.getMessage() + "; using the identity in the WAL");
+      return DataDirectory.claim(disk, owner.node(), owner.cluster());
+    }
+  }
+
+  private static DataDirectory.Owner ownerOf(String source, Disk disk) {
     DataDirectory.Owner owner;
     try {
       owner = DataDirectory.ownerOf(disk);
@@ -95,57 +134,50 @@ final class DirectorySource implements RestoreSource {
     return owner;
   }
 
-  private LogEnd applyLog(boolean uncommitted) {
+  private LogEnd applyLog(boolean uncommitted, Consumer<String> notes) {
+    LogEnd end = LogEnd.of(contents);
+    long limit = end.last().index() - (uncommitted ? 0 : end.uncommitted());
+    if (salvage != null) {
+      salvage.run(contents, limit);
+    } else {
+      applyComplete(limit, notes);
+    }
+    if (last().index() < end.last().index()) {
+      String reason =
+          last().index() < limit
+              ? "may include acknowledged writes, because they do not continue the snapshot"
+              : "are not known to be committed but may include acknowledged writes; to keep them, restore every member with "
+                  + RestoreRequest.UNCOMMITTED;
+      notes.accept(leftOut(last().index() + 1, end.last().index(), reason));
+    }
+    return end;
+  }
+
+  private void applyComplete(long limit, Consumer<String> notes) {
     if (contents instanceof DirectoryRecovery.Damaged damaged) {
-      requireSkipping(damaged.failure());
-      notes.accept(
-          "warning: acknowledged writes may be missing: " + damaged.failure().getMessage());
-      LogFragments intact = damaged.log().fragments();
-      long end = intact.last().index();
-      apply(intact.entries(), damaged.log()::locate, uncommitted ? end : intact.commitIndex(), end);
-      return LogEnd.of(intact);
-    }
-    RecoveredLog log = ((DirectoryRecovery.Intact) contents).log();
-    long end = log.entries().last().index();
-    apply(
-        log.entries().after(last().index() - 1),
-        log::locate,
-        uncommitted ? end : log.commitIndex(),
-        end);
-    return LogEnd.of(contents.snapshot(), log);
-  }
-
-  private void requireSkipping(Exception damage) {
-    if (!skipDamaged) {
-      throw new StorageFailure(ExitCode.DAMAGED, damage.getMessage() + REMEDY, damage);
-    }
-  }
-
-  private void apply(
-      Iterable<LogEntry> log, ToLongFunction<LogPosition> locations, long limit, long end) {
-    try {
-      replay.apply(log, locations, limit);
-      if (last().index() < limit) {
-        warnLeftOut(
-            end,
-            "may include acknowledged writes, because the first of them is lost or does not continue the snapshot");
-      } else {
-        warnLeftOut(
-            end,
-            "are not known to be committed but may include acknowledged writes; to keep them, restore every member with "
-                + RestoreRequest.UNCOMMITTED);
+      if (!contents.opensAlone()) {
+        throw refusal(damaged.failure());
       }
+      notes.accept("warning: " + damaged.failure().getMessage() + "; no needed entry is lost");
+    }
+    try {
+      replay.apply(contents, limit);
     } catch (Replay.Blocked blocked) {
-      requireSkipping(blocked);
-      warnLeftOut(end, "may include acknowledged writes, because " + blocked.getMessage());
+      throw refusal(blocked);
     }
   }
 
-  private void warnLeftOut(long end, String reason) {
-    long first = last().index() + 1;
-    if (first <= end) {
-      notes.accept("warning: left out: entries " + first + " to " + end + ", which " + reason);
-    }
+  private static StorageFailure refusal(Exception damage) {
+    return new StorageFailure(ExitCode.DAMAGED, damage.getMessage() + REMEDY, damage);
+  }
+
+  static String leftOut(long first, long last, String reason) {
+    return "warning: left out: entries " + first + " to " + last + ", which " + reason;
+  }
+
+  @Override
+  public boolean mayHaveLostAuthentication() {
+    return salvage != null && salvage.mayHaveLostAuthentication();
   }
 
   @Override
@@ -167,7 +199,7 @@ final class DirectorySource implements RestoreSource {
   public boolean isLost(KvEntry entry) {
     ValueHandle handle = entry.handle();
     try {
-      return skipDamaged
+      return salvage != null
           && handle != null
           && !entry.hasValue(Bytes.wrap(directory.values().read(handle)));
     } catch (ValueUnavailable failure) {

@@ -37,7 +37,7 @@ final class EntryDescription {
     return new String(bytes.toByteArray(), StandardCharsets.UTF_8);
   }
 
-  private static String command(KvCommand command) {
+  static String command(KvCommand command) {
     StringBuilder words = new StringBuilder(command.kind().toString());
     if (command instanceof KvCommand.OfKey operation) {
       words.append(' ').append(text(operation.key()));

@@ -1,6 +1,7 @@
 package raftkv.admin;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.boot.DirectoryRecovery;
 import raftkv.ports.LogFragments;
 import raftkv.raft.LogPosition;
 import raftkv.raft.SnapshotMeta;
@@ -15,7 +16,13 @@ import raftkv.storage.wal.RecoveredLog;
  * @param uncommitted the number of entries up to it that are not known to be committed
  */
 record LogEnd(LogPosition last, long uncommitted) {
-  static LogEnd of(@Nullable SnapshotMeta snapshot, RecoveredLog log) {
+  static LogEnd of(DirectoryRecovery contents) {
+    return contents instanceof DirectoryRecovery.Damaged damaged
+        ? of(damaged.log().fragments())
+        : of(contents.snapshot(), ((DirectoryRecovery.Intact) contents).log());
+  }
+
+  private static LogEnd of(@Nullable SnapshotMeta snapshot, RecoveredLog log) {
     if (StartChoice.of(snapshot, log.entries()) instanceof StartChoice.Reset reset) {
       return new LogEnd(reset.snapshot().lastIncluded(), 0);
     }
@@ -24,7 +31,7 @@ record LogEnd(LogPosition last, long uncommitted) {
     return new LogEnd(last, last.index() - Math.max(covered, log.commitIndex()));
   }
 
-  static LogEnd of(LogFragments damaged) {
+  private static LogEnd of(LogFragments damaged) {
     LogPosition last = damaged.last();
     return new LogEnd(last, Math.max(0, last.index() - damaged.commitIndex()));
   }

@@ -4,9 +4,14 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import raftkv.boot.DirectoryRecovery;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
+import raftkv.ports.EntryCodec;
 import raftkv.ports.LogStore;
+import raftkv.ports.StateImage;
+import raftkv.raft.Bytes;
+import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.SnapshotMeta;
@@ -62,26 +67,55 @@ final class Replay {
     return last;
   }
 
-  /**
-   * Applies the entries that continue the state, up to an index.
-   *
-   * @param locations works like {@link LogStore#locate}
-   */
-  void apply(Iterable<LogEntry> log, ToLongFunction<LogPosition> locations, long throughIndex)
+  /** Applies the entries that continue the state, up to an index or the first gap. */
+  void apply(DirectoryRecovery contents, long throughIndex) throws Blocked {
+    if (contents instanceof DirectoryRecovery.Damaged damaged) {
+      apply(damaged.log().fragments().entries(), damaged.log()::locate, throughIndex);
+    } else if (contents instanceof DirectoryRecovery.Intact intact) {
+      apply(intact.log().entries().after(last.index() - 1), intact.log()::locate, throughIndex);
+    }
+  }
+
+  private void apply(
+      Iterable<LogEntry> log, ToLongFunction<LogPosition> locations, long throughIndex)
       throws Blocked {
     for (LogEntry entry : log) {
-      // A snapshot from a peer replaces a log that conflicts with it (safety rule 6.6).
-      boolean conflicts = entry.index() == last.index() && entry.term() != last.term();
-      if (conflicts || entry.index() > Math.min(throughIndex, last.index() + 1)) {
+      if (conflictsWith(entry) || entry.index() > Math.min(throughIndex, last.index() + 1)) {
         return;
       }
       if (entry.index() > last.index()) {
-        apply(entry);
-        last = entry.position();
-        machine.valueCache().place(locations);
-        machine.valueCache().trim(0);
+        applyNext(entry, locations);
       }
     }
+  }
+
+  /** Whether a snapshot from a peer has replaced the log of this entry (safety rule 6.6). */
+  boolean conflictsWith(LogEntry entry) {
+    return entry.index() == last.index() && entry.term() != last.term();
+  }
+
+  /**
+   * Applies the entry after the last one.
+   *
+   * @param locations works like {@link LogStore#locate}
+   */
+  void applyNext(LogEntry entry, ToLongFunction<LogPosition> locations) throws Blocked {
+    apply(entry);
+    last = entry.position();
+    machine.valueCache().place(locations);
+    machine.valueCache().trim(0);
+  }
+
+  /** Applies a substitute for the next entry. It must neither read nor store a value. */
+  void skip(LogPosition position, EntryKind kind, Bytes body) {
+    machine.apply(new EntryCodec().encode(position, kind, body));
+    last = position;
+  }
+
+  /** Replaces the state. */
+  void continueFrom(StateImage image, LogPosition position) {
+    machine.restore(image);
+    last = position;
   }
 
   /** Each attempt loads more values, and the replicated limits bound what one command reads. */

@@ -61,9 +61,8 @@ record RestoreRequest(
                         snapshot from 'etcdctl snapshot save'
         --uncommitted   from a data directory, also apply the entries that it does not
                         know to be committed; they may include acknowledged writes
-        --skip-damaged  from a data directory, drop the keys whose values are damaged,
-                        and list them on stderr; the log is applied up to the first
-                        entry whose effect cannot be determined
+        --skip-damaged  from a data directory, salvage what is intact, and list the
+                        lost and the uncertain keys on stderr
         --without-users drop all users and roles, and turn authentication off;
                         every client can then read and write all keys
         --no-checksum   from etcd, accept a file without a checksum, such as the

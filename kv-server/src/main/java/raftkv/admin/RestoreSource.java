@@ -71,6 +71,11 @@ interface RestoreSource extends AutoCloseable {
     return List.of();
   }
 
+  /** Whether authentication is off in the state only because of damage, as far as is known. */
+  default boolean mayHaveLostAuthentication() {
+    return false;
+  }
+
   /** Whether the entry is to be skipped because its value is damaged. */
   boolean isLost(KvEntry entry);
 

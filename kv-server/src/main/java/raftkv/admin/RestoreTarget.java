@@ -37,21 +37,33 @@ final class RestoreTarget implements AutoCloseable {
   private static final long CLEANUP_SECONDS = 60;
 
   private final Path path;
-  private final boolean existed;
+  private final WalConfig wal;
   private final DataDirectory directory;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean cancelled;
+  private boolean created;
   private long copiedBytes;
   private boolean complete;
 
-  /** Creates and locks the directory. */
-  RestoreTarget(RestoreRequest request, ClusterId cluster, Function<Path, Disk> disks)
+  /** Locks an empty directory. */
+  RestoreTarget(RestoreRequest request, ClusterId cluster, Disk disk, WalConfig wal) {
+    this.path = request.directory();
+    this.wal = wal;
+    this.directory = DataDirectory.claim(disk, request.self(), cluster);
+  }
+
+  /** Creates and locks the request's directory in the file system. */
+  static RestoreTarget create(RestoreRequest request, ClusterId cluster, Function<Path, Disk> disks)
       throws IOException, RestoreRequest.Wrong {
     // Reading the source may have taken minutes, and only this run's files may be removed.
     check(request);
-    path = request.directory();
-    existed = Files.exists(path);
-    directory = DataDirectory.claim(disks.apply(path), request.self(), cluster);
+    Path path = request.directory();
+    boolean existed = Files.exists(path);
+    Disk disk = disks.apply(path);
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
+    RestoreTarget target = new RestoreTarget(request, cluster, disk, WalConfig.DEFAULT);
+    target.created = !existed;
+    return target;
   }
 
   /** Checks that the directory is absent or empty. */
@@ -73,8 +85,7 @@ final class RestoreTarget implements AutoCloseable {
   /** Writes values, checkpoint, log and identity, each durable before the next. */
   void write(RestoreSource source, RestoreSelection selection, Progress progress)
       throws IOException {
-    requireSpace(selection.diskBytes() + WalConfig.DEFAULT.segmentSizeBytes());
-    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
+    requireSpace(selection.diskBytes() + wal.segmentSizeBytes());
     KvStateMachine machine = source.machine();
     StateCapture state = machine.captureState();
     long term = source.last().term();
@@ -101,6 +112,7 @@ final class RestoreTarget implements AutoCloseable {
         Check.present(state.membership().named(directory.node()), "a restored node is a member");
     RestoredLog.write(
         directory,
+        wal,
         new HardState(term, null, self.incarnation(), false),
         new LogPosition(state.index(), term));
     stopIfCancelled();
@@ -166,7 +178,7 @@ final class RestoreTarget implements AutoCloseable {
         directory.disk().delete(name);
       }
     }
-    if (!existed) {
+    if (created) {
       Files.delete(path);
     }
   }

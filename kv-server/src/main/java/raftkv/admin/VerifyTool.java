@@ -13,10 +13,13 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.Fence;
+import raftkv.ports.LogFragments;
 import raftkv.ports.SnapshotFile;
 import raftkv.raft.DurableState;
 import raftkv.raft.EntryKind;
+import raftkv.raft.HardState;
 import raftkv.raft.LogEntry;
+import raftkv.raft.LogPosition;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
 import raftkv.state.image.KvStateReader;
@@ -26,7 +29,6 @@ import raftkv.storage.FileFenceStore;
 import raftkv.storage.MembershipDump;
 import raftkv.storage.OverlayDisk;
 import raftkv.storage.snapshot.SnapshotDump;
-import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.WalConfig;
 
 /**
@@ -93,9 +95,9 @@ record VerifyTool(Path path) implements Tool {
                 }
               }));
     }
-    if (owner != null) {
-      contents(new OverlayDisk(files), owner, checkpoints, printer, progress);
-    }
+    boolean opens =
+        owner != null && contents(new OverlayDisk(files), owner, checkpoints, printer, progress);
+    printer.accept(DumpLine.of("start", ".", 0).with("opens", opens));
     if (printer.faults() > 0 && !snapshots.equals(SnapshotDump.names(files))) {
       warn(printer, ".", "a running node has replaced files: stop it and verify again");
     }
@@ -116,7 +118,8 @@ record VerifyTool(Path path) implements Tool {
         });
   }
 
-  private static void contents(
+  /** Returns whether a node opens the directory without help from a peer. */
+  private static boolean contents(
       Disk disk,
       DataDirectory.Owner owner,
       List<String> checkpoints,
@@ -138,38 +141,58 @@ record VerifyTool(Path path) implements Tool {
       boolean started =
           start(
               contents, new Replay(opened.values(), machine, contents.snapshot(), false), printer);
-      progress.begin("checking values", machine.storedValueBytes());
-      ValueCheck values = new ValueCheck(opened.values(), printer);
-      if (started) {
-        values.state(machine);
-      }
-      for (String name : checkpoints) {
-        if (disk.exists(name)) {
-          progress.begin("checking the values of " + name, 0);
-          values.checkpoint(disk, name);
-        }
-      }
-      values.printSummary();
+      checkValues(opened, started ? machine : null, checkpoints, printer, progress);
       fence(FileFenceStore.find(disk), printer);
+      return contents.opensAlone();
     } catch (StorageFailure failure) {
       fault(printer, failure.exitCode(), LOG, String.valueOf(failure.getMessage()));
+      return false;
     }
+  }
+
+  private static void checkValues(
+      DataDirectory opened,
+      @Nullable KvStateMachine state,
+      List<String> checkpoints,
+      Printer printer,
+      Progress progress)
+      throws IOException {
+    ValueCheck values = new ValueCheck(opened.values(), printer);
+    if (state != null) {
+      progress.begin("checking values", state.storedValueBytes());
+      values.state(state);
+    }
+    for (String name : checkpoints) {
+      if (opened.disk().exists(name)) {
+        progress.begin("checking the values of " + name, 0);
+        values.checkpoint(opened.disk(), name);
+      }
+    }
+    values.printSummary();
   }
 
   /** Applies the committed entries. Returns whether that leaves a consistent state to check. */
   private static boolean start(DirectoryRecovery contents, Replay replay, Printer printer) {
+    LogEnd end = LogEnd.of(contents);
+    List<LogEntry> controlEntries;
     if (contents instanceof DirectoryRecovery.Damaged damaged) {
       fault(printer, ExitCode.DAMAGED, LOG, String.valueOf(damaged.failure().getMessage()));
-      return false;
+      if (!contents.opensAlone()) {
+        return false;
+      }
+      LogFragments log = damaged.log().fragments();
+      long entries = log.last().index() - log.base().index();
+      log(log.base(), entries, log.commitIndex(), log.hardState(), end, printer);
+      controlEntries = log.controlEntries();
+    } else {
+      DurableState log = ((DirectoryRecovery.Intact) contents).durable();
+      log(log.base(), log.entries().size(), log.commitIndex(), log.hardState(), end, printer);
+      controlEntries = log.entries().controlEntries();
     }
-    DirectoryRecovery.Intact intact = (DirectoryRecovery.Intact) contents;
-    RecoveredLog log = intact.log();
-    LogEnd end = LogEnd.of(intact.snapshot(), log);
-    log(intact.durable(), end, printer);
     try {
-      replay.apply(log.entries().after(replay.last().index() - 1), log::locate, log.commitIndex());
+      replay.apply(contents, end.last().index() - end.uncommitted());
       state(replay.machine(), printer);
-      pendingChanges(log, end.last().index(), replay, printer);
+      pendingChanges(controlEntries, end.last().index(), replay, printer);
       return true;
     } catch (Replay.Blocked | IllegalStateException stopped) {
       fault(printer, ExitCode.DAMAGED, LOG, String.valueOf(stopped.getMessage()));
@@ -180,16 +203,22 @@ record VerifyTool(Path path) implements Tool {
     }
   }
 
-  private static void log(DurableState durable, LogEnd end, Printer printer) {
+  private static void log(
+      LogPosition base,
+      long entries,
+      long commitIndex,
+      HardState hardState,
+      LogEnd end,
+      Printer printer) {
     printer.accept(
         DumpLine.of("log", LOG, 0)
-            .with("base", durable.base().toString())
-            .with("entries", durable.entries().size())
-            .with("commit", durable.commitIndex())
-            .with("term", durable.hardState().term())
-            .with("votedFor", String.valueOf(durable.hardState().votedFor()))
-            .with("incarnation", durable.hardState().incarnation().toString())
-            .with("admitted", durable.hardState().admitted())
+            .with("base", base.toString())
+            .with("entries", entries)
+            .with("commit", commitIndex)
+            .with("term", hardState.term())
+            .with("votedFor", String.valueOf(hardState.votedFor()))
+            .with("incarnation", hardState.incarnation().toString())
+            .with("admitted", hardState.admitted())
             .with("lastTerm", end.last().term())
             .with("lastIndex", end.last().index())
             .with("uncommitted", end.uncommitted()));
@@ -209,8 +238,9 @@ record VerifyTool(Path path) implements Tool {
   }
 
   /** A node acts on these entries although they may not be committed (safety rule 13.2). */
-  private static void pendingChanges(RecoveredLog log, long last, Replay replay, Printer printer) {
-    for (LogEntry entry : log.entries().controlEntries()) {
+  private static void pendingChanges(
+      List<LogEntry> controlEntries, long last, Replay replay, Printer printer) {
+    for (LogEntry entry : controlEntries) {
       boolean isPending = entry.index() > replay.last().index() && entry.index() <= last;
       if (isPending && entry.kind() != EntryKind.NOOP) {
         printer.accept(

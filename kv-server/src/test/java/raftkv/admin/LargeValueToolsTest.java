@@ -163,31 +163,51 @@ final class LargeValueToolsTest {
   }
 
   @Test
-  void salvageStopsBeforeACommandThatItCannotDecide() throws IOException {
+  void salvageSkipsACommandThatItCannotDecideAndNamesItsKeys() throws IOException {
     source.commit(new Put(null, key(50), value(50)));
     source.commit(when(0, Compare.Relation.GREATER, value(99), store(51)));
     source.commit(new Put(null, key(52), value(52)));
 
     assertThat(restore(ExitCode.CLEAN, source.copyTo(fresh(), source.handle(0)), SKIP))
-        .contains("left out: entries 25 to 26");
-    assertThat(restored()).containsEntry(key(50), value(50)).doesNotContainKeys(key(51), key(52));
+        .contains("left out: entries 25 to 25", "uncertain key: key51\n")
+        .containsOnlyOnce("uncertain");
+    assertThat(restored())
+        .containsEntry(key(50), value(50))
+        .containsEntry(key(52), value(52))
+        .doesNotContainKey(key(51));
   }
 
   @Test
-  void aDamagedLogIsSalvagedUpToItsFirstLostEntry() throws IOException {
+  void aDamagedValueInTheLogCostsOnlyItsKey() throws IOException {
     for (int key = 50; key < 54; key++) {
       source.commit(new Put(null, key(key), value(key)));
     }
     Path directory = source.copyTo(fresh(), source.handle(KEYS - 1), source.handle(51));
     Map<Bytes, KvValue> expected = initial();
     expected.remove(key(KEYS - 1));
-    expected.put(key(50), value(50));
+    List.of(50, 52, 53).forEach(key -> expected.put(key(key), value(key)));
 
-    assertThat(verify(ExitCode.DAMAGED, directory)).contains("key=key19 ");
+    assertThat(verify(ExitCode.DAMAGED, directory)).contains("key=key19 ", "start opens=false");
     assertThat(restore(ExitCode.DAMAGED, directory)).contains(SKIP);
     assertThat(restore(ExitCode.CLEAN, directory, SKIP))
-        .contains("left out: entries 25 to 27", "lost key: key19");
+        .contains("lost key: key19", "lost key: key51")
+        .doesNotContain("left out", "uncertain");
     assertThat(restored()).isEqualTo(expected);
+  }
+
+  @Test
+  void damageInTheLogThatACheckpointCoversIsNoObstacle() throws IOException {
+    source.commit(new Put(null, key(50), value(50)));
+    ValueHandle replaced = source.handle(50);
+    source.commit(new Put(null, key(50), value(51)));
+    source.checkpoint();
+    source.commit(new Put(null, key(52), value(52)));
+    Path directory = source.copyTo(fresh(), replaced);
+
+    assertThat(verify(ExitCode.DAMAGED, directory))
+        .contains("segment-*:0 DAMAGE", "lastIndex=26", "start opens=true");
+    assertThat(restore(ExitCode.CLEAN, directory)).contains("no needed entry is lost");
+    assertThat(restored()).hasSize(KEYS + 2).containsEntry(key(50), value(51));
   }
 
   @Test

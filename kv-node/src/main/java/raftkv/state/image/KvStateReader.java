@@ -182,7 +182,7 @@ public final class KvStateReader implements StateReader {
     MalformedInput.unless(entry != null, "a value handle has no entry");
   }
 
-  private static KvEntry resolved(KvEntry entry, StoredItems.@Nullable Reference stored) {
+  static KvEntry resolved(KvEntry entry, StoredItems.@Nullable Reference stored) {
     if (stored == null) {
       return entry;
     }
@@ -285,7 +285,7 @@ public final class KvStateReader implements StateReader {
     return entry;
   }
 
-  private static boolean isAfter(Bytes key, Bytes before) {
+  static boolean isAfter(Bytes key, Bytes before) {
     return Arrays.compareUnsigned(
             key.array(),
             key.offset(),

@@ -22,7 +22,7 @@ record ChunkHeader(int length, int number, int checksum) {
   /** The longest chunk. A damaged length cannot make a reader allocate more than this. */
   static final int MAX_BYTES = 4 << 20;
 
-  private static final int CHECKED_HEAD_BYTES = 8;
+  static final int CHECKED_HEAD_BYTES = 8;
 
   static ByteBuffer head(int number, Bytes state) {
     ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES);

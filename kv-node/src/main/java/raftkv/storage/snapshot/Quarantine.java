@@ -60,7 +60,8 @@ final class Quarantine {
     }
   }
 
-  private static @Nullable LogPosition position(String name) {
+  /** The position of a quarantined snapshot, or null if the name is not that of one. */
+  static @Nullable LogPosition position(String name) {
     return name.startsWith(PREFIX) ? SnapshotNames.position(name.substring(PREFIX.length())) : null;
   }
 }

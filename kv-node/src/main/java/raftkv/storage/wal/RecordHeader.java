@@ -48,7 +48,7 @@ record RecordHeader(
   static final int FORMAT = 1;
   static final int SIZE_BYTES = 128;
 
-  private static final int MAGIC = 0x524b5642;
+  static final int MAGIC = 0x524b5642;
   private static final int CHECKSUM_OFFSET = 124;
 
   /** The number of flipped bits with which a marker is still recognized. */

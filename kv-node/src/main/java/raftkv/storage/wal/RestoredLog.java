@@ -20,7 +20,8 @@ public final class RestoredLog {
    * @throws StorageFailure with {@link ExitCode#UNAVAILABLE} if the disk is full, or {@link
    *     ExitCode#WRITE_FAILED}
    */
-  public static void write(DataDirectory directory, HardState hardState, LogPosition base) {
+  public static void write(
+      DataDirectory directory, WalConfig config, HardState hardState, LogPosition base) {
     LogFragments empty =
         new LogFragments(
             base,
@@ -33,7 +34,7 @@ public final class RestoredLog {
             base.index(),
             new SalvagedEntries(directory.disk()));
     try {
-      HealedLogWriter.write(directory, WalConfig.DEFAULT, 1, empty);
+      HealedLogWriter.write(directory, config, 1, empty);
     } catch (IOException e) {
       throw Segments.notWritten("cannot write the WAL", e);
     }

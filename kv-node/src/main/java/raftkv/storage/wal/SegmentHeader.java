@@ -42,7 +42,7 @@ record SegmentHeader(
     int checksum) {
   static final int FORMAT = 1;
 
-  private static final int MAGIC = 0x524b5653;
+  static final int MAGIC = 0x524b5653;
   private static final int CHECKSUM_OFFSET = 508;
 
   /**
