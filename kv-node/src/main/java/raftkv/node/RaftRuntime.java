@@ -108,7 +108,7 @@ public final class RaftRuntime {
     HashRing ring = new HashRing();
     this.routers =
         new RequestRouters(
-            context, ports, ring, () -> snapshots().own.isOverdue(), this::checkDamage, random);
+            context, ports, ring, () -> snapshots().own.isOverdue(), this::values, random);
     this.notices = new NoticeLog(context, ports);
     this.diskWatch = new DiskWatch(context);
     this.capacityWatch = new CapacityWatch(context, ports.log());
@@ -476,8 +476,8 @@ public final class RaftRuntime {
     return snapshots;
   }
 
-  private @Nullable Refusal checkDamage(Bytes command) {
-    return values.refusalOf(command);
+  private Values values() {
+    return values;
   }
 
   private void onDiverged() {

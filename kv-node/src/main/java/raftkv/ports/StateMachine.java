@@ -28,8 +28,19 @@ public interface StateMachine {
    * @param answerBytes the approximate size of the answer, estimated from the present state; 0 if
    *     the answer is always small
    * @param level the lowest {@link #level} at which the command can be applied
+   * @param needsValues false if {@link #valuesNeeded} is certainly empty
    */
-  record Examined(@Nullable Refusal refusal, boolean freesSpace, int answerBytes, int level) {
+  record Examined(
+      @Nullable Refusal refusal,
+      boolean freesSpace,
+      int answerBytes,
+      int level,
+      boolean needsValues) {
+    /** A command that needs no stored value. */
+    public Examined(@Nullable Refusal refusal, boolean freesSpace, int answerBytes, int level) {
+      this(refusal, freesSpace, answerBytes, level, false);
+    }
+
     /** A command that every level has. */
     public Examined(@Nullable Refusal refusal, boolean freesSpace, int answerBytes) {
       this(refusal, freesSpace, answerBytes, 1);
@@ -99,6 +110,12 @@ public interface StateMachine {
 
   /** The uncached values that the entry would probably read if it were applied now. */
   List<ValueHandle> valuesLikelyRead(LogEntry entry);
+
+  /**
+   * The uncached values that {@link #apply} would need for a well-formed command now, in any of its
+   * branches. Bounded in time and size like the command itself.
+   */
+  List<ValueHandle> valuesNeeded(Bytes command);
 
   /** Returns the key of a wanted value that a well-formed command may read, or null. */
   @Nullable Bytes findValueRead(Bytes command, Predicate<ValueHandle> wanted);

@@ -134,7 +134,8 @@ public final class KvStateMachine implements StateMachine {
         Refusal refusal = refused == null ? null : refused.refusal();
         return new Examined(refusal, operation.freesSpace(), 0, level);
       }
-      return new Examined(null, operation.freesSpace(), answerBytes(operation), level);
+      boolean needsValues = storedValueBytes() > 0 && NeededValues.mayExist(operation);
+      return new Examined(null, operation.freesSpace(), answerBytes(operation), level, needsValues);
     } catch (MalformedInput malformed) {
       return new Examined(Refusal.invalid(String.valueOf(malformed.getMessage())), false, 0);
     }
@@ -317,6 +318,13 @@ public final class KvStateMachine implements StateMachine {
     if (range.isOneKey()) {
       keys.add(Bytes.wrap(range.from()));
     }
+  }
+
+  @Override
+  public List<ValueHandle> valuesNeeded(Bytes command) {
+    return CommandCodec.decode(command) instanceof KvCommand.Operation operation
+        ? NeededValues.of(operation, operations, view(NeededValues.MAX_WORK))
+        : List.of();
   }
 
   @Override

@@ -21,9 +21,9 @@ class PausedApplyTest extends ValueCluster {
     start("a");
     StateHash before = leader.machine.hash();
     long term = leader.status().raft().term();
-    leader.loadNanos = 900 * MILLI;
 
-    Answer<Outcome<Written>> answer = leader.submit(compareAndDelete("a"));
+    Answer<Outcome<Written>> answer = propose(compareAndDelete("a"));
+    leader.loadNanos = 900 * MILLI;
     pass(800);
 
     assertThat(second.machine.keyCount()).isZero();
@@ -36,21 +36,23 @@ class PausedApplyTest extends ValueCluster {
   @Test
   void oneLoadServesTheFollowingCommands() {
     start("a", "b", "c");
-    leader.loads = 0;
+    nodes.forEach(node -> node.loads = 0);
 
     Stream.of("a", "b", "c").forEach(key -> leader.submit(compareAndDelete(key)));
     until(() -> leader.machine.keyCount() == 0);
+    awaitAgreement();
 
-    assertThat(leader.loads).isEqualTo(1);
+    assertThat(second.loads).isEqualTo(1);
+    assertThat(leader.loads).as("one more before the proposals, as it has no cache").isEqualTo(2);
   }
 
   @Test
   void leadershipMovesToTheNodeThatCanApply() {
     start("a");
+    propose(compareAndDelete("a"));
     leader.loadNanos = 10_000 * MILLI;
     second.loadNanos = 10_000 * MILLI;
 
-    leader.submit(compareAndDelete("a"));
     pass(1_500);
 
     assertThat(leader.status().raft().leader()).isEqualTo(third.id);
@@ -60,9 +62,10 @@ class PausedApplyTest extends ValueCluster {
   void leaseTimeStops() {
     start("a");
     write(new GrantLease(null, 7, 2_000));
+    Answer<Outcome<Written>> delete = propose(compareAndDelete("a"));
     nodes.forEach(node -> node.loadNanos = 900 * MILLI);
 
-    write(compareAndDelete("a"));
+    assertThat(await(delete).refusal()).isNull();
     Answer<Outcome<LeaseRequest.LeaseTime>> left = new Answer<>();
     leader.requests().lease(new LeaseRequest(7, false, deadline()), left);
 
@@ -89,8 +92,8 @@ class PausedApplyTest extends ValueCluster {
   @Test
   void writesAreHeldOnceBacklogBuilds() {
     start("a");
+    propose(compareAndDelete("a"));
     leader.loadNanos = 900 * MILLI;
-    leader.submit(compareAndDelete("a"));
     for (String key : keys(400)) {
       leader.submit(new Put(null, key(key), KvValue.text("")));
       pass(1);

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import raftkv.boot.Platform.Job;
 import raftkv.errors.ExitCode;
+import raftkv.errors.Refusal;
 import raftkv.errors.StorageFailure;
 import raftkv.node.recovery.LogRestoration;
 import raftkv.ports.SnapshotSource;
@@ -122,6 +123,23 @@ final class SingleNodeDamageTest extends MemberCluster {
 
     node.read(node.corrupt(deleted));
     pass(300);
+    restart();
+
+    assertIntactExcept("k0");
+  }
+
+  @Test
+  void deleteOfALostValueIsRefusedAfterEachRestartUntilTheKeyIsOverwritten() {
+    checkpointAndDropLog();
+    node.corrupt("k0");
+
+    for (int starts = 0; starts < 2; starts++) {
+      restart();
+      assertThat(await(node.submit(new Delete(null, key("k0")))).refusal())
+          .isEqualTo(Refusal.valueDamaged("k0"));
+    }
+    write(node, put("k0"));
+    write(node, new Delete(null, key("k0")));
     restart();
 
     assertIntactExcept("k0");

@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.stream.IntStream;
+import raftkv.errors.Outcome;
 import raftkv.node.contract.TransferRequest;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.PeerMessage;
+import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
@@ -89,6 +91,15 @@ abstract class ValueCluster extends KvCluster {
 
   void write(KvCommand command) {
     assertThat(await(leader.submit(command)).refusal()).isNull();
+  }
+
+  /** Returns when the leader has loaded the command's values, and before any node applies it. */
+  Answer<Outcome<Written>> propose(KvCommand command) {
+    int loads = leader.loads;
+    Answer<Outcome<Written>> answer = leader.submit(command);
+    until(() -> leader.loads > loads);
+    time.pass(leader.loadNanos);
+    return answer;
   }
 
   /** Drops all replaced versions. */

@@ -177,9 +177,9 @@ class ValueRepairTest extends ValueCluster {
   @Test
   void commandWaitsUntilOneCopyIsReadableAgain() {
     start("a");
+    Answer<Outcome<Written>> answer = propose(compareAndDelete("a"));
     nodes.forEach(node -> node.corrupt("a"));
 
-    Answer<Outcome<Written>> answer = leader.submit(compareAndDelete("a"));
     pass(5_000);
     assertThat(answer.isThere()).isFalse();
     assertThat(leader.status().condition()).isEqualTo("waiting for a value");

@@ -12,7 +12,8 @@ import raftkv.ports.MemoryPlan;
 /**
  * Writes that the leader holds back while it is behind, in arrival order and bounded in number and
  * size (ADR 53). Writes that return entries have a queue of their own, so that plain puts do not
- * wait for their response budget. Owned by the loop.
+ * wait for their response budget. A third queue comes before both: it has the writes whose values
+ * are being loaded, and all that arrived after them. Owned by the loop.
  */
 final class HeldWrites {
   /** Writes up to this size may use a reserve, so that large ones cannot crowd them out. */
@@ -22,6 +23,7 @@ final class HeldWrites {
   private final long maxBytes;
   private final Set<WriteCall> plain = new LinkedHashSet<>();
   private final Set<WriteCall> returningEntries = new LinkedHashSet<>();
+  private final Set<WriteCall> forValues = new LinkedHashSet<>();
   private long bytes;
 
   HeldWrites(NodeConfig config) {
@@ -31,7 +33,15 @@ final class HeldWrites {
   }
 
   boolean isEmpty() {
-    return plain.isEmpty() && returningEntries.isEmpty();
+    return plain.isEmpty() && returningEntries.isEmpty() && forValues.isEmpty();
+  }
+
+  boolean anyWaitsForValues() {
+    return !forValues.isEmpty();
+  }
+
+  boolean waitsForValues(WriteCall call) {
+    return forValues.contains(call);
   }
 
   /** The oldest write that a new one with an answer of this size must not overtake, or null. */
@@ -40,21 +50,29 @@ final class HeldWrites {
     return queue.isEmpty() ? null : queue.iterator().next();
   }
 
-  /** Adds the write if it fits. Half of the node's open requests stay available to reads. */
+  boolean offerForValues(WriteCall call) {
+    return offer(call, forValues);
+  }
+
   boolean offer(WriteCall call, int answerBytes) {
+    return offer(call, queueFor(answerBytes));
+  }
+
+  /** Adds the write if it fits. Half of the node's open requests stay available to reads. */
+  private boolean offer(WriteCall call, Set<WriteCall> queue) {
     int size = call.command().length();
     long limit = size <= SMALL_BYTES ? maxBytes + maxBytes / 8 : maxBytes;
-    int count = plain.size() + returningEntries.size();
+    int count = plain.size() + returningEntries.size() + forValues.size();
     if (count > 0 && (bytes + size > limit || count >= config.maxOpenRequests() / 2)) {
       return false;
     }
-    queueFor(answerBytes).add(call);
+    queue.add(call);
     bytes += size;
     return true;
   }
 
   void remove(WriteCall call) {
-    if (plain.remove(call) || returningEntries.remove(call)) {
+    if (plain.remove(call) || returningEntries.remove(call) || forValues.remove(call)) {
       bytes -= call.command().length();
     }
   }
@@ -66,7 +84,8 @@ final class HeldWrites {
    */
   boolean release(Consumer<WriteCall> route) {
     boolean morePlain = release(plain, route);
-    return release(returningEntries, route) || morePlain;
+    boolean moreReturning = release(returningEntries, route);
+    return release(forValues, route) || morePlain || moreReturning;
   }
 
   private boolean release(Set<WriteCall> queue, Consumer<WriteCall> route) {
@@ -77,10 +96,11 @@ final class HeldWrites {
       }
       WriteCall oldest = queue.iterator().next();
       route.accept(oldest);
-      if (oldest.state() == WriteCall.State.HELD) {
+      if (oldest.state() != WriteCall.State.HELD) {
+        remove(oldest);
+      } else if (queue.contains(oldest)) {
         return false;
       }
-      remove(oldest);
       released += oldest.command().length();
     }
     return false;
@@ -88,7 +108,7 @@ final class HeldWrites {
 
   /** A copy of all held writes. */
   List<WriteCall> calls() {
-    return Stream.concat(plain.stream(), returningEntries.stream()).toList();
+    return Stream.of(plain, returningEntries, forValues).flatMap(Set::stream).toList();
   }
 
   private Set<WriteCall> queueFor(int answerBytes) {

@@ -1,8 +1,8 @@
 package raftkv.node.requests;
 
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Cause;
@@ -10,7 +10,6 @@ import raftkv.node.integrity.HashRing;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.raft.Bytes;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 
@@ -31,7 +30,7 @@ public final class RequestRouters {
 
   /**
    * @param snapshotOverdue whether writes have to wait for the next snapshot
-   * @param damageCheck refuses a command that may read a damaged value
+   * @param values the check of the values that a command needs; not called by this constructor
    * @param random gives a number that no other process has, when one is needed
    */
   public RequestRouters(
@@ -39,10 +38,10 @@ public final class RequestRouters {
       NodePorts ports,
       HashRing ring,
       BooleanSupplier snapshotOverdue,
-      Function<Bytes, @Nullable Refusal> damageCheck,
+      Supplier<ValueCheck> values,
       LongSupplier random) {
     this.context = context;
-    this.writes = new WriteRouter(context, ports, snapshotOverdue, damageCheck, random);
+    this.writes = new WriteRouter(context, ports, snapshotOverdue, values, random);
     this.reads = new ReadRouter(context, ports.machine(), applied);
     this.hashes = new HashQueries(context, ports.machine(), ring, applied);
     this.transfers = new LeadershipTransfers(context);

@@ -1,7 +1,7 @@
 package raftkv.node.requests;
 
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.errors.Shortage;
@@ -10,7 +10,6 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.LogCapacity;
 import raftkv.ports.StateMachine;
-import raftkv.raft.Bytes;
 
 /**
  * Decides whether the leader may propose a write. A lasting obstacle is a {@link #refusal}; one
@@ -24,21 +23,21 @@ final class WriteAdmission {
   private final NodeContext context;
   private final NodePorts ports;
   private final BooleanSupplier snapshotOverdue;
-  private final Function<Bytes, @Nullable Refusal> damageCheck;
+  private final Supplier<ValueCheck> values;
 
   WriteAdmission(
       NodeContext context,
       NodePorts ports,
       BooleanSupplier snapshotOverdue,
-      Function<Bytes, @Nullable Refusal> damageCheck) {
+      Supplier<ValueCheck> values) {
     this.context = context;
     this.ports = ports;
     this.snapshotOverdue = snapshotOverdue;
-    this.damageCheck = damageCheck;
+    this.values = values;
   }
 
   /** Returns why the command is rejected, or null. */
-  @Nullable Refusal refusal(StateMachine.Examined command, Bytes encoded) {
+  @Nullable Refusal refusal(StateMachine.Examined command, WriteCall call) {
     if (command.refusal() != null) {
       return command.refusal();
     }
@@ -50,7 +49,24 @@ final class WriteAdmission {
     if (full != null) {
       return full;
     }
-    return hasDiskSpace(command, encoded.length()) ? damageCheck.apply(encoded) : shortage();
+    return hasDiskSpace(command, call.command().length()) ? valueRefusal(call) : shortage();
+  }
+
+  /** A write that has found damage itself waits for the repair, instead of being refused. */
+  private @Nullable Refusal valueRefusal(WriteCall call) {
+    ValueCheck.Load load = call.load;
+    if (load != null && (load.isPending() || load.refusal() != null)) {
+      return load.refusal();
+    }
+    return values.get().refusalOf(call.command());
+  }
+
+  /** Whether the write waits for values from the disk. Starts their load if there is none yet. */
+  boolean loadsValues(StateMachine.Examined command, WriteCall call) {
+    if (call.load == null && command.needsValues()) {
+      call.load = values.get().load(call.command());
+    }
+    return call.load != null && call.load.isPending();
   }
 
   /** Returns what this node has to work off before it proposes anything, or null. */

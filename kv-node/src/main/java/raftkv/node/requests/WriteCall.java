@@ -54,6 +54,9 @@ final class WriteCall {
   /** The number of its copy in {@link MarkedWrites}, which sets it; null if there is none. */
   @Nullable Integer mark;
 
+  /** The load of the values that the command needs; null if it has needed none so far. */
+  ValueCheck.@Nullable Load load;
+
   /** The only term in which the write may be proposed; 0 for any. */
   final long onlyInTerm;
 
@@ -168,6 +171,9 @@ final class WriteCall {
   /** Answers the write. Called once. */
   void answer(Outcome<Written> outcome) {
     state = State.DONE;
+    if (load != null) {
+      load.cancel();
+    }
     answer.accept(outcome);
   }
 }

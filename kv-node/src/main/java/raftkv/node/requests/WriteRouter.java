@@ -4,8 +4,8 @@ package raftkv.node.requests;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -42,6 +42,8 @@ public final class WriteRouter {
   private static final Refusal NO_ROOM_AT_LEADER =
       Refusal.overloaded("writes in flight to the leader");
 
+  private static final String VALUE_BACKLOG = "writes waiting for values";
+
   /** From this level on, every member recognizes a marked write that it has proposed already. */
   private static final int RESEND_LEVEL = 3;
 
@@ -73,12 +75,12 @@ public final class WriteRouter {
       NodeContext context,
       NodePorts ports,
       BooleanSupplier snapshotOverdue,
-      Function<Bytes, @Nullable Refusal> damageCheck,
+      Supplier<ValueCheck> values,
       LongSupplier random) {
     this.marked = new MarkedWrites(random);
     this.context = context;
     this.ports = ports;
-    this.admission = new WriteAdmission(context, ports, snapshotOverdue, damageCheck);
+    this.admission = new WriteAdmission(context, ports, snapshotOverdue, values);
     this.held = new HeldWrites(context.config);
     this.answers = Budget.ofBytes(context.config.maxAnswerBytes());
     this.waiting = new WaitingWrites(context.config.maxQueuedBytes());
@@ -186,9 +188,12 @@ public final class WriteRouter {
       await(call);
       return;
     }
-    Refusal refusal = admission.refusal(command, call.command());
+    Refusal refusal = admission.refusal(command, call);
     if (refusal != null) {
       finish(call, refusal);
+      return;
+    }
+    if (waitsForValues(call, command)) {
       return;
     }
     int answer = command.answerBytes();
@@ -199,6 +204,27 @@ public final class WriteRouter {
     }
     DiskSpace wanted = command.freesSpace() ? DiskSpace.RESERVE : DiskSpace.FREE;
     onProposed(call, answer, context.raft.propose(call.command(), wanted));
+  }
+
+  /** Holds a write until its values are loaded, and all later writes behind it (ADR 60). */
+  private boolean waitsForValues(WriteCall call, StateMachine.Examined command) {
+    if (call.state() != State.HELD) {
+      boolean waits = admission.loadsValues(command, call) || held.anyWaitsForValues();
+      if (waits && held.offerForValues(call)) {
+        call.becomesHeld(VALUE_BACKLOG);
+      } else if (waits) {
+        finish(call, Refusal.overloaded(VALUE_BACKLOG));
+      }
+      return waits;
+    }
+    if (held.waitsForValues(call)) {
+      if (admission.loadsValues(command, call)) {
+        return true;
+      }
+      held.remove(call);
+      call.becomes(State.WAITING);
+    }
+    return false;
   }
 
   /** The mark that another node gave the write, or null. */

@@ -286,7 +286,7 @@ public final class NodeContext {
     updateAbilities();
   }
 
-  /** Whether apply has waited for values for so long that another node should lead. */
+  /** Whether apply or a write has waited for values for so long that another node should lead. */
   public boolean applyStalls() {
     return applyStalls;
   }

@@ -27,7 +27,9 @@ public final class ApplyLoader {
   private static final long PREFETCH_BYTES = 4 << 20;
   private static final long WARNING_NANOS = 10_000_000_000L;
   private static final long RETRY_NANOS = 100_000_000L;
-  private static final long HAND_OVER_NANOS = 1_000_000_000L;
+
+  /** A node that has waited this long for values gives up leadership, and avoids it. */
+  static final long HAND_OVER_NANOS = 1_000_000_000L;
 
   private final NodeContext context;
   private final NodePorts ports;
@@ -173,11 +175,8 @@ public final class ApplyLoader {
     context.awaitsValues(false);
   }
 
-  /**
-   * Gives up leadership, and avoids it, while apply has been paused for too long. Called once a
-   * turn.
-   */
-  void check() {
-    context.applyStalls(pause != null && context.now() >= handOverNanos);
+  /** Whether apply has been paused for so long that another node should lead. */
+  boolean stalls() {
+    return pause != null && context.now() >= handOverNanos;
   }
 }

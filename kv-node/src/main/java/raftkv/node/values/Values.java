@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.integrity.ReplicaCheck;
+import raftkv.node.requests.ValueCheck;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
@@ -14,7 +15,9 @@ import raftkv.raft.NodeId;
 import raftkv.values.ValueUnavailable;
 
 /** Loads, evicts, scrubs and repairs a node's large values. Owned by the loop. */
-public final class Values {
+public final class Values implements ValueCheck {
+  static final Refusal AWAITING_REPAIR = Refusal.overloaded("values awaiting repair");
+
   public final ApplyLoader loader;
 
   private final NodeContext context;
@@ -23,6 +26,7 @@ public final class Values {
   private final ValueServer server;
   private final ValueFetcher fetcher;
   private final ValueRepair repair;
+  private final ProposalLoader proposals;
   private final Scrub scrub;
 
   public Values(
@@ -39,6 +43,7 @@ public final class Values {
     this.server = new ValueServer(ports.transport(), worker);
     this.fetcher = new ValueFetcher(context, ports.transport(), worker);
     this.repair = new ValueRepair(context, ports, snapshots, loader, worker, fetcher);
+    this.proposals = new ProposalLoader(context, ports.machine(), worker, repair::isLost);
     this.scrub = new Scrub(context, ports, snapshots.loads, worker, replicas::onOwnStateWrong);
     ports.values().onDamage(repair::onDamage);
   }
@@ -60,7 +65,8 @@ public final class Values {
     }
     upkeep.check();
     if (!context.isEnded()) {
-      loader.check();
+      proposals.check();
+      context.applyStalls(loader.stalls() || proposals.stalls());
       repair.check();
       scrub.check();
     }
@@ -75,17 +81,23 @@ public final class Values {
         scrub.passes());
   }
 
-  /**
-   * Returns why the leader must not propose a command, or null. Once it is committed, a command
-   * that needs a value which no member has stops apply on all of them.
-   */
+  @Override
   public @Nullable Refusal refusalOf(Bytes command) {
     if (!repair.hasDamage() || ports.machine().findValueRead(command, repair::isDamaged) == null) {
       return null;
     }
     Bytes lostKey = ports.machine().findValueRead(command, repair::isLost);
-    return lostKey == null
-        ? Refusal.overloaded("values awaiting repair")
-        : new ValueUnavailable("no intact copy", true).ofKey(lostKey.toByteArray()).refusal();
+    return lostKey == null ? AWAITING_REPAIR : lossOf(lostKey);
+  }
+
+  @Override
+  public @Nullable Load load(Bytes command) {
+    return proposals.load(command);
+  }
+
+  /** The refusal for a value without an intact copy, whose key may be unknown. */
+  static Refusal lossOf(@Nullable Bytes key) {
+    ValueUnavailable loss = new ValueUnavailable("no intact copy", true);
+    return (key == null ? loss : loss.ofKey(key.toByteArray())).refusal();
   }
 }

@@ -1,5 +1,6 @@
 package raftkv.state.model;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +88,13 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long
   @Override
   public void rangesRead(ObjLongConsumer<KeyRange> ranges) {
     branches.rangesRead(ranges);
+  }
+
+  /** The reads whose values apply may need. With a ticket, it needs none just to return them. */
+  public List<TxnStep.Read> readsAtApply() {
+    List<TxnStep.Read> reads = new ArrayList<>();
+    branches.addReadsAtApply(ticket == NO_TICKET, reads);
+    return reads;
   }
 
   /**

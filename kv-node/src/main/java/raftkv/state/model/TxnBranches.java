@@ -139,6 +139,38 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
     }
   }
 
+  /** Adds the reads of both branches that decide something, and optionally those of the result. */
+  void addReadsAtApply(boolean withResult, List<TxnStep.Read> reads) {
+    for (Compare condition : conditions) {
+      if (condition.property() == Compare.Property.VALUE) {
+        reads.add(readAll(condition.range(), 0));
+      }
+    }
+    then.forEach(step -> addReadsAtApply(step, withResult, reads));
+    otherwise.forEach(step -> addReadsAtApply(step, withResult, reads));
+  }
+
+  private static void addReadsAtApply(TxnStep step, boolean withResult, List<TxnStep.Read> reads) {
+    KeyRange returned = rangeReturned(step);
+    if (step instanceof TxnStep.Nested nested) {
+      nested.branches().addReadsAtApply(withResult, reads);
+    } else if (step instanceof TxnStep.Store store && store.keepsValue()) {
+      reads.add(readAll(KeyRange.only(store.key()), 0));
+    } else if (step instanceof TxnStep.Read read) {
+      if (returned != null && read.query().order().by() == RangeQuery.By.VALUE) {
+        reads.add(readAll(returned, read.atIndex()));
+      } else if (withResult && read.query().content() == RangeQuery.Content.ENTRIES) {
+        reads.add(read);
+      }
+    } else if (withResult && returned != null) {
+      reads.add(readAll(returned, 0));
+    }
+  }
+
+  private static TxnStep.Read readAll(KeyRange range, long atIndex) {
+    return new TxnStep.Read(RangeQuery.all(range), atIndex);
+  }
+
   /** Whether a condition or a result may need a stored value. */
   public boolean readsValues() {
     List<KeyRange> ranges = new ArrayList<>();

@@ -243,6 +243,11 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
+  public List<ValueHandle> valuesNeeded(Bytes command) {
+    return machine.valuesNeeded(command);
+  }
+
+  @Override
   public List<ValueHandle> valuesLikelyRead(LogEntry entry) {
     return machine.valuesLikelyRead(entry);
   }
