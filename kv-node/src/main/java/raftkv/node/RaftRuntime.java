@@ -105,7 +105,7 @@ public final class RaftRuntime {
     this.context = context;
     this.raft = context.raft;
     this.ports = ports;
-    HashRing ring = new HashRing();
+    HashRing ring = new HashRing(context.config.snapshots().heapBytes());
     this.routers =
         new RequestRouters(
             context, ports, ring, () -> snapshots().own.isOverdue(), this::values, random);

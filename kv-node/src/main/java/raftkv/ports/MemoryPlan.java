@@ -62,7 +62,12 @@ public final class MemoryPlan {
 
   /** A larger cache of values would cost more in garbage collection than it saves in reads. */
   public static long valueCache(long heapBytes) {
-    return Math.min(8L << 20, heapBytes / 16);
+    return Math.min(8L << 20, heapBytes / 32 - stateHashes(heapBytes));
+  }
+
+  /** The state hashes of past indexes, for members that lag: 524,288 in a heap of 1 GiB. */
+  public static long stateHashes(long heapBytes) {
+    return heapBytes / 128;
   }
 
   /** All watches, with their backlogs. */

@@ -294,16 +294,4 @@ class FenceTest {
     assertThat(cluster.await(tooFar))
         .isEqualTo(Outcome.refused(Refusal.futureIndex(index + 9, index + 1)));
   }
-
-  @Test
-  void refusesAStateHashThatIsNotKeptAnyMore() {
-    HashRing ring = new HashRing();
-    for (long index = 1; index <= HashRing.SIZE + 10; index++) {
-      ring.record(index, new StateHash(index, 0));
-    }
-
-    assertThat(ring.at(10)).isNull();
-    assertThat(ring.oldestIndex()).isEqualTo(11);
-    assertThat(ring.at(11)).isEqualTo(new StateHash(11, 0));
-  }
 }

@@ -40,7 +40,7 @@ class MemoryPlanTest {
 
   private static long data(long heap, long index) {
     long caches = 4 * MemoryPlan.logCache(heap) + MemoryPlan.valueCache(heap);
-    return index + MemoryPlan.history(heap, index) + caches;
+    return index + MemoryPlan.history(heap, index) + caches + MemoryPlan.stateHashes(heap);
   }
 
   private static long clients(long heap) {

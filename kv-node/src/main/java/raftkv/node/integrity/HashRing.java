@@ -2,39 +2,58 @@ package raftkv.node.integrity;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.StateHash;
 
-/** The state hashes after the last {@value #SIZE} applied entries. Owned by the loop. */
+/**
+ * The state hashes after the newest applied entries. A member that lags needs them to confirm a
+ * checkpoint (safety rule 7.2). Owned by the loop.
+ */
 public final class HashRing {
-  public static final int SIZE = 4_096;
+  private static final int CHUNK_HASHES = 4_096;
+  private static final int CHUNK_BYTES = CHUNK_HASHES * 2 * Long.BYTES;
+  private static final int MAX_CHUNKS = 256;
+  private static final long[] UNUSED = {};
 
-  private final long[] indexes = new long[SIZE];
-  private final StateHash[] hashes = new StateHash[SIZE];
+  /** The high and low half of each hash. A chunk is allocated when it is first written. */
+  private final long[][] chunks;
+
   private long first;
   private long last;
 
+  /** Creates a ring of 4,096 to 1,048,576 hashes, depending on the size of the heap. */
+  public HashRing(long heapBytes) {
+    long count = Math.min(MemoryPlan.stateHashes(heapBytes) / CHUNK_BYTES, MAX_CHUNKS);
+    chunks = new long[(int) Math.max(1, count)][];
+    Arrays.fill(chunks, UNUSED);
+  }
+
   /** Records the hash after an index. The hash of the last index may be recorded again. */
   public void record(long index, StateHash hash) {
-    int slot = (int) (index % SIZE);
-    indexes[slot] = index;
-    hashes[slot] = hash;
+    int chunk = chunkOf(index);
+    if (chunks[chunk].length == 0) {
+      chunks[chunk] = new long[2 * CHUNK_HASHES];
+    }
+    chunks[chunk][slotOf(index)] = hash.high();
+    chunks[chunk][slotOf(index) + 1] = hash.low();
     if (first == 0 || index > last + 1) {
       first = index;
     }
-    first = Math.max(first, index - SIZE + 1);
+    first = Math.max(first, index - (long) chunks.length * CHUNK_HASHES + 1);
     last = index;
   }
 
   /** The hash after an index, or null if it is not kept. */
-  @Nullable
-  public StateHash at(long index) {
-    int slot = (int) (index % SIZE);
-    return index > 0 && indexes[slot] == index ? hashes[slot] : null;
+  public @Nullable StateHash at(long index) {
+    if (index <= 0 || index < first || index > last) {
+      return null;
+    }
+    long[] chunk = chunks[chunkOf(index)];
+    return new StateHash(chunk[slotOf(index)], chunk[slotOf(index) + 1]);
   }
 
   /** Deletes all hashes because the state was replaced. */
   void clear() {
-    Arrays.fill(indexes, 0);
     first = 0;
     last = 0;
   }
@@ -42,5 +61,13 @@ public final class HashRing {
   /** The oldest index with a hash; 0 if there is none. */
   public long oldestIndex() {
     return first;
+  }
+
+  private int chunkOf(long index) {
+    return (int) (index / CHUNK_HASHES % chunks.length);
+  }
+
+  private static int slotOf(long index) {
+    return 2 * (int) (index % CHUNK_HASHES);
   }
 }

@@ -148,12 +148,15 @@ public final class ReplicaCheck {
     }
   }
 
-  /** Asks all voters for their hash at an index, unless they send it anyway. */
+  /** Asks the other voters for their hash at an index that this replica wants confirmed. */
   public void askFor(long index) {
-    if (index % interval() != 0) {
-      for (NodeId peer : context.members().otherVoters()) {
-        ports.transport().send(peer, new PeerMessage.DigestWanted(index));
-      }
+    comparison.retain(index);
+    requestHashes(index);
+  }
+
+  private void requestHashes(long index) {
+    for (NodeId peer : context.members().otherVoters()) {
+      ports.transport().send(peer, new PeerMessage.DigestWanted(index));
     }
   }
 
@@ -288,7 +291,7 @@ public final class ReplicaCheck {
       tell(index, own);
       if (!context.members().isVoter(context.self())) {
         // Voters ignore a learner's hash, so it has to ask for theirs.
-        askFor(index);
+        requestHashes(index);
       }
     }
   }

@@ -46,6 +46,9 @@ final class StateComparison {
   /** The lowest reported index that this replica has not applied yet. */
   private long nextIndex = Long.MAX_VALUE;
 
+  /** The index of the state that this replica last wanted confirmed. */
+  private long retainedIndex;
+
   StateComparison(CurrentMembers members, HashRing own) {
     this.own = own;
     follow(members);
@@ -68,13 +71,27 @@ final class StateComparison {
     }
     statements.put(index, hash);
     if (statements.size() > KEPT) {
-      statements.pollFirstEntry();
+      statements.remove(oldestExcept(statements, index));
     }
     if (index > appliedIndex) {
       nextIndex = Math.min(nextIndex, index);
       return new Undecided();
     }
     return judge(index);
+  }
+
+  /** The answer to a lagging replica is older than all other hashes that the peer has sent. */
+  private long oldestExcept(TreeMap<Long, StateHash> statements, long received) {
+    long oldest = statements.firstKey();
+    while (oldest == received || oldest == retainedIndex) {
+      oldest = statements.higherKey(oldest);
+    }
+    return oldest;
+  }
+
+  /** Keeps the peers' hashes at this index, however many newer ones they send. */
+  void retain(long index) {
+    retainedIndex = index;
   }
 
   /** Whether a majority of the voters has this replica's hash at this index. */

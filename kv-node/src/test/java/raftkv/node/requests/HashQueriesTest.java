@@ -42,7 +42,7 @@ class HashQueriesTest {
           () -> {});
   private final KvStateMachine machine = new KvStateMachine();
   private final HashQueries desk =
-      new HashQueries(context, machine, new HashRing(), new IndexWaiters());
+      new HashQueries(context, machine, new HashRing(0), new IndexWaiters());
 
   /** A request without an index is not refused because of a future index. */
   @Test
