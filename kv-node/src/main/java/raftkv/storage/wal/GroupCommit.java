@@ -46,6 +46,23 @@ final class GroupCommit {
   }
 
   /**
+   * The index up to which no waiting write truncates the log. The log must not begin after a
+   * truncation, unless a reset follows.
+   */
+  long unchangedThrough() {
+    long index = Long.MAX_VALUE;
+    Write begun = entriesDone > 0 ? writes.peekFirst() : null;
+    for (Write write : writes) {
+      if (write.reset() != null) {
+        index = Long.MAX_VALUE;
+      } else if (write.cutAt() > 0 && !write.equals(begun)) {
+        index = Math.min(index, write.cutAt() - 1);
+      }
+    }
+    return index;
+  }
+
+  /**
    * Whether the next write, or the rest of it, fits into the current segment, at least its first
    * entry.
    */

@@ -177,8 +177,10 @@ public final class SegmentedWal implements LogStore {
   }
 
   private void compactNow() {
+    groupCommit.takeQueued();
     long oldest = writer.oldestSegment();
-    remover.remove(oldest, writer.compactTo(compactThrough));
+    long through = Math.min(compactThrough, groupCommit.unchangedThrough());
+    remover.remove(oldest, writer.compactTo(through));
     files = writer.files();
   }
 
@@ -278,10 +280,14 @@ public final class SegmentedWal implements LogStore {
           resume();
           groupCommit.takeQueued();
           while (!groupCommit.isEmpty()) {
+            long segment = writer.segment();
             if (!groupCommit.fits() && !maybeRoll()) {
               return; // continues when the next segment is prepared
             }
             groupCommit.commitGroup();
+            if (writer.segment() > segment && compactThrough > 0) {
+              compactNow(); // a peer's snapshot may have overtaken the queued writes
+            }
             countRoom();
             lastBatchNanos = timer.nowNanos();
             groupCommit.takeQueued();

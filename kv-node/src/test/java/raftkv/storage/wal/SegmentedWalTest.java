@@ -320,6 +320,25 @@ final class SegmentedWalTest {
   }
 
   @Test
+  void deletesSegmentsThatASnapshotCoveredBeforeTheyWereWritten() throws IOException {
+    node.wal.compact(65);
+    node.appendAndRun(write(1, term(1), entries(1, 65, 1, 3000), 65));
+
+    assertThat(node.wal.files().bytes()).isEqualTo(CONFIG.segmentSizeBytes());
+    assertThat(disk.list()).doesNotContain("segment-0000000001.wal");
+    assertThat(restarted().recovered.hardState()).isEqualTo(term(1));
+  }
+
+  @Test
+  void keepsTheSegmentsThatAWaitingWriteTruncates() {
+    node.appendAndRun(write(1, term(1), entries(1, 65, 1, 3000), 0));
+    node.wal.compact(65);
+    node.appendAndRun(cut(2, term(2), 2, entries(2, 64, 2, 10), 65));
+
+    assertThat(restarted().recovered.entries().toList()).endsWith(WalFixture.entry(65, 2, 10));
+  }
+
+  @Test
   void closesWhileItWaitsForSpace() {
     disk.guard(MemoryDisk.Guard.fail("write", "No space left on device"));
     node.appendAndRun(write(1, term(1), entries(1, 1, 1, 10), 0));
