@@ -328,6 +328,7 @@ public final class RaftRuntime {
     }
     if (lost) {
       raft.linkLost(peer);
+      snapshots.sending.onLinkLost(peer);
     }
     if (!context.members().isMember(peer)) {
       inbox.peers.dropIfIdle(peer);

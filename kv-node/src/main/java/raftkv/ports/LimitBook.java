@@ -35,6 +35,12 @@ public interface LimitBook {
   /** The size of the newest revision in the history, with the values that it replaced. */
   long newestBytes();
 
+  /** An upper bound for the size of the history in a snapshot. */
+  long historyBytes();
+
+  /** The same for the rest of the state: keys, values, leases and sessions. */
+  long bytesWithoutHistory();
+
   /** The oldest revision that remains if history is cut to a total size and a size on the heap. */
   long oldestWithin(long totalBytes, long heapBytes);
 

@@ -10,6 +10,15 @@ public sealed interface SnapshotAnswer {
    */
   record Have() implements SnapshotAnswer {}
 
-  /** The node does not take it now; the reason is for people. */
-  record Declined(String why) implements SnapshotAnswer {}
+  /**
+   * The node does not take it now.
+   *
+   * @param why the reason, for people
+   * @param missingBytes the disk space that the node lacks for it; 0 for any other reason
+   */
+  record Declined(String why, long missingBytes) implements SnapshotAnswer {
+    public Declined(String why) {
+      this(why, 0);
+    }
+  }
 }

@@ -93,6 +93,13 @@ public interface SnapshotStore {
 
   /** A snapshot that is being received from a peer. */
   interface Incoming {
+    /**
+     * Reports, on any thread, whether the snapshot can be received. Called before the first piece.
+     *
+     * @param refused called instead of {@code admitted}, or later as soon as a piece is refused
+     */
+    void whenAdmitted(Runnable admitted, Consumer<Received.Refused> refused);
+
     /** Writes the next piece of the file. {@code next} runs on any thread when it is written. */
     void take(Bytes piece, Runnable next);
 
@@ -108,8 +115,16 @@ public interface SnapshotStore {
     /** The snapshot is verified and durable. */
     record Durable(SnapshotFile file) implements Received {}
 
-    /** The file is damaged or not the one offered, or there is no space for it. No file is left. */
-    record Refused(String reason) implements Received {}
+    /**
+     * The file is damaged or not the one offered, or there is no space for it. No file is left.
+     *
+     * @param missingBytes the disk space that is missing; 0 for any other reason
+     */
+    record Refused(String reason, long missingBytes) implements Received {
+      public Refused(String reason) {
+        this(reason, 0);
+      }
+    }
 
     /**
      * A write or force failed, or an older snapshot that a restart would prefer could not be

@@ -131,10 +131,20 @@ public interface Transport {
    *
    * @param term the term in which this node leads
    * @param source the snapshot's bytes; the caller closes it after {@code done}
-   * @param done called on the loop, exactly once: whether the snapshot is durable on the peer
+   * @param done called on the loop, exactly once
    */
   void sendSnapshot(
-      NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Boolean> done);
+      NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Delivery> done);
+
+  /**
+   * The result of sending a snapshot.
+   *
+   * @param delivered whether the snapshot is durable on the peer
+   * @param missingBytes see {@link SnapshotAnswer.Declined}; earlier releases do not report it
+   */
+  record Delivery(boolean delivered, long missingBytes) {
+    public static final Delivery FAILED = new Delivery(false, 0);
+  }
 
   /** Abandons the snapshot under way to the peer, if there is one. */
   void abandonSnapshot(NodeId to);
@@ -172,7 +182,9 @@ public interface Transport {
     void linkEstablished(NodeId peer);
 
     /**
-     * The leader of a term offers a snapshot. {@code answer} is called exactly once, on any thread.
+     * The leader of a term offers a snapshot. {@code answer} is called on any thread. After {@link
+     * SnapshotAnswer.Take} it may be called again with {@link SnapshotAnswer.Declined}, which ends
+     * the transfer.
      */
     void snapshotOffered(
         NodeId from, long term, SnapshotFile file, Consumer<SnapshotAnswer> answer);

@@ -366,7 +366,8 @@ public final class KvStateMachine implements StateMachine {
     History history = operations.history();
     return history == null || level() < 3
         ? null
-        : new LimitCommands(onlineLimits(), history, liveBytes(), historyFloorBytes);
+        : new LimitCommands(
+            onlineLimits(), history, liveBytes(), sessions.heapBytes(), historyFloorBytes);
   }
 
   @Override

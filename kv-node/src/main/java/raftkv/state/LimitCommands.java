@@ -16,7 +16,8 @@ import raftkv.state.store.History;
  *
  * @param liveBytes see {@link KvStateMachine#liveBytes}
  */
-record LimitCommands(OnlineLimits limits, History history, long liveBytes, long floorBytes)
+record LimitCommands(
+    OnlineLimits limits, History history, long liveBytes, long sessionBytes, long floorBytes)
     implements LimitBook {
   @Override
   public long heapOf(NodeId member) {
@@ -51,6 +52,16 @@ record LimitCommands(OnlineLimits limits, History history, long liveBytes, long 
   @Override
   public long newestBytes() {
     return history.newestBytes();
+  }
+
+  @Override
+  public long historyBytes() {
+    return history.sizeBytes();
+  }
+
+  @Override
+  public long bytesWithoutHistory() {
+    return liveBytes + sessionBytes;
   }
 
   @Override

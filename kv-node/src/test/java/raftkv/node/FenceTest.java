@@ -12,7 +12,6 @@ import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.ReadRequest.Linearizable;
 import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.contract.WriteRequest.Routing;
-import raftkv.node.integrity.HashRing;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
 import raftkv.ports.Written;

@@ -47,6 +47,9 @@ public final class MemoryNetwork {
   /** The number of snapshots that their sender has abandoned. */
   int abandoned;
 
+  /** The total size of the snapshot pieces that were sent. */
+  long snapshotBytes;
+
   /** A node whose snapshots stop during the transfer without notice. */
   @Nullable public NodeId stalled;
 
@@ -287,10 +290,10 @@ public final class MemoryNetwork {
 
     @Override
     public void sendSnapshot(
-        NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Boolean> done) {
+        NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Delivery> done) {
       Endpoint target = reach(to);
       if (target == null || !passes(self, to) || snapshots.containsKey(to)) {
-        time.after(latencyNanos, () -> done.accept(false));
+        time.after(latencyNanos, () -> done.accept(Delivery.FAILED));
         return;
       }
       MemoryTransfer transfer =
@@ -299,10 +302,10 @@ public final class MemoryNetwork {
               MemoryNetwork.this,
               new MemoryTransfer.Route(self, to, term),
               source,
-              delivered -> {
+              delivery -> {
                 snapshots.remove(to);
                 if (!dead) {
-                  done.accept(delivered);
+                  done.accept(delivery);
                 }
               });
       snapshots.put(to, transfer);

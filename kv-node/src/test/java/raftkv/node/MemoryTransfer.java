@@ -7,6 +7,7 @@ import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSink;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.Transport;
+import raftkv.ports.Transport.Delivery;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 
@@ -18,7 +19,7 @@ final class MemoryTransfer {
   private final MemoryNetwork network;
   private final Route route;
   private final SnapshotSource source;
-  private final Consumer<Boolean> done;
+  private final Consumer<Delivery> done;
   private @Nullable SnapshotSink sink;
   private long offset;
   private boolean over;
@@ -28,7 +29,7 @@ final class MemoryTransfer {
       MemoryNetwork network,
       Route route,
       SnapshotSource source,
-      Consumer<Boolean> done) {
+      Consumer<Delivery> done) {
     this.time = time;
     this.network = network;
     this.route = route;
@@ -44,23 +45,29 @@ final class MemoryTransfer {
 
   /** Ends the transfer, if it has not ended yet. */
   void end(boolean delivered) {
+    end(new Delivery(delivered, 0));
+  }
+
+  private void end(Delivery delivery) {
     if (over) {
       return;
     }
     over = true;
     SnapshotSink taken = sink;
-    if (taken != null && !delivered && network.tellsReceivers) {
+    if (taken != null && !delivery.delivered() && network.tellsReceivers) {
       time.after(network.latencyNanos, taken::abandon);
     }
-    done.accept(delivered);
+    done.accept(delivery);
   }
 
   private void onAnswer(SnapshotAnswer answer) {
     if (answer instanceof SnapshotAnswer.Take take) {
       sink = take.sink();
       travel(() -> send(take.sink()));
+    } else if (answer instanceof SnapshotAnswer.Declined declined) {
+      travel(() -> end(new Delivery(false, declined.missingBytes())));
     } else {
-      travel(() -> end(answer instanceof SnapshotAnswer.Have));
+      travel(() -> end(true));
     }
   }
 
@@ -75,6 +82,7 @@ final class MemoryTransfer {
             travel(() -> to.finish(delivered -> travel(() -> settle(delivered))));
           } else {
             offset += piece.length();
+            network.snapshotBytes += piece.length();
             Bytes copy = Bytes.wrap(piece.toByteArray());
             travel(() -> to.take(copy, () -> travel(() -> send(to))));
           }

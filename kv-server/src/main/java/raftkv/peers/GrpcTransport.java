@@ -211,7 +211,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
 
   @Override
   public void sendSnapshot(
-      NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Boolean> done) {
+      NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Delivery> done) {
     outbound.use(to).snapshots.send(term, file, source, done);
   }
 

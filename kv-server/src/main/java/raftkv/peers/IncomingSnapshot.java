@@ -82,7 +82,10 @@ final class IncomingSnapshot implements StreamObserver<InstallSnapshotRequest> {
     if (answer instanceof SnapshotAnswer.Take take) {
       accept(take.sink());
     } else if (answer instanceof SnapshotAnswer.Declined declined) {
-      finish(false, declined.why());
+      finish(
+          SnapshotOutcome.newBuilder()
+              .setDetail(declined.why())
+              .setMissingBytes(declined.missingBytes()));
     } else {
       finish(true, "the snapshot is already here");
     }
@@ -158,13 +161,14 @@ final class IncomingSnapshot implements StreamObserver<InstallSnapshotRequest> {
     abandon();
   }
 
-  private synchronized void finish(boolean delivered, String detail) {
+  private void finish(boolean delivered, String detail) {
+    finish(SnapshotOutcome.newBuilder().setDelivered(delivered).setDetail(detail));
+  }
+
+  private synchronized void finish(SnapshotOutcome.Builder outcome) {
     if (!over) {
       over = true;
-      responses.onNext(
-          InstallSnapshotResponse.newBuilder()
-              .setOutcome(SnapshotOutcome.newBuilder().setDelivered(delivered).setDetail(detail))
-              .build());
+      responses.onNext(InstallSnapshotResponse.newBuilder().setOutcome(outcome).build());
       responses.onCompleted();
     }
   }

@@ -14,8 +14,10 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.EventLoop;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
+import raftkv.ports.Transport.Delivery;
 import raftkv.proto.raft.v1.InstallSnapshotRequest;
 import raftkv.proto.raft.v1.InstallSnapshotResponse;
+import raftkv.proto.raft.v1.SnapshotOutcome;
 import raftkv.proto.raft.v1.SnapshotPiece;
 import raftkv.raft.Bytes;
 
@@ -50,7 +52,7 @@ final class OutgoingSnapshot {
   private final SnapshotSource source;
   private final EventLoop loop;
   private final PeerSettings.Limits limits;
-  private final Consumer<Boolean> done;
+  private final Consumer<Delivery> done;
 
   private final Queue<Bytes> unsent = new ArrayDeque<>();
   private long readOffset;
@@ -71,7 +73,7 @@ final class OutgoingSnapshot {
       SnapshotSource source,
       EventLoop loop,
       PeerSettings.Limits limits,
-      Consumer<Boolean> done) {
+      Consumer<Delivery> done) {
     this.route = route;
     this.file = file;
     this.source = source;
@@ -93,7 +95,7 @@ final class OutgoingSnapshot {
   }
 
   /** Ends the sending; later calls change nothing. */
-  void end(boolean delivered, String how) {
+  void end(Delivery delivery, String how) {
     if (over) {
       return;
     }
@@ -109,7 +111,7 @@ final class OutgoingSnapshot {
       own.shutdownNow();
     }
     LOG.debug("snapshot {} to node {}: {}", file.meta().lastIncluded(), route.receiver(), how);
-    done.accept(delivered);
+    done.accept(delivery);
   }
 
   private void onFrame(InstallSnapshotResponse frame) {
@@ -120,7 +122,11 @@ final class OutgoingSnapshot {
         await();
         advance();
       }
-      case OUTCOME -> end(frame.getOutcome().getDelivered(), "answered " + frame.getOutcome());
+      case OUTCOME -> {
+        SnapshotOutcome outcome = frame.getOutcome();
+        long missingBytes = Math.max(0, outcome.getMissingBytes());
+        end(new Delivery(outcome.getDelivered(), missingBytes), "answered " + outcome);
+      }
       case FRAME_NOT_SET -> {
         // A newer peer may send frames that this version can ignore.
       }
@@ -151,9 +157,9 @@ final class OutgoingSnapshot {
   private void onRead(@Nullable Bytes bytes) {
     reading = false;
     if (bytes == null) {
-      end(false, "the file is damaged or cannot be read");
+      end(Delivery.FAILED, "the file is damaged or cannot be read");
     } else if (bytes.length() == 0) {
-      end(false, "the file ends at " + readOffset);
+      end(Delivery.FAILED, "the file ends at " + readOffset);
     } else {
       readOffset += bytes.length();
       for (int at = 0; at < bytes.length(); at += limits.snapshotPieceBytes()) {
@@ -196,7 +202,8 @@ final class OutgoingSnapshot {
     long installNanos = wholeSent ? file.sizeBytes() / INSTALL_BYTES_PER_SECOND * SECOND : 0;
     patience =
         loop.schedule(
-            () -> end(false, "no progress"), limits.snapshotPatienceNanos() + installNanos);
+            () -> end(Delivery.FAILED, "no progress"),
+            limits.snapshotPatienceNanos() + installNanos);
   }
 
   private static void cancel(EventLoop.@Nullable Timer timer) {
@@ -224,7 +231,7 @@ final class OutgoingSnapshot {
 
     @Override
     public void onClose(Status status, Metadata trailers) {
-      loop.execute(() -> end(false, LinkFailure.words(status)));
+      loop.execute(() -> end(Delivery.FAILED, LinkFailure.words(status)));
     }
   }
 }

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.EventLoop;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
+import raftkv.ports.Transport.Delivery;
 import raftkv.raft.NodeId;
 
 /**
@@ -39,10 +40,10 @@ final class SnapshotClient {
     link.onDrop(() -> abandon("the link broke"));
   }
 
-  /** Sends a snapshot. Calls {@code done} once, on the loop, with whether it was delivered. */
-  void send(long term, SnapshotFile file, SnapshotSource source, Consumer<Boolean> done) {
+  /** Sends a snapshot. Calls {@code done} once, on the loop. */
+  void send(long term, SnapshotFile file, SnapshotSource source, Consumer<Delivery> done) {
     if (sending != null || !link.isConnected()) {
-      loop.execute(() -> done.accept(false));
+      loop.execute(() -> done.accept(Delivery.FAILED));
       return;
     }
     SnapshotCodec.Route route = new SnapshotCodec.Route(self, peer, term);
@@ -53,9 +54,9 @@ final class SnapshotClient {
             source,
             loop,
             limits,
-            delivered -> {
+            delivery -> {
               sending = null;
-              done.accept(delivered);
+              done.accept(delivery);
             });
     sending = next;
     next.start(channels.get());
@@ -65,7 +66,7 @@ final class SnapshotClient {
   void abandon(String why) {
     OutgoingSnapshot current = sending;
     if (current != null) {
-      current.end(false, why);
+      current.end(Delivery.FAILED, why);
     }
   }
 }

@@ -27,6 +27,7 @@ import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSink;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.StateHash;
+import raftkv.ports.Transport.Delivery;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
@@ -167,6 +168,20 @@ class SnapshotTransferTest {
     assertThat(source.readTo).hasValue(0);
   }
 
+  @Test
+  void aReceiverThatRunsOutOfSpaceEndsTheTransferAndSaysHowMuchIsMissing() throws Exception {
+    CompletableFuture<Consumer<SnapshotAnswer>> answers = new CompletableFuture<>();
+    two.onSnapshot = answers::complete;
+    sink.holds = true;
+    CompletableFuture<Delivery> done = deliver(new Source(BEYOND_WINDOW), 7);
+    answers.get(20, TimeUnit.SECONDS).accept(new SnapshotAnswer.Take(sink));
+    assertThat(sink.next()).isEqualTo("piece " + PIECE);
+
+    answers.get().accept(new SnapshotAnswer.Declined("disk full", 123));
+
+    assertThat(done.get(20, TimeUnit.SECONDS)).isEqualTo(new Delivery(false, 123));
+  }
+
   /** A slow disk of the receiver stops the sender; Raft messages are not delayed by that. */
   @Test
   void slowReceiverStopsTheSenderAndDelaysNoMessage() throws Exception {
@@ -280,13 +295,13 @@ class SnapshotTransferTest {
   @Test
   void fileThatIsShorterThanOfferedIsNotDelivered() throws Exception {
     Source source = new Source(100);
-    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    CompletableFuture<Delivery> done = new CompletableFuture<>();
     SnapshotFile longer = new SnapshotFile(file(source).meta(), file(source).hash(), 101);
 
     one.loop.execute(
         () -> one.transport.sendSnapshot(new NodeId(2), 7, longer, source, done::complete));
 
-    assertThat(done.get(20, TimeUnit.SECONDS)).isFalse();
+    assertThat(done.get(20, TimeUnit.SECONDS)).isEqualTo(Delivery.FAILED);
     sink.awaitAbandoned();
   }
 
@@ -300,7 +315,11 @@ class SnapshotTransferTest {
   }
 
   private CompletableFuture<Boolean> send(Source source, long term) {
-    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    return deliver(source, term).thenApply(Delivery::delivered);
+  }
+
+  private CompletableFuture<Delivery> deliver(Source source, long term) {
+    CompletableFuture<Delivery> done = new CompletableFuture<>();
     one.loop.execute(
         () ->
             one.transport.sendSnapshot(new NodeId(2), term, file(source), source, done::complete));

@@ -4,6 +4,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EventLoop;
+import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotSink;
 import raftkv.ports.SnapshotStore.Incoming;
 import raftkv.ports.SnapshotStore.Received;
@@ -31,8 +32,8 @@ final class CoveringSnapshot implements SnapshotSink {
   /**
    * Prepares to receive the snapshot.
    *
-   * @param received called once, on the loop, with the result if the snapshot arrived completely
-   * @param broken called on the loop if it did not
+   * @param received called once, on the loop, if the snapshot was stored or refused
+   * @param broken called on the loop if the transfer was interrupted
    */
   CoveringSnapshot(
       NodeId from,
@@ -46,6 +47,23 @@ final class CoveringSnapshot implements SnapshotSink {
     this.received = received;
     this.broken = broken;
     this.movedNanos = loop.nowNanos();
+  }
+
+  /** Answers the offer, and declines it as soon as the store refuses the snapshot. */
+  void begin(Consumer<SnapshotAnswer> answer) {
+    incoming.whenAdmitted(
+        () -> answer.accept(new SnapshotAnswer.Take(this)),
+        refused -> {
+          answer.accept(new SnapshotAnswer.Declined(refused.reason(), refused.missingBytes()));
+          loop.execute(() -> onRefused(refused));
+        });
+  }
+
+  private void onRefused(Received.Refused refused) {
+    if (!over && !finishing) {
+      drop();
+      received.accept(this, refused);
+    }
   }
 
   NodeId from() {

@@ -246,7 +246,7 @@ public final class LogRestoration {
    * Answers a peer that offers a snapshot. The snapshot must reach the anchor, or be the one that
    * the peer has named, whose log contains the anchor.
    */
-  private SnapshotAnswer answerTo(NodeId from, SnapshotFile file) {
+  private void onOffer(NodeId from, SnapshotFile file, Consumer<SnapshotAnswer> answer) {
     LogPosition end = file.meta().lastIncluded();
     Peer peer = peers.get(from);
     boolean isNamed =
@@ -254,18 +254,18 @@ public final class LogRestoration {
             && peer.said instanceof LogPage.Compacted compacted
             && end.equals(compacted.snapshot());
     if (ended || repair.isWhole() || repair.found().hardStateLost()) {
-      return new SnapshotAnswer.Declined("recovering");
+      answer.accept(new SnapshotAnswer.Declined("recovering"));
     } else if (arriving != null) {
-      return new SnapshotAnswer.Declined("another snapshot is being received");
+      answer.accept(new SnapshotAnswer.Declined("another snapshot is being received"));
     } else if (!isNamed && end.index() < repair.anchor().index()) {
-      return new SnapshotAnswer.Declined("it does not reach " + repair.anchor());
+      answer.accept(new SnapshotAnswer.Declined("it does not reach " + repair.anchor()));
+    } else {
+      LOG.warn("receiving a snapshot with lost entries from {}: {} {}", from, end, place());
+      arriving =
+          new CoveringSnapshot(
+              from, loop, snapshots.receive(file, null), this::onReceived, this::giveUp);
+      arriving.begin(answer);
     }
-    LOG.warn("receiving a snapshot with lost entries from {}: {} {}", from, end, place());
-    CoveringSnapshot next =
-        new CoveringSnapshot(
-            from, loop, snapshots.receive(file, null), this::onReceived, this::giveUp);
-    arriving = next;
-    return new SnapshotAnswer.Take(next);
   }
 
   private void onReceived(CoveringSnapshot arrival, Received received) {
@@ -377,7 +377,7 @@ public final class LogRestoration {
     @Override
     public void snapshotOffered(
         NodeId from, long term, SnapshotFile file, Consumer<SnapshotAnswer> answer) {
-      loop.execute(() -> answer.accept(answerTo(from, file)));
+      loop.execute(() -> onOffer(from, file, answer));
     }
 
     @Override

@@ -55,6 +55,11 @@ final class SnapshotReceiving {
   /** The last entry that could not be applied because a value was lost. */
   private long blockedIndex;
 
+  /** The last snapshot that did not fit, until another one is admitted. */
+  private @Nullable SnapshotFile tooLarge;
+
+  private long missingBytes;
+
   SnapshotReceiving(
       NodeContext context,
       NodePorts ports,
@@ -107,10 +112,19 @@ final class SnapshotReceiving {
 
   /** Answers a peer that offers a snapshot. Can be called from any thread. */
   void offered(NodeId from, long term, SnapshotFile file, Consumer<SnapshotAnswer> answer) {
-    inbox.onLoop(() -> answer.accept(answerTo(from, term, file)));
+    inbox.onLoop(
+        () -> {
+          SnapshotAnswer refusal = makeWayFor(from, term, file);
+          if (refusal == null) {
+            receive(from, term, file, answer);
+          } else {
+            answer.accept(refusal);
+          }
+        });
   }
 
-  private SnapshotAnswer answerTo(NodeId from, long term, SnapshotFile file) {
+  /** Returns why the snapshot is not taken, or null if this node is now ready to store it. */
+  private @Nullable SnapshotAnswer makeWayFor(NodeId from, long term, SnapshotFile file) {
     long index = file.meta().lastIncluded().index();
     boolean fenced = context.isFenced();
     if (context.isEnded()) {
@@ -128,17 +142,43 @@ final class SnapshotReceiving {
     } else if (!snapshotter.hold()) {
       return new SnapshotAnswer.Declined("a snapshot is being written");
     }
-    LOG.info(
-        "a snapshot arrives from {}: {}, {} {}",
-        from,
-        file.meta().lastIncluded(),
-        TextFormat.bytes(file.sizeBytes()),
-        place());
+    return null;
+  }
+
+  private void receive(NodeId from, long term, SnapshotFile file, Consumer<SnapshotAnswer> answer) {
     StateCapture present =
         ports.machine().storedValueBytes() > 0 ? ports.machine().captureState() : null;
-    Arrival arrival = new Arrival(from, term, file, ports.snapshots().receive(file, present));
+    Incoming incoming = ports.snapshots().receive(file, present);
+    Arrival arrival = new Arrival(from, term, file, incoming);
     arriving = arrival;
-    return new SnapshotAnswer.Take(arrival);
+    incoming.whenAdmitted(
+        () -> inbox.onLoop(() -> answer.accept(arrival.admit())),
+        refused -> inbox.onLoop(() -> arrival.decline(refused, answer)));
+  }
+
+  /** A snapshot that does not fit is offered again every few seconds, but logged only once. */
+  private void onRefused(Arrival arrival, Received.Refused refused) {
+    if (refused.missingBytes() == 0) {
+      LOG.warn("refused the snapshot from {}: {} {}", arrival.from, refused.reason(), place());
+      return;
+    }
+    if (!arrival.file.equals(tooLarge)) {
+      LOG.warn(
+          "refused the snapshot from {}: it has {}, and needs {} more disk space {}",
+          arrival.from,
+          TextFormat.bytes(arrival.file.sizeBytes()),
+          TextFormat.bytes(refused.missingBytes()),
+          place());
+    }
+    tooLarge = arrival.file;
+    missingBytes = refused.missingBytes();
+  }
+
+  /** The disk space that this node lacks for a snapshot that it still needs, or 0. */
+  long missingBytes() {
+    return tooLarge == null || reachesByLog(tooLarge.meta().lastIncluded().index())
+        ? 0
+        : missingBytes;
   }
 
   /**
@@ -193,7 +233,7 @@ final class SnapshotReceiving {
       arrival.delivered(true);
       onDurable(arrival, durable);
     } else if (received instanceof Received.Refused refused) {
-      LOG.warn("refused the snapshot from {}: {} {}", arrival.from, refused.reason(), place());
+      onRefused(arrival, refused);
       arrival.delivered(false);
     } else {
       throw ((Received.Failed) received).failure();
@@ -297,6 +337,29 @@ final class SnapshotReceiving {
       this.term = term;
       this.file = file;
       this.incoming = incoming;
+    }
+
+    SnapshotAnswer admit() {
+      if (over) {
+        return new SnapshotAnswer.Declined("it was abandoned");
+      }
+      tooLarge = null;
+      LOG.info(
+          "a snapshot arrives from {}: {}, {} {}",
+          from,
+          file.meta().lastIncluded(),
+          TextFormat.bytes(file.sizeBytes()),
+          place());
+      return new SnapshotAnswer.Take(this);
+    }
+
+    /** Ends the transfer at once. After the last piece, the store also reports the result. */
+    void decline(Received.Refused refused, Consumer<SnapshotAnswer> answer) {
+      answer.accept(new SnapshotAnswer.Declined(refused.reason(), refused.missingBytes()));
+      if (!over && !finishing) {
+        onRefused(this, refused);
+        giveUp();
+      }
     }
 
     @Override

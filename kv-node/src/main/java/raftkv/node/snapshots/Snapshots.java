@@ -40,8 +40,8 @@ public final class Snapshots {
     CatchUps catchUps = new CatchUps(context, ports);
     LogRetention retention = new LogRetention(context, ports, catchUps);
     this.own = new Snapshotter(context, ports, replicas, retention, inbox::snapshotSaved);
-    this.sending = new SnapshotSending(context, ports, own, catchUps);
     this.loads = new LogLoads(context, ports, inbox, retention, own);
+    this.sending = new SnapshotSending(context, ports, own, catchUps, routers.writes);
     this.pages = new LogPages(LogReader.of(context.raft), ports.snapshots(), loads, sending);
     this.backups = new Backups(context, ports, routers.reads, own);
     this.receiving = new SnapshotReceiving(context, ports, inbox, own, replicas, routers);
@@ -93,6 +93,11 @@ public final class Snapshots {
    */
   public void skipBlockedEntry() {
     receiving.skipBlockedEntry();
+  }
+
+  /** The disk space that this node lacks for a snapshot that it needs, or 0. */
+  public long missingBytes() {
+    return receiving.missingBytes();
   }
 
   public void onDiverged() {

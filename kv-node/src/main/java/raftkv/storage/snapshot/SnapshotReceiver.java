@@ -45,7 +45,8 @@ final class SnapshotReceiver implements Incoming {
 
   private @Nullable CheckpointWriter output;
   private long receivedBytes;
-  private @Nullable String refusal;
+  private Received.@Nullable Refused refusal;
+  private Consumer<Received.Refused> whenRefused = refused -> {};
   private @Nullable StorageFailure failure;
 
   SnapshotReceiver(ValueFiles files, Worker worker, SnapshotFile offered, WhenNamed whenNamed) {
@@ -61,7 +62,7 @@ final class SnapshotReceiver implements Incoming {
   void begin(StateReader checker, @Nullable StateCapture present) {
     long reusable = present == null ? 0 : files.totalBytes();
     if (disk.freeSpaceBytes() < offered.sizeBytes() - reusable) {
-      refusal = "not enough disk space for its " + offered.sizeBytes() + " bytes";
+      refuseForSpace(offered.sizeBytes() - reusable - disk.freeSpaceBytes());
       return;
     }
     try {
@@ -71,6 +72,19 @@ final class SnapshotReceiver implements Incoming {
     } catch (IOException e) {
       afterError(e);
     }
+  }
+
+  @Override
+  public void whenAdmitted(Runnable admitted, Consumer<Received.Refused> refused) {
+    worker.execute(
+        () -> {
+          whenRefused = refused;
+          if (refusal == null) {
+            admitted.run();
+          } else {
+            refused.accept(refusal);
+          }
+        });
   }
 
   @Override
@@ -98,16 +112,19 @@ final class SnapshotReceiver implements Incoming {
       return;
     }
     try {
-      receivedBytes += piece.length();
-      if (receivedBytes > offered.sizeBytes()) {
-        refusal = "received more bytes than the sender announced";
-        return;
+      if (receivedBytes + piece.length() > offered.sizeBytes()) {
+        refusal = new Received.Refused("received more bytes than the sender announced");
+      } else {
+        reading.take(piece);
+        receivedBytes += piece.length();
       }
-      reading.take(piece);
     } catch (DamagedSnapshot damaged) {
-      refusal = "the received data is damaged " + damaged.getMessage();
+      refusal = new Received.Refused("the received data is damaged " + damaged.getMessage());
     } catch (UncheckedIOException e) {
       afterError(e);
+    }
+    if (refusal != null) {
+      whenRefused.accept(refusal);
     }
   }
 
@@ -121,7 +138,7 @@ final class SnapshotReceiver implements Incoming {
     CheckpointWriter out = output;
     SnapshotParser reading = parser;
     if (reading == null || refusal != null || out == null || receivedBytes == 0) {
-      return new Received.Refused(refusal == null ? "no data was received" : refusal);
+      return refusal == null ? new Received.Refused("no data was received") : refusal;
     }
     try {
       SnapshotParser.Verified verified = reading.finish();
@@ -137,7 +154,7 @@ final class SnapshotReceiver implements Incoming {
     } catch (IOException | UncheckedIOException e) {
       afterError(e);
       return failure == null
-          ? new Received.Refused(String.valueOf(refusal))
+          ? Check.present(refusal, "a shortage refuses the snapshot")
           : new Received.Failed(failure);
     }
   }
@@ -149,13 +166,19 @@ final class SnapshotReceiver implements Incoming {
             : (IOException) Check.present(thrown.getCause(), "it wraps an IOException");
     String file = disk.describe(unfinished);
     Shortage shortage = Shortages.of(error);
-    if (shortage != null) {
-      refusal = "cannot write " + file + ": " + shortage.condition();
+    if (shortage == Shortage.ROOM) {
+      refuseForSpace(offered.sizeBytes() - receivedBytes);
+    } else if (shortage != null) {
+      refusal = new Received.Refused("cannot write " + file + ": " + shortage.condition());
     } else {
       failure =
           new StorageFailure(
               ExitCode.WRITE_FAILED, "write of " + file + " failed: " + IoCause.of(error), error);
     }
+  }
+
+  private void refuseForSpace(long missingBytes) {
+    refusal = new Received.Refused("not enough disk space", Math.max(1, missingBytes));
   }
 
   private void drop() {

@@ -279,7 +279,7 @@ final class SimTransport implements Transport {
 
   @Override
   public void sendSnapshot(
-      NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Boolean> done) {
+      NodeId to, long term, SnapshotFile file, SnapshotSource source, Consumer<Delivery> done) {
     loop.onOutwardCall();
     SnapshotStream stream = new SnapshotStream(network, this, to, source, done);
     streams.add(stream);

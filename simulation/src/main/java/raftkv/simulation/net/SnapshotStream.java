@@ -6,6 +6,7 @@ import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSink;
 import raftkv.ports.SnapshotSource;
+import raftkv.ports.Transport.Delivery;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 
@@ -20,7 +21,7 @@ final class SnapshotStream {
   private final SimTransport sender;
   private final NodeId to;
   private final SnapshotSource source;
-  private final Consumer<Boolean> done;
+  private final Consumer<Delivery> done;
   private @Nullable SimTransport receiver;
   private @Nullable SnapshotSink sink;
   private long offset;
@@ -31,7 +32,7 @@ final class SnapshotStream {
       SimTransport sender,
       NodeId to,
       SnapshotSource source,
-      Consumer<Boolean> done) {
+      Consumer<Delivery> done) {
     this.network = network;
     this.sender = sender;
     this.to = to;
@@ -67,8 +68,10 @@ final class SnapshotStream {
   private void on(SnapshotAnswer answer) {
     if (answer instanceof SnapshotAnswer.Take) {
       sendNext();
+    } else if (answer instanceof SnapshotAnswer.Declined declined) {
+      end(new Delivery(false, declined.missingBytes()));
     } else {
-      end(answer instanceof SnapshotAnswer.Have);
+      end(true);
     }
   }
 
@@ -116,14 +119,18 @@ final class SnapshotStream {
 
   /** Ends the transfer and tells both sides. */
   void end(boolean delivered) {
+    end(new Delivery(delivered, 0));
+  }
+
+  private void end(Delivery delivery) {
     if (ended) {
       return;
     }
     ended = true;
     SnapshotSink target = sink;
-    if (!delivered && target != null) {
+    if (!delivery.delivered() && target != null) {
       network.timeline().after(0, target::abandon);
     }
-    sender.ended(this, () -> done.accept(delivered));
+    sender.ended(this, () -> done.accept(delivery));
   }
 }

@@ -139,6 +139,11 @@ final class ObservedSnapshotStore implements SnapshotStore {
     Incoming incoming = store.receive(offered, present);
     return new Incoming() {
       @Override
+      public void whenAdmitted(Runnable admitted, Consumer<Received.Refused> refused) {
+        incoming.whenAdmitted(() -> report(admitted), why -> report(() -> refused.accept(why)));
+      }
+
+      @Override
       public void take(Bytes piece, Runnable next) {
         incoming.take(piece, () -> report(next));
       }
