@@ -10,7 +10,6 @@ import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TextFormat;
-import raftkv.ports.PeerMessage;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSink;
@@ -26,14 +25,12 @@ import raftkv.raft.SnapshotMeta;
 
 /**
  * Receives a snapshot from the leader. Stores its pieces, and when the snapshot is durable, gives
- * it to the core and the state machine. A fenced replica requests a snapshot, and accepts any after
- * which its log continues. Only this lifts the fence (safety rule 7.1). A replica that lacks a
- * value for its next entry requests one that covers the entry (ADR 60). Owned by the loop; calls of
- * the transport on other threads are passed to the loop.
+ * it to the core and the state machine. A fenced replica accepts any snapshot after which its log
+ * continues. Only this lifts the fence (safety rule 7.1). Owned by the loop; calls of the transport
+ * on other threads are passed to the loop.
  */
 final class SnapshotReceiving {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
-  private static final long ASK_NANOS = 1_000_000_000L;
 
   private final NodeContext context;
   private final NodePorts ports;
@@ -41,6 +38,7 @@ final class SnapshotReceiving {
   private final Snapshotter snapshotter;
   private final ReplicaCheck replicas;
   private final RequestRouters routers;
+  final SnapshotDemand demand;
   private @Nullable Arrival arriving;
 
   /** The snapshot that has arrived in this turn, until the core has accepted it. */
@@ -51,9 +49,6 @@ final class SnapshotReceiving {
 
   /** Whether the snapshot replaces the state of a fenced replica. */
   private boolean heals;
-
-  /** The last entry that could not be applied because a value was lost. */
-  private long blockedIndex;
 
   /** The last snapshot that did not fit, until another one is admitted. */
   private @Nullable SnapshotFile tooLarge;
@@ -73,41 +68,12 @@ final class SnapshotReceiving {
     this.snapshotter = snapshotter;
     this.replicas = replicas;
     this.routers = routers;
-  }
-
-  /** Starts the timer that requests a snapshot while this replica is fenced or blocked. */
-  void start() {
-    context.deadlines.at(context.now() + ASK_NANOS, this::maybeAsk);
-  }
-
-  void skipBlockedEntry() {
-    blockedIndex = ports.machine().appliedIndex() + 1;
-  }
-
-  private boolean isBlocked() {
-    return context.awaitsValues() && blockedIndex == ports.machine().appliedIndex() + 1;
-  }
-
-  private boolean unblocks(long index) {
-    return isBlocked() && index >= blockedIndex;
+    this.demand = new SnapshotDemand(context, ports, () -> arriving != null);
   }
 
   /** Whether this node reaches the state at that index by applying its own log. */
   private boolean reachesByLog(long index) {
-    return !context.isFenced() && index <= context.raft.commitIndex() && !unblocks(index);
-  }
-
-  private void maybeAsk() {
-    NodeId leader = context.raft.leader();
-    boolean needed =
-        (context.reportedFence() != null || isBlocked())
-            && arriving == null
-            && !context.loadsState();
-    if (needed && leader != null && !leader.equals(context.self())) {
-      long minIndex = isBlocked() ? blockedIndex : context.raft.logBase().index();
-      ports.transport().send(leader, new PeerMessage.SnapshotWanted(minIndex));
-    }
-    start();
+    return !context.isFenced() && index <= context.raft.commitIndex() && !demand.unblocks(index);
   }
 
   /** Answers a peer that offers a snapshot. Can be called from any thread. */
@@ -246,7 +212,7 @@ final class SnapshotReceiving {
     heals = context.reportedFence() != null;
     if (heals) {
       heals = context.raft.restoreFenced(arrival.from, arrival.term, meta);
-    } else if (unblocks(meta.lastIncluded().index())) {
+    } else if (demand.unblocks(meta.lastIncluded().index())) {
       context.raft.restoreFenced(arrival.from, arrival.term, meta);
     } else {
       context.raft.snapshotArrived(arrival.from, arrival.term, meta);

@@ -48,7 +48,7 @@ public final class Snapshots {
   }
 
   public void start() {
-    receiving.start();
+    receiving.demand.start();
   }
 
   /** Handles the results of the snapshot store. */
@@ -92,7 +92,7 @@ public final class Snapshots {
    * Requests a snapshot that covers the next entry, which needs a value that no peer has any more.
    */
   public void skipBlockedEntry() {
-    receiving.skipBlockedEntry();
+    receiving.demand.skipBlockedEntry();
   }
 
   /** The disk space that this node lacks for a snapshot that it needs, or 0. */

@@ -1,0 +1,100 @@
+package raftkv.node.snapshots;
+
+import java.util.function.BooleanSupplier;
+import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
+import raftkv.ports.PeerMessage;
+import raftkv.ports.SnapshotFile;
+import raftkv.raft.NodeId;
+import raftkv.raft.NodeView;
+
+/**
+ * Requests a snapshot from the leader while the log cannot bring this replica up to date: it is
+ * fenced (safety rule 7.1), blocked by a lost value (ADR 60), or stuck on a full disk (ADR 74).
+ * Owned by the loop.
+ */
+final class SnapshotDemand {
+  private static final long ASK_NANOS = 1_000_000_000L;
+
+  /** A follower whose disk is full gets this long to make room with a checkpoint of its own. */
+  private static final long STUCK_NANOS = 3 * ASK_NANOS;
+
+  private final NodeContext context;
+  private final NodePorts ports;
+  private final BooleanSupplier isArriving;
+
+  /** The last entry that could not be applied because a value was lost. */
+  private long blockedIndex;
+
+  /** The commit index at the last check, and since when it has had that value. */
+  private long checkedIndex;
+
+  private long progressNanos;
+
+  /** The lowest index of a snapshot that would free space, as of the last check. */
+  private long stuckIndex;
+
+  SnapshotDemand(NodeContext context, NodePorts ports, BooleanSupplier isArriving) {
+    this.context = context;
+    this.ports = ports;
+    this.isArriving = isArriving;
+  }
+
+  /** Starts the timer that requests a snapshot while this replica is fenced, blocked or stuck. */
+  void start() {
+    context.deadlines.at(context.now() + ASK_NANOS, this::maybeAsk);
+  }
+
+  void skipBlockedEntry() {
+    blockedIndex = ports.machine().appliedIndex() + 1;
+  }
+
+  private boolean isBlocked() {
+    return context.awaitsValues() && blockedIndex == ports.machine().appliedIndex() + 1;
+  }
+
+  /** Whether a snapshot at that index helps, even if the log reaches as far. */
+  boolean unblocks(long index) {
+    return (isBlocked() && index >= blockedIndex) || (isStuck() && index >= stuckIndex);
+  }
+
+  /**
+   * Whether a full disk has stopped this node: it lacks committed entries, or has applied entries
+   * that its log cannot store, and so cannot write a checkpoint either.
+   */
+  private boolean isStuck() {
+    long since = context.now() - STUCK_NANOS;
+    if (!context.isDiskFull() || checkedIndex != context.raft.commitIndex()) {
+      return false;
+    }
+    NodeView view = context.raft.view();
+    return progressNanos <= since
+        && (view.freshAsOfNanos() <= since || view.durableIndex() < checkedIndex);
+  }
+
+  private void maybeAsk() {
+    if (checkedIndex != context.raft.commitIndex()) {
+      checkedIndex = context.raft.commitIndex();
+      progressNanos = context.now();
+    }
+    SnapshotFile newest = ports.snapshots().newest();
+    long covered = newest == null ? 0 : newest.meta().lastIncluded().index();
+    stuckIndex = Math.max(checkedIndex, covered + 1);
+    if (isBlocked()) {
+      ask(blockedIndex);
+    } else if (context.reportedFence() != null) {
+      ask(context.raft.logBase().index());
+    } else if (isStuck()) {
+      ask(stuckIndex);
+    }
+    start();
+  }
+
+  private void ask(long minIndex) {
+    NodeId leader = context.raft.leader();
+    boolean idle = !isArriving.getAsBoolean() && !context.loadsState();
+    if (idle && leader != null && !leader.equals(context.self())) {
+      ports.transport().send(leader, new PeerMessage.SnapshotWanted(minIndex));
+    }
+  }
+}

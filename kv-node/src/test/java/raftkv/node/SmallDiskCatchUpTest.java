@@ -1,0 +1,259 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import raftkv.node.turn.LogPolicy;
+import raftkv.node.turn.NodeConfig;
+import raftkv.ports.PeerMessage;
+import raftkv.raft.NodeId;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Put;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
+
+/** Node 3 has a disk of 1 MiB, and lacks more log or history than that. */
+final class SmallDiskCatchUpTest extends ValueCluster {
+  private static final int DISK_BYTES = 1 << 20;
+
+  /** Their values take 1.6 MB. */
+  private static final int WRITES = 80;
+
+  private long retainedLogBytes = 32 << 20;
+
+  @Override
+  NodeConfig configOf(NodeId self) {
+    return super.configOf(self).withLog(LogPolicy.DEFAULT.withRetainedBytes(retainedLogBytes));
+  }
+
+  /** Writes until the leader has applied that index, up to a hundred entries at a time. */
+  private void writeSmallValuesUntil(long index) {
+    while (leader.machine.appliedIndex() < index) {
+      long next = Math.min(index, leader.machine.appliedIndex() + 100);
+      for (long i = leader.machine.appliedIndex(); i < next; i++) {
+        leader.submit(new Put(null, key("small"), KvValue.text("")));
+      }
+      until(() -> leader.machine.appliedIndex() >= next);
+    }
+  }
+
+  private void overwrite(boolean compacts) {
+    for (int i = 0; i < WRITES; i++) {
+      write(put("hot"));
+      if (compacts) {
+        compact();
+      }
+    }
+  }
+
+  /** Makes a long history of one value, which the leader stores only once. */
+  private void touch(String name) {
+    TxnStep keep =
+        new TxnStep.Store(key(name), KvValue.text(""), true, TxnStep.LeaseChange.KEEP, 0, false);
+    for (int i = 0; i < WRITES; i++) {
+      write(new Txn(null, new TxnBranches(List.of(), List.of(keep), List.of())));
+    }
+  }
+
+  private void stopThird() {
+    third.disk.capacity(DISK_BYTES);
+    third.kill();
+  }
+
+  /** Node 3 loses its data, and the others drop the log that it would need. */
+  private void wipeThird() {
+    third.kill();
+    third.wipe();
+    third.disk.capacity(DISK_BYTES);
+    leader.checkpoint();
+    second.checkpoint();
+    pass(200);
+  }
+
+  private void assertRecovers() {
+    for (int run = 0; run < 2; run++) {
+      write(put("hot"));
+      awaitAgreement();
+      until(() -> third.status().condition().isEmpty());
+      third.checkpoint();
+      assertThat(third.read(third.handle("hot"))).isEqualTo(valueOf("hot"));
+      third.restart();
+    }
+  }
+
+  private long oldestRevision() {
+    return leader.machine.limitBook().oldestRevision();
+  }
+
+  @Test
+  void aSnapshotThatDoesNotFitIsReplacedByOneWithLessHistory() {
+    retainedLogBytes = 0;
+    start("hot");
+    touch("hot");
+    wipeThird();
+
+    third.start();
+    awaitAgreement();
+
+    assertThat(network.snapshotBytes).isBetween(10L * VALUE_BYTES, (long) DISK_BYTES);
+    assertRecovers();
+  }
+
+  @Test
+  void aSnapshotThatDoesNotFitIsReplacedAfterDeletes() {
+    retainedLogBytes = 0;
+    start(keys(WRITES));
+    wipeThird();
+    third.start();
+    pass(10_000);
+    leader.restart();
+    until(() -> second.status().raft().leader() != null);
+    pass(3_000);
+
+    TxnStep all = new TxnStep.Remove(KeyRange.prefix(key("k")), false);
+    write(new Txn(null, new TxnBranches(List.of(), List.of(all), List.of())));
+    write(put("hot"));
+
+    assertRecovers();
+  }
+
+  @Test
+  void aSnapshotThatCannotFitIsNotStreamedAndCostsNoHistory() {
+    retainedLogBytes = 0;
+    start(keys(WRITES));
+    touch("k0");
+    wipeThird();
+    long oldest = oldestRevision();
+
+    third.start();
+    pass(10_000);
+    third.restart();
+    pass(10_000);
+
+    assertThat(network.snapshotBytes).isZero();
+    assertThat(oldestRevision()).isEqualTo(oldest);
+    assertThat(leader.probe.taken).isEqualTo(1);
+
+    third.disk.capacity(8 * DISK_BYTES);
+    assertRecovers();
+  }
+
+  @Test
+  void aTransferThatRunsOutOfSpaceEndsAtOnceAndIsRepeatedLessAndLessOften() {
+    retainedLogBytes = 0;
+    start(keys(WRITES));
+    wipeThird();
+    third.disk.capacity(8 * DISK_BYTES);
+    int[] transfers = {0};
+    third.start();
+    third.disk.guard(
+        call -> {
+          if (call.startsWith("create values-")) {
+            transfers[0]++;
+            throw new IOException("No space left on device");
+          }
+        });
+
+    pass(30_000);
+
+    assertThat(transfers[0]).isBetween(2, 5);
+    assertThat(network.snapshotBytes).isLessThan((long) WRITES * VALUE_BYTES);
+
+    third.restart();
+    pass(3_000);
+    assertThat(third.probe.arrived).isEqualTo(1);
+    assertRecovers();
+  }
+
+  @Test
+  void aLogRepairRefusesASnapshotThatDoesNotFitAndGetsASmallerOne() {
+    retainedLogBytes = 0;
+    start("hot");
+    long lost = leader.machine.appliedIndex();
+    write(put("cold"));
+    pass(200);
+    stopThird();
+    third.corruptEntry(lost);
+    touch("hot");
+    leader.checkpoint();
+    second.checkpoint();
+    pass(200);
+
+    third.start();
+    assertThat(third.isRepairingLog()).isTrue();
+    awaitAgreement();
+
+    assertThat(network.snapshotBytes).isLessThan(DISK_BYTES);
+    assertRecovers();
+  }
+
+  @Test
+  void aFollowerFarBehindConfirmsItsOwnCheckpoint() {
+    start("hot");
+    long interval = configOf(third.id).snapshots().interval();
+    writeSmallValuesUntil(interval);
+    awaitAgreement();
+    network.loses =
+        (from, message) ->
+            message instanceof PeerMessage.Core core && core.envelope().to().equals(third.id);
+    writeSmallValuesUntil(interval + 4_500);
+    pass(20 * configOf(third.id).digestNanos() / VirtualTime.MILLI);
+
+    third.checkpoint();
+
+    third.restart();
+    assertThat(third.probe.snapshotIndex()).isEqualTo(interval);
+  }
+
+  @Test
+  void aFollowerThatAppliedMoreThanItsLogCanStoreGetsASnapshot() {
+    start("hot");
+    stopThird();
+    overwrite(true);
+    third.forceNanos = 50 * VirtualTime.MILLI;
+
+    third.start();
+
+    assertRecovers();
+    assertThat(third.probe.arrived).isEqualTo(1);
+  }
+
+  @Test
+  void aFollowerWhosePeersHaveForgottenItsHashesGetsASnapshot() {
+    start("hot");
+    stopThird();
+    for (int i = 0; i < 4; i++) {
+      overwrite(true);
+    }
+    leader.checkpoint();
+    second.checkpoint();
+    leader.restart();
+    second.restart();
+    pass(3_000);
+
+    third.start();
+
+    assertRecovers();
+    assertThat(third.probe.arrived).isEqualTo(1);
+  }
+
+  @Test
+  void aFollowerWhoseHistoryFillsItsDiskGetsASnapshot() {
+    start("hot");
+    stopThird();
+    for (int i = 0; i < 4; i++) {
+      overwrite(false);
+    }
+
+    third.start();
+    until(() -> third.status().isOutOfSpace());
+    third.restart();
+
+    assertRecovers();
+    assertThat(third.probe.arrived).isEqualTo(1);
+  }
+}
