@@ -68,11 +68,6 @@ public interface LogStore extends AutoCloseable {
    */
   LogCapacity room(long moreBytes);
 
-  /** The free space of the disk when the log last grew; very large if unknown. Does not block. */
-  default long freeDiskBytes() {
-    return Long.MAX_VALUE;
-  }
-
   /**
    * The shortage that keeps the log from writing or from preparing a segment, or null. Called on
    * the loop.

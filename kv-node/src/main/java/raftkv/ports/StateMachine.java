@@ -187,4 +187,7 @@ public interface StateMachine {
 
   /** The total size of the large values in the store and its history. */
   long storedValueBytes();
+
+  /** An upper estimate of the size of a checkpoint of this state. */
+  long checkpointBytes();
 }

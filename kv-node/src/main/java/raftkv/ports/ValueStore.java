@@ -34,8 +34,14 @@ public interface ValueStore {
   /** Whether a checkpoint is worth writing only to reclaim space, given the bytes still in use. */
   boolean hasExcess(long liveBytes, boolean diskFull);
 
-  /** Keeps the log from taking the disk space for a checkpoint of this size and one value file. */
+  /** Called once the state keeps large values on disk, from where readers may then hold them. */
+  void enable();
+
+  /** Sets the size of the next checkpoint, for which disk space is reserved (safety rule 12.8). */
   void reserve(long checkpointBytes);
+
+  /** The disk's budget. Its free space is up to a second old. */
+  DiskBudget budget();
 
   /** Adds a listener that is told, on any thread, of each read that finds a damaged value. */
   void onDamage(Consumer<ValueHandle> listener);

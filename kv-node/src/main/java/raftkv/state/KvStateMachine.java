@@ -36,6 +36,7 @@ import raftkv.state.auth.TokenKey;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.KvImage;
 import raftkv.state.image.KvStateReader;
+import raftkv.state.image.StateFormat;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.AuthChange;
@@ -348,6 +349,13 @@ public final class KvStateMachine implements StateMachine {
   @Override
   public long storedValueBytes() {
     return operations.storedValueBytes();
+  }
+
+  @Override
+  public long checkpointBytes() {
+    History.View history = history();
+    long changes = history == null || level() < 3 ? 0 : history.end - history.first;
+    return StateFormat.estimateBytes(heapBytes(), operations.store.count(), changes);
   }
 
   /** The size of the present keys, values and leases, in memory and on disk. */

@@ -118,7 +118,7 @@ final class LearnerTest extends MemberCluster {
     Put large = new Put(null, ValueCluster.key("key"), KvValue.text("v".repeat(60_000)));
     long oldest = node(1).machine.history().oldest;
 
-    replica.disk.freeSpace(200 << 20);
+    replica.disk.freeSpace(1 << 20);
     for (int i = 0; i < 600; i++) {
       write(node(1), large);
     }

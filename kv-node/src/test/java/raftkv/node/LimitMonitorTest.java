@@ -115,13 +115,13 @@ class LimitMonitorTest {
     heap = 1_024 * MIB;
     cluster.segmentsOf(1 << 20);
     cluster.running().forEach(this::restart);
-    overwrite(36, 1_000_000);
+    overwrite(36, 100_000);
     cluster.pass(500);
-    assertThat(state().historyBytes()).isGreaterThan(32 * MIB);
+    assertThat(state().historyBytes()).isGreaterThan(3 * MIB);
 
-    cluster.otherThan(cluster.leaderNow()).probe.freeDiskBytes = 200 * MIB;
-    cluster.pass(500);
-    assertThat(state().historyBytes()).isBetween(31 * MIB, 32 * MIB);
+    cluster.otherThan(cluster.leaderNow()).disk.freeSpace(16 * MIB);
+    cluster.pass(1_500);
+    assertThat(state().historyBytes()).as("two segments").isBetween(2 * MIB - 101_000, 2 * MIB);
   }
 
   @Test
@@ -138,8 +138,8 @@ class LimitMonitorTest {
     cluster.pass(500);
     assertThat(state().storedValueBytes()).isEqualTo(34_000_000);
 
-    cluster.leaderNow().probe.freeDiskBytes = 0L;
-    cluster.pass(500);
+    cluster.leaderNow().disk.freeSpace(16 * MIB);
+    cluster.pass(1_500);
 
     assertThat(state().storedValueBytes()).isZero();
     state().captureState().valueHandles().forEachRemaining(batch -> assertThat(batch).isEmpty());

@@ -2,6 +2,7 @@ package raftkv.node;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.DiskBudget;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.values.ValueHandle;
@@ -42,5 +43,13 @@ public final class NoValues implements ValueStore {
   public void onDamage(Consumer<ValueHandle> listener) {}
 
   @Override
+  public void enable() {}
+
+  @Override
   public void reserve(long checkpointBytes) {}
+
+  @Override
+  public DiskBudget budget() {
+    return new DiskBudget(Long.MAX_VALUE, 0, 0, 0, 0);
+  }
 }

@@ -29,11 +29,10 @@ import raftkv.storage.wal.SegmentedWal;
  * reports about its disk. The counters continue across restarts.
  */
 public final class NodeProbe implements Instrumentation {
-  /** If not null, the log reports this capacity, shortage or free space in place of its own. */
+  /** If not null, the log reports this capacity or shortage in place of its own. */
   public @Nullable LogCapacity room;
 
   public @Nullable Shortage shortage;
-  @Nullable Long freeDiskBytes;
 
   /** The log reports a full disk while its files are larger than this. */
   long diskBytes = Long.MAX_VALUE;
@@ -89,7 +88,6 @@ public final class NodeProbe implements Instrumentation {
                       ? LogCapacity.RESERVE
                       : room == null ? real.call() : room;
               case "shortage" -> shortage == null ? real.call() : shortage;
-              case "freeDiskBytes" -> freeDiskBytes == null ? real.call() : freeDiskBytes;
               case "load" -> {
                 LogSpan span = (LogSpan) args[0];
                 long last = Math.min(span.lastIndex(), span.firstIndex() + entriesPerRead - 1);

@@ -126,7 +126,7 @@ final class ValueStorageTest {
 
   @Test
   void aReaderKeepsTheOnlyLargeValueThatEverExisted() {
-    node.values.reserve(0);
+    node.values.enable();
     node.put(0, VALUE_BYTES);
     ValueHandle only = node.machine.get(ValueNode.key(0)).handle();
     node.values.pin();

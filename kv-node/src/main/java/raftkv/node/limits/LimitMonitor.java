@@ -10,8 +10,8 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.LimitBook;
-import raftkv.ports.LogStore;
 import raftkv.ports.StateMachine;
+import raftkv.ports.ValueStore;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 
@@ -30,7 +30,7 @@ public final class LimitMonitor {
 
   private final NodeContext context;
   private final StateMachine machine;
-  private final LogStore log;
+  private final ValueStore values;
   private final BiConsumer<WriteRequest, Consumer<Outcome<Written>>> writes;
   private final StoreCapacity capacity;
   private final RevisionTimes times = new RevisionTimes();
@@ -42,13 +42,16 @@ public final class LimitMonitor {
   /** The index of the last command, which must be applied before the next is decided on. */
   private long awaitedIndex;
 
+  /** The revision of the last applied trim. It may have dropped nothing, and is not repeated. */
+  private long trimmedTo;
+
   public LimitMonitor(
       NodeContext context,
       NodePorts ports,
       BiConsumer<WriteRequest, Consumer<Outcome<Written>>> writes) {
     this.context = context;
     this.machine = ports.machine();
-    this.log = ports.log();
+    this.values = ports.values();
     this.writes = writes;
     this.capacity = new StoreCapacity(context, machine);
   }
@@ -72,9 +75,9 @@ public final class LimitMonitor {
     long heap = capacity.ownHeap();
     long oldest = oldestToKeep(book);
     if (heap != Long.MAX_VALUE && book.heapOf(context.self()) != heap) {
-      write(book.reportCommand(context.self(), heap));
-    } else if (oldest > book.oldestRevision()) {
-      write(book.trimCommand(oldest));
+      write(book.reportCommand(context.self(), heap), () -> {});
+    } else if (oldest > book.oldestRevision() && oldest != trimmedTo) {
+      write(book.trimCommand(oldest), () -> trimmedTo = oldest);
     }
   }
 
@@ -91,7 +94,8 @@ public final class LimitMonitor {
       // One small replica would cut short every member's history (safety rule 13.18).
       return book.oldestRevision();
     }
-    long oldest = Retention.byDisk(book, log.freeDiskBytes(), machine.heapBytes());
+    long allowed = values.budget().historyBytes(machine.heapBytes() - machine.dataBytes());
+    long oldest = Retention.byDisk(book, allowed);
     if (context.raft.isLeader()) {
       long expired = times.revisionAt(context.now() - book.historyNanos());
       oldest = Math.max(oldest, Retention.byAge(book, expired));
@@ -100,11 +104,16 @@ public final class LimitMonitor {
     return oldest;
   }
 
-  private void write(Bytes command) {
+  private void write(Bytes command, Runnable applied) {
     awaitedIndex = Long.MAX_VALUE;
     writes.accept(
         new WriteRequest(command, true, WriteRequest.Routing.ANY, context.now() + TIMEOUT_NANOS),
-        outcome -> awaitedIndex = outcome.isDone() ? outcome.get().position().index() : 0);
+        outcome -> {
+          awaitedIndex = outcome.isDone() ? outcome.get().position().index() : 0;
+          if (outcome.isDone()) {
+            applied.run();
+          }
+        });
   }
 
   private void logFullStore() {

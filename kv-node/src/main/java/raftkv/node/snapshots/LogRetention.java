@@ -84,7 +84,7 @@ final class LogRetention {
     if (!isLong) {
       bytes = Math.min(bytes, context.config.snapshots().heapBytes() / RETAINED_PART);
     }
-    long fileBytes = context.isDiskFull() ? 0 : SnapshotPolicy.keptFileBytes(bytes);
+    long fileBytes = keptFileBytes(bytes);
     long index =
         Math.max(
             ports.log().indexBefore(snapshotIndex, bytes),
@@ -97,6 +97,11 @@ final class LogRetention {
       index = Math.min(index, previous.meta().lastIncluded().index());
     }
     return Math.min(index, catchUps.pinnedIndex());
+  }
+
+  private long keptFileBytes(long entryBytes) {
+    long affordable = context.isDiskFull() ? 0 : ports.values().budget().maxRetainedLogBytes();
+    return Math.min(SnapshotPolicy.keptFileBytes(entryBytes), affordable);
   }
 
   private boolean hasDamage() {

@@ -234,12 +234,10 @@ public final class Snapshotter {
     return ports.log().files().bytesAfter(retention.newestIndex());
   }
 
-  /**
-   * Whether a snapshot would free space on a full disk. The log does not grow then, so no snapshot
-   * would become due.
-   */
+  /** Whether the disk needs the space of the log before a snapshot is due. */
   private boolean wouldMakeRoom() {
-    return context.isDiskFull() && fileBytes() > ports.log().files().bytesAfter(applied.index());
+    long droppable = fileBytes() - ports.log().files().bytesAfter(applied.index());
+    return ports.values().budget().wantsShorterLog(droppable, context.isDiskFull());
   }
 
   /** Continues with the next step if possible. Called once a turn. */

@@ -3,6 +3,7 @@ package raftkv.node.values;
 import raftkv.node.snapshots.Snapshotter;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.ports.DiskBudget;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
 
@@ -40,8 +41,10 @@ final class ValueUpkeep {
     cache.place(ports.log()::locate);
     cache.trim(ports.valueCacheBytes());
     if (ports.machine().level() >= ValueHandle.FIRST_LEVEL) {
-      // A checkpoint is smaller than the index in memory.
-      ports.values().reserve(ports.machine().heapBytes());
+      ports.values().enable();
+    }
+    if (isReplayed()) {
+      ports.values().reserve(ports.machine().checkpointBytes());
     }
     for (int i = 0; i < EVICTIONS_PER_TURN; i++) {
       ValueHandle stored = ports.values().pollStored();
@@ -59,21 +62,33 @@ final class ValueUpkeep {
     }
   }
 
+  private boolean isReplayed() {
+    return ports.machine().appliedIndex() >= context.replayTarget();
+  }
+
   /**
    * Backs off while checkpoints change nothing, so that a full disk is not rewritten constantly.
    */
   private void reclaim() {
+    DiskBudget disk = ports.values().budget();
+    if (disk.isTight() && ports.snapshots().previous() != null) {
+      ports.snapshots().trim();
+    }
+    boolean full = context.isDiskFull();
     long live = ports.machine().storedValueBytes();
-    long garbage = ports.values().fileBytes() - live;
-    // A full disk has space to copy only one file per checkpoint, so any gain is progress.
-    boolean gained = attemptsLeft == 0 && context.isDiskFull() && garbage < lastGarbage;
-    if (gained || Math.abs(garbage - lastGarbage) > Math.abs(lastGarbage) / 64) {
+    long garbage =
+        ports.values().fileBytes()
+            - live
+            + Math.max(0, disk.storedBytes() - disk.checkpointBytes());
+    // A full disk has space to copy only a few files per checkpoint, so any gain is progress.
+    boolean gained = attemptsLeft == 0 && full && garbage < lastGarbage;
+    long noise = Math.min(Math.abs(lastGarbage) / 64, full ? disk.fileBytes() : Long.MAX_VALUE);
+    if (gained || Math.abs(garbage - lastGarbage) > noise) {
       lastGarbage = garbage;
       attemptsLeft = ATTEMPTS;
       checksWithoutAttempt = 0;
     }
-    boolean recovered = ports.machine().appliedIndex() >= context.replayTarget();
-    if (!recovered || !ports.values().hasExcess(live, context.isDiskFull())) {
+    if (!isReplayed() || !(disk.wantsSmallerCheckpoint() || ports.values().hasExcess(live, full))) {
       return;
     }
     if (attemptsLeft > 0) {

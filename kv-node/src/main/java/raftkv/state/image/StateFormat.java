@@ -68,5 +68,20 @@ public final class StateFormat {
   /** The size of a piece, unless it contains a single longer item. */
   public static final int PIECE_BYTES = 64 << 10;
 
+  /** An entry and a change take at least this much more in the heap than their items do. */
+  private static final int ENTRY_SAVING_BYTES = 64;
+
+  private static final int CHANGE_SAVING_BYTES = 36;
+
+  /** Covers the head, and the header and footer of a file. */
+  private static final int FIXED_BYTES = 4 << 10;
+
   private StateFormat() {}
+
+  /** An upper estimate of a checkpoint's size, from the heap that its state takes. */
+  public static long estimateBytes(long heapBytes, long entries, long changes) {
+    long items = heapBytes - entries * ENTRY_SAVING_BYTES - changes * CHANGE_SAVING_BYTES;
+    // The framing of each piece, and the list of value files.
+    return FIXED_BYTES + items + items / 256;
+  }
 }

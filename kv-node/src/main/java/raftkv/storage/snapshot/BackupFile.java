@@ -71,7 +71,7 @@ public final class BackupFile {
       long term,
       Supplier<StateReader> checkers,
       Runnable betweenSteps) {
-    SnapshotSaver saver = new SnapshotSaver(values, state, term, checkers, 0);
+    SnapshotSaver saver = new SnapshotSaver(values, state, term, checkers);
     Saved saved = saver.step();
     while (saved == null) {
       betweenSteps.run();

@@ -3,12 +3,14 @@ package raftkv.storage.snapshot;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.errors.Shortage;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
+import raftkv.ports.DiskBudget;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore;
@@ -155,7 +157,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     SnapshotReceiver next = new SnapshotReceiver(values, worker, offered, this::replaceAllBy);
     worker.execute(
         () -> {
-          freeSpace(offered.sizeBytes());
+          freeSpaceFor(budget -> budget.missingForSnapshot(offered.sizeBytes(), 0) == 0);
           next.begin(readers.checking().get(), present);
         });
     incoming = next;
@@ -195,20 +197,20 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   private void begin(StateCapture capture, long term, Consumer<Saved> done) {
     StoredSnapshot before = stored.at(new LogPosition(capture.index(), term));
-    long expectedBytes = newestStoredBytes() / 5 * 6;
     if (before != null
         && !(before.file().hash().equals(capture.hash()) && capture.valueHandles().hasNext())) {
       end(sameAs(before.file(), capture), done);
-    } else if (expectedBytes > 0 && !freeSpace(expectedBytes)) {
+    } else if (!freeSpaceFor(DiskBudget::admitsCheckpoint)) {
       end(new Saved.RanOut(Shortage.ROOM), done);
     } else {
-      step(new SnapshotSaver(values, capture, term, readers.checking(), expectedBytes), done);
+      step(new SnapshotSaver(values, capture, term, readers.checking()), done);
     }
   }
 
   private void step(SnapshotSaver job, Consumer<Saved> done) {
     Saved saved = job.step();
     if (saved == null) {
+      values.space().setInUseBytes(job.reserveInUseBytes());
       Runnable next = () -> worker.execute(() -> step(job, done));
       if (hurried) {
         next.run();
@@ -221,9 +223,14 @@ public final class FileSnapshotStore implements SnapshotStore {
       // A state is rewritten only to reclaim space, which the older checkpoint would keep occupied.
       boolean rewritten = stored.at(job.meta().lastIncluded()) != null;
       add(job.result());
-      prune(rewritten ? 1 : KEPT);
+      prune(rewritten || !keepsOlder() ? 1 : KEPT);
     }
     end(saved, done);
+  }
+
+  private boolean keepsOlder() {
+    List<StoredSnapshot> all = stored.all();
+    return all.size() < KEPT || values.space().last().keepsOlderCheckpoint(all.get(1).storedBytes());
   }
 
   private void add(StoredSnapshot file) {
@@ -232,6 +239,8 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   private void end(Saved saved, Consumer<Saved> done) {
+    values.space().setInUseBytes(0);
+    values.space().refresh();
     saving = false;
     done.accept(saved);
   }
@@ -246,11 +255,11 @@ public final class FileSnapshotStore implements SnapshotStore {
   /**
    * Deletes the older snapshot if the disk is too full; returns whether there is enough space now.
    */
-  private boolean freeSpace(long bytes) {
-    if (disk.freeSpaceBytes() < bytes) {
+  private boolean freeSpaceFor(Predicate<DiskBudget> fits) {
+    if (!fits.test(values.space().measure())) {
       prune(1);
     }
-    return disk.freeSpaceBytes() >= bytes;
+    return fits.test(values.space().measure());
   }
 
   /**
@@ -278,6 +287,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         warnings.accept("cannot delete an old snapshot: " + IoCause.of(e));
       }
     }
+    values.space().setStoredBytes(newestStoredBytes());
     try {
       values.sweep();
     } catch (IOException e) {

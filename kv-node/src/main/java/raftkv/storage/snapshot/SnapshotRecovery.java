@@ -109,6 +109,7 @@ public final class SnapshotRecovery {
       values.references().replaceLive(stored.get(0).valueFiles());
       quarantine.deleteOlder(stored.get(0).position().index());
     }
+    values.space().setStoredBytes(stored.isEmpty() ? 0 : stored.get(0).storedBytes());
     return new Found(stored, image);
   }
 

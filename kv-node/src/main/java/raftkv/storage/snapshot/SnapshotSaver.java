@@ -57,11 +57,10 @@ final class SnapshotSaver {
       ValueFiles files,
       StateCapture capture,
       long term,
-      Supplier<StateReader> checkers,
-      long expectedBytes) {
+      Supplier<StateReader> checkers) {
     this.files = files;
     this.disk = files.disk();
-    this.reclamation = new Reclamation(files, capture, expectedBytes);
+    this.reclamation = new Reclamation(files, capture);
     this.capture = capture;
     this.meta = new SnapshotMeta(new LogPosition(capture.index(), term), capture.membership());
     this.unfinished = SnapshotNames.beingSaved(meta.lastIncluded());
@@ -70,6 +69,12 @@ final class SnapshotSaver {
 
   SnapshotMeta meta() {
     return meta;
+  }
+
+  /** The part of the disk's reserve that this checkpoint has taken so far. */
+  long reserveInUseBytes() {
+    long copies = Math.min(reclamation.copiedBytes(), files.fileBytes());
+    return copies + (output == null ? 0 : output.sizeBytes());
   }
 
   /** The file, once {@link #step} has reported it as durable. */

@@ -2,6 +2,7 @@ package raftkv.storage.values;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.DiskBudget;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.values.ValueHandle;
@@ -55,7 +56,9 @@ public final class FileValueStore implements ValueStore {
 
   @Override
   public boolean hasExcess(long liveBytes, boolean diskFull) {
-    return ReclaimPolicy.hasExcess(files, liveBytes, diskFull);
+    // Files that are being sent cannot be deleted, so only a full disk is worth an attempt.
+    return (diskFull || !files.references().hasTransfers())
+        && ReclaimPolicy.hasExcess(budget(), files.totalBytes(), liveBytes, diskFull);
   }
 
   @Override
@@ -64,7 +67,17 @@ public final class FileValueStore implements ValueStore {
   }
 
   @Override
+  public void enable() {
+    files.references().enable();
+  }
+
+  @Override
   public void reserve(long checkpointBytes) {
-    files.reserve(checkpointBytes);
+    files.space().setCheckpointBytes(checkpointBytes);
+  }
+
+  @Override
+  public DiskBudget budget() {
+    return files.space().last();
   }
 }

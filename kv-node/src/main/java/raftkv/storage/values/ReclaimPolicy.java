@@ -4,9 +4,21 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
+import raftkv.ports.DiskBudget;
 
-/** Trades disk space against copying: the more garbage is tolerated, the less data has to move. */
+/**
+ * Trades disk space against copying: the more garbage is tolerated, the less data has to move.
+ *
+ * <pre>
+ *   disk     files are packed down to         a file is copied if its dead part exceeds
+ *   ample    1.6 times the live data          13%
+ *   filling  1.15 times the live data         13%
+ *   tight    the live data and 1/16 file      13%
+ * </pre>
+ *
+ * <p>A copy contains no garbage, so packing ends by itself, and copies at most 7 bytes for each
+ * byte that it frees.
+ */
 final class ReclaimPolicy {
   /** Under uniform updates, this copies about half a byte per byte written. */
   private static final double SPACE_FACTOR = 1.6;
@@ -19,58 +31,49 @@ final class ReclaimPolicy {
   /** Regular checkpoints stay within twice the live data and this many files. */
   private static final long EXCESS_FILES = 16;
 
-  /** However large the store is, this much garbage may be what keeps its disk full. */
-  private static final long MAX_GARBAGE_ON_FULL_DISK = 1 << 20;
+  /** A file's size, and the size of the live values in it. */
+  record Usage(long file, long size, long live) {}
 
   private ReclaimPolicy() {}
 
   /** The total size of the value files below which nothing is reclaimed. */
-  private static double tightSize(long liveBytes, boolean diskFull) {
+  private static double packedSize(DiskBudget disk, long liveBytes, boolean tight) {
     double size = TIGHT_SPACE_FACTOR * liveBytes;
-    return diskFull ? Math.min(size, (double) liveBytes + MAX_GARBAGE_ON_FULL_DISK) : size;
+    return tight ? Math.min(size, (double) liveBytes + negligibleBytes(disk)) : size;
   }
 
-  static boolean hasExcess(ValueFiles files, long liveBytes, boolean diskFull) {
-    long size = files.totalBytes();
+  /** However large the store is, more garbage than this may be what keeps its disk full. */
+  private static long negligibleBytes(DiskBudget disk) {
+    return disk.fileBytes() / 16;
+  }
+
+  /** Whether files of this total size have enough garbage for a checkpoint that is not due. */
+  static boolean hasExcess(DiskBudget disk, long size, long liveBytes, boolean diskFull) {
     if (diskFull) {
-      return size > tightSize(liveBytes, true);
+      return size > packedSize(disk, liveBytes, true);
     }
-    long margin = EXCESS_FILES * files.fileBytes();
+    long margin = EXCESS_FILES * disk.fileBytes();
     // A nearly full disk would reject writes before the next regular checkpoint is due.
     boolean urgent =
-        files.lastUnreservedBytes() < margin
-            && size > tightSize(liveBytes, false) + MAX_GARBAGE_ON_FULL_DISK;
-    return !files.references().hasTransfers() && (urgent || size > 2 * liveBytes + margin);
+        disk.unreservedBytes() < margin
+            && size > packedSize(disk, liveBytes, false) + negligibleBytes(disk);
+    return urgent || size > 2 * liveBytes + margin;
   }
 
-  /**
-   * Chooses the files to evacuate, emptiest first. Files that are being sent cannot be deleted, so
-   * copying from them would only take more space.
-   *
-   * @param liveBytes the bytes in use, by file
-   * @param freeBytes the disk space that the copies may take
-   */
-  static Set<Long> victims(ValueFiles files, SortedMap<Long, Long> liveBytes, long freeBytes) {
-    record Usage(long file, long size, long live) {}
+  /** Chooses the files to evacuate: the emptiest first. */
+  static Set<Long> victims(DiskBudget disk, List<Usage> files) {
     List<Usage> candidates =
-        liveBytes.entrySet().stream()
-            .map(file -> new Usage(file.getKey(), files.sizeOf(file.getKey()), file.getValue()))
-            .filter(usage -> usage.size > 0 && !files.references().isBeingSent(usage.file))
+        files.stream()
             .sorted(Comparator.comparingDouble(usage -> (double) usage.live / usage.size))
             .toList();
-    long size = candidates.stream().mapToLong(Usage::size).sum();
-    long live = candidates.stream().mapToLong(Usage::live).sum();
-    long missingBytes = live / 3 + EXCESS_FILES * files.fileBytes() - freeBytes;
-    double relaxed = SPACE_FACTOR * live + SPARE_FILES * files.fileBytes();
-    boolean diskFull = files.unreservedBytes() < SPARE_FILES * files.fileBytes();
-    double target =
-        Math.max(tightSize(live, diskFull), Math.min(relaxed, (double) size - missingBytes));
-
-    // Half of the free space is left to the WAL, which keeps growing meanwhile.
-    long budget = Math.max(freeBytes / 2, Math.min(freeBytes, files.fileBytes()));
+    long size = files.stream().mapToLong(Usage::size).sum();
+    double target = targetSize(disk, size, files.stream().mapToLong(Usage::live).sum());
+    double factor = TIGHT_SPACE_FACTOR;
+    long budget = disk.copyBytes();
     Set<Long> victims = new LinkedHashSet<>();
     for (Usage usage : candidates) {
-      if (size > target && usage.live <= budget && usage.size > TIGHT_SPACE_FACTOR * usage.live) {
+      boolean wasteful = size > target && usage.size > factor * usage.live;
+      if (usage.live <= budget && wasteful) {
         victims.add(usage.file);
         size -= usage.size - usage.live;
         budget -= usage.live;
@@ -78,4 +81,14 @@ final class ReclaimPolicy {
     }
     return victims;
   }
+
+  /** Aims to keep a third of the live size free. */
+  private static double targetSize(DiskBudget disk, long size, long live) {
+    long free = disk.freeBytes() - disk.checkpointBytes();
+    long missingBytes = live / 3 + EXCESS_FILES * disk.fileBytes() - free;
+    double relaxed = SPACE_FACTOR * live + SPARE_FILES * disk.fileBytes();
+    return Math.max(
+        packedSize(disk, live, disk.isTight()), Math.min(relaxed, (double) size - missingBytes));
+  }
+
 }

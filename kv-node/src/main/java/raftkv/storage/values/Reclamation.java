@@ -4,15 +4,14 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.DiskBudget;
 import raftkv.ports.StateCapture;
 import raftkv.raft.Bytes;
 import raftkv.values.ValueHandle;
@@ -32,21 +31,19 @@ public final class Reclamation implements AutoCloseable {
 
   private final ValueFiles files;
   private final StateCapture capture;
-  private final long reservedBytes;
   private final ValueWriter writer;
-  private final Map<Long, long[]> liveBytes = new LinkedHashMap<>();
+  private final Map<Long, long[]> liveBytes = new TreeMap<>();
   private final Set<Long> inUse = new LinkedHashSet<>();
   private final Queue<ValueHandle> toCopy = new ArrayDeque<>();
   private Iterator<List<ValueHandle>> batches;
+  private long copiedBytes;
 
   /** The files to evacuate, including file 0 for values without a location. Null while counting. */
   private @Nullable Set<Long> victims;
 
-  /** {@code reservedBytes} of the disk stay free for the checkpoint. */
-  public Reclamation(ValueFiles files, StateCapture capture, long reservedBytes) {
+  public Reclamation(ValueFiles files, StateCapture capture) {
     this.files = files;
     this.capture = capture;
-    this.reservedBytes = reservedBytes;
     this.writer = new ValueWriter(files);
     this.batches = capture.valueHandles();
   }
@@ -67,6 +64,11 @@ public final class Reclamation implements AutoCloseable {
     return inUse;
   }
 
+  /** The size of the values that were copied so far. */
+  public long copiedBytes() {
+    return copiedBytes;
+  }
+
   private void count() {
     for (int i = 0; i < STEP_BATCHES && batches.hasNext(); i++) {
       for (ValueHandle handle : batches.next()) {
@@ -80,14 +82,19 @@ public final class Reclamation implements AutoCloseable {
   }
 
   private void chooseVictims() {
-    SortedMap<Long, Long> live = new TreeMap<>();
-    liveBytes.forEach((file, bytes) -> live.put(file, bytes[0]));
-    long free = files.disk().freeSpaceBytes() - reservedBytes;
-    victims = ReclaimPolicy.victims(files, live, free);
-    if (live.containsKey(ValueLocation.file(ValueLocation.NONE))) {
+    List<ReclaimPolicy.Usage> candidates = new ArrayList<>();
+    liveBytes.forEach(
+        (file, bytes) -> {
+          // Files that are being sent cannot be deleted, so copies would only take more space.
+          if (files.sizeOf(file) > 0 && !files.references().isBeingSent(file)) {
+            candidates.add(new ReclaimPolicy.Usage(file, files.sizeOf(file), bytes[0]));
+          }
+        });
+    victims = ReclaimPolicy.victims(files.space().measure(), candidates);
+    if (liveBytes.containsKey(ValueLocation.file(ValueLocation.NONE))) {
       victims.add(ValueLocation.file(ValueLocation.NONE));
     }
-    inUse.addAll(live.keySet());
+    inUse.addAll(liveBytes.keySet());
     inUse.removeAll(victims);
     if (!victims.isEmpty()) {
       batches = capture.valueHandles();
@@ -108,12 +115,18 @@ public final class Reclamation implements AutoCloseable {
   private void copy() throws IOException {
     List<Move> moves = new ArrayList<>();
     long bytes = 0;
+    long spareBytes = toCopy.isEmpty() ? 0 : spareBytes();
     while (bytes < STEP_BYTES && !toCopy.isEmpty()) {
       ValueHandle handle = toCopy.remove();
       long from = handle.location();
       bytes += handle.length();
+      if (bytes > spareBytes && from != ValueLocation.NONE) {
+        inUse.add(ValueLocation.file(from));
+        continue;
+      }
       try {
         moves.add(new Move(handle, from, writer.append(Bytes.wrap(files.read(handle)))));
+        copiedBytes += handle.length();
       } catch (ValueUnavailable unreadable) {
         // The read has reported any damage. The value stays where it is until it is repaired.
         inUse.add(ValueLocation.file(from));
@@ -121,6 +134,15 @@ public final class Reclamation implements AutoCloseable {
     }
     writer.sync();
     moves.forEach(this::publish);
+  }
+
+  /**
+   * The disk may have filled since the victims were chosen. Copies must not take the space for the
+   * checkpoint, without which their originals are never freed.
+   */
+  private long spareBytes() {
+    DiskBudget disk = files.space().measure();
+    return disk.freeBytes() - disk.checkpointBytes();
   }
 
   private void publish(Move move) {

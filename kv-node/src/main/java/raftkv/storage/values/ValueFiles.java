@@ -25,6 +25,7 @@ public final class ValueFiles {
   private static final int DEFAULT_FILE_BYTES = 16 << 20;
 
   private final Disk disk;
+  private final SpaceMeter space;
   private final FileReferences references = new FileReferences();
   private final OpenFiles open = new OpenFiles(this::openFile);
   private final AtomicLong totalBytes = new AtomicLong();
@@ -38,13 +39,12 @@ public final class ValueFiles {
   /** Values that were only in memory and are now on disk, until the loop evicts them. */
   final Queue<ValueHandle> stored = new ConcurrentLinkedQueue<>();
 
-  private volatile long checkpointBytes;
-  private volatile long lastUnreservedBytes = Long.MAX_VALUE;
   private volatile int fileBytes = DEFAULT_FILE_BYTES;
   private volatile Consumer<ValueHandle> damageListener = handle -> {};
 
   public ValueFiles(Disk disk) {
     this.disk = disk;
+    this.space = new SpaceMeter(disk, this::fileBytes);
   }
 
   /** Sets the size of new files, and the number of files that are kept open. */
@@ -65,6 +65,10 @@ public final class ValueFiles {
 
   public Disk disk() {
     return disk;
+  }
+
+  public SpaceMeter space() {
+    return space;
   }
 
   public FileReferences references() {
@@ -96,25 +100,6 @@ public final class ValueFiles {
     references.taken(id);
     Long before = sizes.put(id, bytes);
     totalBytes.addAndGet(bytes - (before == null ? 0 : before));
-  }
-
-  void reserve(long bytes) {
-    references.enable();
-    checkpointBytes = bytes;
-  }
-
-  /** The free disk space that the log may use. The rest lets deletes free a full disk. */
-  public long unreservedBytes() {
-    long bytes = disk.freeSpaceBytes() - checkpointBytes - (sizes.isEmpty() ? 0 : fileBytes);
-    lastUnreservedBytes = bytes;
-    return bytes;
-  }
-
-  /**
-   * The latest result of {@link #unreservedBytes}, for the loop, which must not access the disk.
-   */
-  long lastUnreservedBytes() {
-    return lastUnreservedBytes;
   }
 
   void onDamage(Consumer<ValueHandle> listener) {

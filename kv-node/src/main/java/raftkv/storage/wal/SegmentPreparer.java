@@ -7,19 +7,21 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Shortage;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
+import raftkv.ports.DiskBudget;
 import raftkv.ports.Worker;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.io.IoCause;
 import raftkv.storage.io.Shortages;
-import raftkv.storage.values.ValueFiles;
+import raftkv.storage.values.SpaceMeter;
 
 /**
  * Prepares segments on the file worker. After a shortage it tries again later, with a new file, and
- * the log waits for it. Any other error ends the node.
+ * the log waits for it. Any other error ends the node. Also measures the free disk space regularly,
+ * because other files can fill the disk while the log does not grow.
  */
 final class SegmentPreparer {
   private final Disk disk;
-  private final ValueFiles values;
+  private final SpaceMeter space;
   private final WalConfig config;
   private final Worker fileWorker;
   private final WalTimer timer;
@@ -36,8 +38,13 @@ final class SegmentPreparer {
    */
   private volatile @Nullable Shortage shortage;
 
-  /** Written by the file worker, read by the loop: the free space when it was last checked. */
-  private volatile long freeBytes = Long.MAX_VALUE / 2;
+  /** Written by the disk worker: the segment that the log writes to. */
+  private volatile long current;
+
+  private long currentAtStart;
+
+  /** The size of the log at start: about the most that replaying it adds to the state. */
+  private long replayBytes;
 
   /** Creates the preparer; {@code prepared} and {@code failed} are called on the file worker. */
   SegmentPreparer(
@@ -47,13 +54,32 @@ final class SegmentPreparer {
       LongConsumer prepared,
       Consumer<StorageFailure> failed) {
     this.disk = directory.disk();
-    this.values = directory.values();
+    this.space = directory.values().space();
     this.config = config;
     this.fileWorker = dependencies.fileWorker();
     this.timer = dependencies.timer();
     this.warnings = dependencies.warnings();
     this.prepared = prepared;
     this.failed = failed;
+  }
+
+  /** Called once, before the first request. */
+  void begin(long segment, long logBytes) {
+    currentAtStart = segment;
+    replayBytes = logBytes;
+    space.setSegmentBytes(config.segmentSizeBytes());
+    fileWorker.execute(this::checkSpace);
+  }
+
+  private void checkSpace() {
+    if (!stopped) {
+      space.refresh();
+      timer.schedule(() -> fileWorker.execute(this::checkSpace), config.retryNanos());
+    }
+  }
+
+  void onEntered(long segment) {
+    current = segment;
   }
 
   /** Starts preparing the segment; returns at once. Can be called from any thread. */
@@ -64,11 +90,6 @@ final class SegmentPreparer {
   /** The shortage that prevents preparing a segment, or null. */
   @Nullable Shortage shortage() {
     return shortage;
-  }
-
-  /** The free space when it was last checked, which is at every segment. */
-  long freeBytes() {
-    return freeBytes;
   }
 
   /** Stops preparing; a segment that is being prepared is completed. */
@@ -84,13 +105,18 @@ final class SegmentPreparer {
     try {
       // An unfinished file of the last attempt may take the space that this one needs.
       Segments.deleteUnfinished(disk, number);
-      freeBytes = values.unreservedBytes();
-      if (freeBytes < config.segmentSizeBytes()) {
+      DiskBudget budget = space.refresh();
+      if (!isAdmitted(number, budget)) {
         retry(number, file, Shortage.ROOM, "the disk is full");
         return;
       }
+      if (!space.knowsState() && !isAdmitted(number, budget.afterGrowth(replayBytes))) {
+        // The segment might take the reserve. That is known once the log is replayed.
+        timer.schedule(() -> request(number), config.retryNanos());
+        return;
+      }
       Segments.prepare(disk, number, config.segmentSizeBytes());
-      freeBytes = values.unreservedBytes();
+      space.refresh();
     } catch (IOException e) {
       afterError(number, file, e);
       return;
@@ -100,6 +126,10 @@ final class SegmentPreparer {
     }
     shortage = null;
     prepared.accept(number);
+  }
+
+  private boolean isAdmitted(long number, DiskBudget budget) {
+    return budget.admitsSegment(number > current + 1, number == currentAtStart + 1);
   }
 
   private void afterError(long number, String file, IOException error) {

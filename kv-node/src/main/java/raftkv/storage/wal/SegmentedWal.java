@@ -136,12 +136,14 @@ public final class SegmentedWal implements LogStore {
    */
   void begin(int preparedAhead) {
     preparedThrough = writer.segment() + preparedAhead;
+    preparer.begin(writer.segment(), files.bytes());
     prepareMore();
   }
 
   /** Prepares segments one after the other until the reserve is complete. */
   private void prepareMore() {
     countRoom();
+    preparer.onEntered(writer.segment());
     if (!preparing && preparedThrough < writer.segment() + RESERVED_SEGMENTS) {
       preparing = true;
       preparer.request(preparedThrough + 1);
@@ -211,19 +213,11 @@ public final class SegmentedWal implements LogStore {
     }
     long reserve = RESERVED_SEGMENTS * (long) config.segmentSizeBytes();
     long left = preparedBytes - unwrittenBytes() - moreBytes;
-    // Free space is measured only for a new segment. An idle log therefore admits the write that
-    // enters the next one, or a single low reading would reject that write forever.
-    boolean idle = unwrittenBytes() == 0 && preparedBytes >= reserve;
-    long free = Math.max(preparer.freeBytes(), idle ? config.segmentSizeBytes() / 4 : 0);
-    if (preparer.shortage() == null && free >= reserve - left) {
+    long unreserved = directory.values().space().last().unreservedBytes();
+    if (preparer.shortage() == null && unreserved >= Math.max(0, reserve - left)) {
       return LogCapacity.FREE;
     }
     return left >= config.segmentSizeBytes() ? LogCapacity.RESERVE : LogCapacity.NONE;
-  }
-
-  @Override
-  public long freeDiskBytes() {
-    return preparer.freeBytes();
   }
 
   @Override

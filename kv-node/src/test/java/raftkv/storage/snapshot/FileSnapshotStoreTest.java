@@ -197,7 +197,7 @@ final class FileSnapshotStoreTest {
   void deletesTheOlderSnapshotWhenTheDiskIsFull() {
     node.saved(100);
     SnapshotFile newest = node.saved(200);
-    disk.freeSpace(newest.sizeBytes());
+    disk.freeSpace(newest.sizeBytes() - 1);
 
     Saved saved = node.save(StoredStates.at(300).machine.captureState());
 

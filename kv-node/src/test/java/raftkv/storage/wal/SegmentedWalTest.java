@@ -389,24 +389,37 @@ final class SegmentedWalTest {
           }
         });
     node.appendAndRun(write(1, term(1), entries(1, 21, 1, 3000), 0));
-    assertThat(node.wal.freeDiskBytes()).isZero();
+    assertThat(node.wal.room(0)).isEqualTo(LogCapacity.RESERVE);
     disk.guard(call -> {});
     disk.freeSpace(1 << 30);
+    node.pass(CONFIG.retryNanos());
 
     for (int i = 0; i < 8; i++) {
       assertThat(node.wal.room(12_000)).isEqualTo(LogCapacity.FREE);
       node.appendAndRun(write(2 + i, term(1), entries(22 + i, 1, 1, 12_000), 0));
     }
-    assertThat(node.wal.freeDiskBytes()).isEqualTo(1 << 30);
+  }
+
+  @Test
+  void anIdleLogNoticesThatOtherFilesHaveFilledTheDisk() {
+    node.run();
+    disk.freeSpace(0);
+
+    node.pass(CONFIG.retryNanos());
+
+    assertThat(node.wal.room(0)).isEqualTo(LogCapacity.RESERVE);
   }
 
   /** Queued writes count as used space. */
   @Test
   void countsQueuedWritesAsUsedSpace() {
     node.run();
-    disk.freeSpace(CONFIG.segmentSizeBytes());
+    node.directory.values().space().setCheckpointBytes(0);
+    long reserve = node.directory.values().space().last().reservedBytes();
+    disk.freeSpace(reserve + CONFIG.segmentSizeBytes());
     node.appendAndRun(write(1, term(1), entries(1, 21, 1, 3000), 0));
-    disk.freeSpace(0);
+    disk.freeSpace(reserve);
+    node.pass(CONFIG.retryNanos());
     assertThat(node.wal.room(0)).isEqualTo(LogCapacity.FREE);
 
     node.wal.append(write(2, term(1), entries(22, 45, 1, 3000), 0));

@@ -188,6 +188,11 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
+  public long checkpointBytes() {
+    return machine.checkpointBytes();
+  }
+
+  @Override
   public long storedValueBytes() {
     return machine.storedValueBytes();
   }

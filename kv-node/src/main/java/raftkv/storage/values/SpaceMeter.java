@@ -1,0 +1,69 @@
+package raftkv.storage.values;
+
+import java.util.function.IntSupplier;
+import raftkv.ports.Disk;
+import raftkv.ports.DiskBudget;
+
+/** Collects the sizes of a {@link DiskBudget} from the threads that know them. Thread-safe. */
+public final class SpaceMeter {
+  private static final long UNKNOWN = -1;
+
+  private final Disk disk;
+  private final IntSupplier fileBytes;
+  private volatile long lastFreeBytes = Long.MAX_VALUE;
+  private volatile long checkpointBytes = UNKNOWN;
+  private volatile long storedBytes;
+  private volatile long segmentBytes;
+  private volatile long inUseBytes;
+
+  SpaceMeter(Disk disk, IntSupplier fileBytes) {
+    this.disk = disk;
+    this.fileBytes = fileBytes;
+  }
+
+  /** The budget with the present free space. Blocks. */
+  public DiskBudget measure() {
+    return budget(disk.freeSpaceBytes());
+  }
+
+  /**
+   * Measures the budget for writes, which {@link #last} then returns. What a running checkpoint has
+   * taken from the reserve still counts as free, or each checkpoint would make the disk look full.
+   */
+  public DiskBudget refresh() {
+    lastFreeBytes = measure().freeBytes() + inUseBytes;
+    return last();
+  }
+
+  /** The budget with the free space of the last {@link #refresh}. Does not block. */
+  public DiskBudget last() {
+    return budget(lastFreeBytes);
+  }
+
+  private DiskBudget budget(long freeBytes) {
+    long next = knowsState() ? checkpointBytes : storedBytes;
+    return new DiskBudget(freeBytes, next, storedBytes, segmentBytes, fileBytes.getAsInt());
+  }
+
+  /** False until the log is replayed. The stored checkpoint stands in for the next meanwhile. */
+  public boolean knowsState() {
+    return checkpointBytes != UNKNOWN;
+  }
+
+  public void setCheckpointBytes(long bytes) {
+    checkpointBytes = bytes;
+  }
+
+  public void setStoredBytes(long bytes) {
+    storedBytes = bytes;
+  }
+
+  public void setSegmentBytes(long bytes) {
+    segmentBytes = bytes;
+  }
+
+  /** Sets the part of the reserve that the running checkpoint has written so far. */
+  public void setInUseBytes(long bytes) {
+    inUseBytes = bytes;
+  }
+}
