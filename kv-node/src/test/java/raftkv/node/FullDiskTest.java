@@ -158,6 +158,19 @@ final class FullDiskTest {
   }
 
   @Test
+  void deletesThatAreSpreadOverAllFilesFreeAFullDisk() {
+    start(100);
+    // Eighteen of these fill a segment.
+    fill(3_500);
+    long full = node.disk.usedBytes();
+
+    delete(i -> i % 18 == 0);
+
+    cluster.until(() -> node.disk.usedBytes() < full - FILE);
+    writeEventually(put(0, LARGE));
+  }
+
+  @Test
   void aDiskFullOfLiveDataIsLeftAlone() {
     start(24);
     fill(LARGE);

@@ -14,9 +14,10 @@ import raftkv.ports.DiskBudget;
  *   ample    1.6 times the live data          13%
  *   filling  1.15 times the live data         13%
  *   tight    the live data and 1/16 file      13%
+ *   short    the live data and 1/16 file      2%
  * </pre>
  *
- * <p>A copy contains no garbage, so packing ends by itself, and copies at most 7 bytes for each
+ * <p>A copy contains no garbage, so packing ends by itself, and copies at most 50 bytes for each
  * byte that it frees.
  */
 final class ReclaimPolicy {
@@ -24,6 +25,7 @@ final class ReclaimPolicy {
   private static final double SPACE_FACTOR = 1.6;
 
   private static final double TIGHT_SPACE_FACTOR = 1.15;
+  private static final double SHORT_SPACE_FACTOR = 1.02;
 
   /** Garbage of this many files is never worth copying for, unless the disk is nearly full. */
   private static final long SPARE_FILES = 4;
@@ -68,7 +70,7 @@ final class ReclaimPolicy {
             .toList();
     long size = files.stream().mapToLong(Usage::size).sum();
     double target = targetSize(disk, size, files.stream().mapToLong(Usage::live).sum());
-    double factor = TIGHT_SPACE_FACTOR;
+    double factor = disk.isShort() ? SHORT_SPACE_FACTOR : TIGHT_SPACE_FACTOR;
     long budget = disk.copyBytes();
     Set<Long> victims = new LinkedHashSet<>();
     for (Usage usage : candidates) {
