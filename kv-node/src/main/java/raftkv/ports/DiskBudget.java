@@ -94,7 +94,8 @@ public record DiskBudget(
    * other files. It is not the general rule, because a full follower still receives puts.
    */
   public boolean admitsSegment(boolean hasSpare, boolean sinceStart) {
-    long kept = hasSpare ? reservedBytes() : checkpointBytes + (sinceStart ? 0 : copyReserveBytes());
+    long kept =
+        hasSpare ? reservedBytes() : checkpointBytes + (sinceStart ? 0 : copyReserveBytes());
     return freeBytes - segmentBytes >= kept;
   }
 

@@ -124,7 +124,9 @@ final class FullDiskTest {
     assertRecovers();
   }
 
-  /** Earlier releases left space for a checkpoint and a value file, and never gave it to the WAL. */
+  /**
+   * Earlier releases left space for a checkpoint and a value file, and never gave it to the WAL.
+   */
   @Test
   void aNodeThatStartsWithoutSpareSegmentsAcceptsDeletes() {
     start(16);
@@ -183,6 +185,23 @@ final class FullDiskTest {
     assertThat(write(put(0, LARGE))).isEqualTo(Refusal.diskFull());
     assertThat(node.probe.taken - checkpoints).isLessThanOrEqualTo(2);
     assertThat(copiedBytes()).isEqualTo(copied).isLessThan((long) keys * LARGE);
+  }
+
+  @Test
+  void coldValuesBesideAHotKeyDoNotLeaveAFileEach() {
+    start(1_000);
+    for (int cold = 1; cold <= 20; cold++) {
+      writeEventually(put(cold, LARGE));
+      for (int i = 0; i < 4; i++) {
+        writeEventually(put(0, FILE - 4_096));
+      }
+      writeEventually(new Compact(null, node.machine.revision()));
+      node.checkpoint();
+      cluster.pass(200);
+    }
+    node.checkpoint();
+
+    assertThat(node.files("")).filteredOn(name -> name.startsWith("values-")).hasSizeLessThan(14);
   }
 
   @Test

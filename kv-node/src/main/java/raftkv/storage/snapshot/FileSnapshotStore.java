@@ -230,7 +230,8 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   private boolean keepsOlder() {
     List<StoredSnapshot> all = stored.all();
-    return all.size() < KEPT || values.space().last().keepsOlderCheckpoint(all.get(1).storedBytes());
+    return all.size() < KEPT
+        || values.space().last().keepsOlderCheckpoint(all.get(1).storedBytes());
   }
 
   private void add(StoredSnapshot file) {

@@ -53,11 +53,7 @@ final class SnapshotSaver {
   private @Nullable SnapshotFileReader reading;
   private @Nullable StoredSnapshot result;
 
-  SnapshotSaver(
-      ValueFiles files,
-      StateCapture capture,
-      long term,
-      Supplier<StateReader> checkers) {
+  SnapshotSaver(ValueFiles files, StateCapture capture, long term, Supplier<StateReader> checkers) {
     this.files = files;
     this.disk = files.disk();
     this.reclamation = new Reclamation(files, capture);

@@ -33,6 +33,9 @@ final class ReclaimPolicy {
   /** Regular checkpoints stay within twice the live data and this many files. */
   private static final long EXCESS_FILES = 16;
 
+  /** Files under half the full size are merged once there are more than this many. */
+  private static final int MAX_SMALL_FILES = 8;
+
   /** A file's size, and the size of the live values in it. */
   record Usage(long file, long size, long live) {}
 
@@ -62,7 +65,7 @@ final class ReclaimPolicy {
     return urgent || size > 2 * liveBytes + margin;
   }
 
-  /** Chooses the files to evacuate: the emptiest first. */
+  /** Chooses the files to evacuate: the emptiest first, and then the small ones. */
   static Set<Long> victims(DiskBudget disk, List<Usage> files) {
     List<Usage> candidates =
         files.stream()
@@ -71,11 +74,12 @@ final class ReclaimPolicy {
     long size = files.stream().mapToLong(Usage::size).sum();
     double target = targetSize(disk, size, files.stream().mapToLong(Usage::live).sum());
     double factor = disk.isShort() ? SHORT_SPACE_FACTOR : TIGHT_SPACE_FACTOR;
+    boolean merges = files.stream().filter(usage -> isSmall(disk, usage)).count() > MAX_SMALL_FILES;
     long budget = disk.copyBytes();
     Set<Long> victims = new LinkedHashSet<>();
     for (Usage usage : candidates) {
       boolean wasteful = size > target && usage.size > factor * usage.live;
-      if (usage.live <= budget && wasteful) {
+      if (usage.live <= budget && (wasteful || (merges && isSmall(disk, usage)))) {
         victims.add(usage.file);
         size -= usage.size - usage.live;
         budget -= usage.live;
@@ -93,4 +97,7 @@ final class ReclaimPolicy {
         packedSize(disk, live, disk.isTight()), Math.min(relaxed, (double) size - missingBytes));
   }
 
+  private static boolean isSmall(DiskBudget disk, Usage usage) {
+    return usage.size < disk.fileBytes() / 2;
+  }
 }
