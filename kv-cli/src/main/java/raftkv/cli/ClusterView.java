@@ -7,12 +7,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Conditions;
 import raftkv.cli.common.Futures;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
@@ -32,9 +32,6 @@ import raftkv.proto.kv.v1.StatusResponse;
 record ClusterView(
     List<String> endpoints, List<@Nullable StatusResponse> statuses, List<KvException> failures) {
   private static final long FRESH_MILLIS = 1_000;
-
-  /** The conditions of a working leader. One that is out of space still serves reads. */
-  private static final Set<String> LEADING = Set.of("", "store is full", "disk full");
 
   /**
    * Requests the status of all nodes. A node that does not answer within the timeout has none.
@@ -194,7 +191,7 @@ record ClusterView(
       return isLedByAnotherNode();
     }
     StatusResponse leads = statuses.get(at);
-    if (leads == null || !LEADING.contains(leads.getCondition())) {
+    if (leads == null || !Conditions.isServing(leads.getCondition())) {
       return false;
     }
     boolean alone = endpoints.size() == 1;

@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.auth.AuthRefusal;
+import raftkv.cli.common.Conditions;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
 import raftkv.client.KvException;
@@ -194,7 +195,7 @@ final class FailureReporter {
   }
 
   private static String ifNotReady(String condition) {
-    return condition.startsWith("removed") || condition.startsWith("suspended")
+    return Conditions.isRemoved(condition)
         ? "give the current members as --endpoints, or use --discover"
         : "wait until the node is ready: 'kv-cli status --wait healthy'";
   }

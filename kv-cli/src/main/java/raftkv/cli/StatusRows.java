@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Conditions;
 import raftkv.cli.member.MemberText;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MemberRole;
@@ -168,7 +169,7 @@ final class StatusRows {
     if (status.getFenced()) {
       return condition.isEmpty() ? "fenced" : condition;
     }
-    if (status.getStanding().equals("recovering") && !condition.startsWith("recovering")) {
+    if (status.getStanding().equals("recovering") && !Conditions.isRecovering(condition)) {
       return condition.isEmpty() ? "recovering" : "recovering, " + condition;
     }
     if (!status.getCounts() && !ClusterView.isReplica(status) && !ClusterView.isRemoved(status)) {

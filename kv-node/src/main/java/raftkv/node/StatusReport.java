@@ -3,6 +3,8 @@ package raftkv.node;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Shortage;
+import raftkv.node.contract.Condition;
+import raftkv.node.contract.Condition.Kind;
 import raftkv.node.contract.MemberList;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
@@ -96,46 +98,49 @@ final class StatusReport {
         context.doesLevelRise());
   }
 
-  private String condition(NodeView view, long contactAgeNanos) {
-    String notReady = context.notReady();
+  private Condition condition(NodeView view, long contactAgeNanos) {
+    Condition notReady = context.notReady();
     if (notReady != null) {
       return notReady;
     }
     if (context.isFenced()) {
-      // The fence is not reported before it is durable, but the node is not healthy.
-      return context.reportedFence() == null ? NodeContext.COMPARING : "fenced";
+      return new Condition(context.reportedFence() == null ? Kind.COMPARING : Kind.FENCED);
     }
     if (context.doubt() != null) {
-      return "diverged";
+      return new Condition(Kind.DIVERGED);
     }
     if (context.applyStalls()) {
-      return "waiting for a value";
+      return new Condition(Kind.WAITING_FOR_VALUE);
     }
     if (ports.machine().appliedIndex() < context.replayTarget()) {
-      return "recovering";
+      return new Condition(Kind.RECOVERING);
     }
     if (view.leader() == null) {
-      return NodeStatus.NO_LEADER;
+      return new Condition(Kind.NO_LEADER);
     }
     boolean inContact = contactAgeNanos >= 0 && contactAgeNanos <= view.longestTimeoutNanos();
     if (!inContact) {
-      return NodeStatus.NO_CONTACT;
+      return new Condition(Kind.NO_CONTACT);
     }
-    String storage = storageCondition();
-    return storage.isEmpty() && context.awaitsReadIndex() ? "recovering" : storage;
+    Condition storage = storageCondition();
+    return storage.isHealthy() && context.awaitsReadIndex()
+        ? new Condition(Kind.RECOVERING)
+        : storage;
   }
 
-  private String storageCondition() {
+  private Condition storageCondition() {
     if (monitors.disk.isLate()) {
-      return "disk hangs";
+      return new Condition(Kind.DISK_HANGS);
     }
     Shortage shortage = context.shortage();
     if (shortage != null) {
-      return shortage.condition();
+      return Condition.of(shortage);
     }
     if (monitors.limits.status().isFull()) {
-      return NodeStatus.STORE_FULL;
+      return new Condition(Kind.STORE_FULL);
     }
-    return monitors.values.status().damaged() > 0 ? NodeStatus.VALUES_DAMAGED : "";
+    return monitors.values.status().damaged() > 0
+        ? new Condition(Kind.VALUES_DAMAGED)
+        : Condition.HEALTHY;
   }
 }

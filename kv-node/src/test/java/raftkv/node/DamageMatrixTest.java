@@ -210,7 +210,7 @@ final class DamageMatrixTest {
       cluster.time.pass(3_000 * VirtualTime.MILLI);
       for (KvNode node : cluster.running()) {
         assertThat(node.isRepairingLog()).as(what).isTrue();
-        assertThat(node.status().condition()).as(what).startsWith("recovering: entries ");
+        assertThat(node.status().condition().text()).as(what).startsWith("recovering: entries ");
         assertThat(writes(cluster, node, "x=0")).as(what).isFalse();
         assertThat(node.disk.trace())
             .as(what)
@@ -296,6 +296,6 @@ final class DamageMatrixTest {
   private static boolean isLeading(KvNode node) {
     return !node.isRepairingLog()
         && node.id.equals(node.status().raft().leader())
-        && node.status().condition().isEmpty();
+        && node.status().condition().isHealthy();
   }
 }

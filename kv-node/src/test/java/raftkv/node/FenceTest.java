@@ -33,7 +33,7 @@ class FenceTest {
     cluster.pass(5_000);
 
     for (KvNode node : cluster.running()) {
-      assertThat(node.status().condition()).isEmpty();
+      assertThat(node.status().condition().text()).isEmpty();
       assertThat(node.status().fence()).isNull();
     }
   }
@@ -46,7 +46,7 @@ class FenceTest {
     follower.diverge("k1");
     cluster.await("the fence", () -> follower.status().fence() != null);
 
-    assertThat(follower.status().condition()).isEqualTo("fenced");
+    assertThat(follower.status().condition().text()).isEqualTo("fenced");
     assertThat(cluster.await(follower.read("k1")))
         .matches(outcome -> outcome.isRefusedFor(Reason.STATE_DIVERGED));
     assertThat(cluster.await(follower.read("k1", new Stale(0, 0), 500)))
@@ -55,7 +55,7 @@ class FenceTest {
         .matches(outcome -> outcome.isRefusedFor(Reason.STATE_DIVERGED));
     assertThat(cluster.await(follower.write("via=1"))).matches(Outcome::isDone);
     cluster.pass(3_000);
-    assertThat(cluster.leaderNow().status().condition()).isEmpty();
+    assertThat(cluster.leaderNow().status().condition().text()).isEmpty();
   }
 
   @Test
@@ -66,7 +66,7 @@ class FenceTest {
     old.diverge("k1");
     KvNode leader = cluster.awaitLeaderOtherThan(old);
 
-    assertThat(old.status().condition()).isEqualTo("fenced");
+    assertThat(old.status().condition().text()).isEqualTo("fenced");
     assertThat(cluster.await(leader.write("x=1"))).matches(Outcome::isDone);
     ReadOf read = leader.read("x");
     cluster.await(read);
@@ -125,7 +125,7 @@ class FenceTest {
     follower.start();
     cluster.pass(500);
 
-    assertThat(follower.status().condition()).isEqualTo("fenced");
+    assertThat(follower.status().condition().text()).isEqualTo("fenced");
     assertThat(cluster.await(follower.read("k1", new Stale(0, 0), 500)))
         .matches(outcome -> outcome.isRefusedFor(Reason.STATE_DIVERGED));
   }
@@ -163,7 +163,7 @@ class FenceTest {
     for (int i = 0; i < 2_500; i++) {
       cluster.pass(1);
       fenced |= follower.status().fence() != null;
-      doubtful += leader.status().condition().equals("diverged") ? 1 : 0;
+      doubtful += leader.status().condition().text().equals("diverged") ? 1 : 0;
     }
 
     assertThat(fenced).isTrue();
@@ -178,7 +178,7 @@ class FenceTest {
     KvNode third = cluster.otherThan(leader, follower);
     third.kill();
     follower.diverge("k1");
-    cluster.await("the doubt", () -> leader.status().condition().equals("diverged"));
+    cluster.await("the doubt", () -> leader.status().condition().text().equals("diverged"));
 
     assertThat(cluster.await(leader.read("k1")))
         .matches(outcome -> outcome.isRefusedFor(Reason.STATE_DIVERGED));
@@ -187,7 +187,7 @@ class FenceTest {
     assertThat(leader.status().fence()).isNull();
 
     third.start();
-    cluster.await("the majority", () -> leader.status().condition().isEmpty());
+    cluster.await("the majority", () -> leader.status().condition().isHealthy());
 
     assertThat(cluster.await(leader.write("x=1"))).matches(Outcome::isDone);
     cluster.await("the fence", () -> follower.status().fence() != null);
@@ -203,7 +203,7 @@ class FenceTest {
     cluster.cutOff(third);
     cluster.await(leader.write("x=1"));
     follower.diverge("k1");
-    cluster.await("the doubt", () -> leader.status().condition().equals("diverged"));
+    cluster.await("the doubt", () -> leader.status().condition().text().equals("diverged"));
 
     cluster.network.loses = (from, message) -> message instanceof PeerMessage.Core;
     int[] told = new int[1];
@@ -217,8 +217,8 @@ class FenceTest {
     cluster.network.heal();
     for (int i = 0; i < 2_500; i++) {
       cluster.pass(1);
-      assertThat(leader.status().condition()).isEqualTo("diverged");
-      assertThat(follower.status().condition()).isEqualTo("diverged");
+      assertThat(leader.status().condition().text()).isEqualTo("diverged");
+      assertThat(follower.status().condition().text()).isEqualTo("diverged");
     }
 
     assertThat(told[0]).isPositive();
@@ -227,7 +227,7 @@ class FenceTest {
         .matches(outcome -> outcome.isRefusedFor(Reason.STATE_DIVERGED));
 
     cluster.network.loses = (from, message) -> false;
-    cluster.await("the majority", () -> leader.status().condition().isEmpty());
+    cluster.await("the majority", () -> leader.status().condition().isHealthy());
     cluster.await("the fence", () -> follower.status().fence() != null);
   }
 
@@ -266,11 +266,11 @@ class FenceTest {
     third.kill();
     SnapshotFixture.fill(cluster, 150);
     follower.diverge("k1");
-    cluster.await("the doubt", () -> leader.status().condition().equals("diverged"));
+    cluster.await("the doubt", () -> leader.status().condition().text().equals("diverged"));
     int taken = leader.probe.taken;
 
     third.start();
-    cluster.await("the majority", () -> leader.status().condition().isEmpty());
+    cluster.await("the majority", () -> leader.status().condition().isHealthy());
 
     assertThat(third.probe.arrived).isPositive();
     assertThat(leader.probe.taken).as("no snapshot of a state in doubt").isEqualTo(taken);

@@ -105,7 +105,7 @@ public final class FixedCluster extends KvCluster {
   }
 
   public KvNode awaitLeader() {
-    await("a leader", () -> leader() != null && leader().status().condition().isEmpty());
+    await("a leader", () -> leader() != null && leader().status().condition().isHealthy());
     return leaderNow();
   }
 

@@ -18,7 +18,6 @@ import raftkv.node.contract.MemberRequest.Add;
 import raftkv.node.contract.MemberRequest.Remove;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.NodeFailure;
-import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.members.EncodedRequests;
 import raftkv.node.turn.JoinSettings;
@@ -292,7 +291,7 @@ final class JoinTest extends MemberCluster {
 
     for (KvNode node : wiped) {
       assertThat(node.status().raft().lastIndex()).isZero();
-      assertThat(node.status().condition()).startsWith(NodeStatus.JOINING);
+      assertThat(node.status().condition().text()).startsWith("joining");
     }
   }
 

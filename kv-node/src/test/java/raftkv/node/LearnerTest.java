@@ -88,7 +88,7 @@ final class LearnerTest extends MemberCluster {
     }
     pass(100);
 
-    assertThat(node(1).status().condition()).isEmpty();
+    assertThat(node(1).status().condition().text()).isEmpty();
   }
 
   @Test
@@ -216,7 +216,7 @@ final class LearnerTest extends MemberCluster {
     change(node(1), new Add(id(4), address(4), false, true));
     eventually(() -> blank.machine.appliedIndex() > 0);
 
-    assertThat(blank.status().condition()).isEqualTo("joining: catching up with the leader");
+    assertThat(blank.status().condition().text()).isEqualTo("joining: catching up with the leader");
     network.loses = (from, message) -> false;
     assertServes(awaitRole(blank, MemberRole.VOTER));
   }

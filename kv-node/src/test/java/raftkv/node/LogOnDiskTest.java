@@ -88,7 +88,7 @@ class LogOnDiskTest {
 
     for (int round = 0; round < 3; round++) {
       fillTheDisk(cluster);
-      assertThat(leaderOf(cluster).status().condition()).isEqualTo("disk full");
+      assertThat(leaderOf(cluster).status().condition().text()).isEqualTo("disk full");
       cluster.pass(12_000);
       assertThat(cluster.await(leaderOf(cluster).write("x=1"))).matches(Outcome::isDone);
       cluster.pass(25);
@@ -134,7 +134,7 @@ class LogOnDiskTest {
     assertThat(before).isGreaterThan(10 * FILE);
     assertThat(node.probe.logFileBytes()).isLessThanOrEqualTo(5 * FILE);
     cluster.pass(12_000);
-    assertThat(node.status().condition()).isEmpty();
+    assertThat(node.status().condition().text()).isEmpty();
   }
 
   /** A damaged snapshot covers nothing, and the one before it does not cover enough. */

@@ -130,7 +130,7 @@ abstract class MemberCluster extends KvCluster {
   }
 
   void awaitCondition(KvNode node, String part) {
-    eventually(() -> node.status().condition().contains(part));
+    eventually(() -> node.status().condition().text().contains(part));
   }
 
   /** Like {@link #until}, for a condition that itself lets events run. */
@@ -142,7 +142,7 @@ abstract class MemberCluster extends KvCluster {
   }
 
   private String conditions() {
-    return running().map(node -> node.id + ": " + node.status().condition()).toList()
+    return running().map(node -> node.id + ": " + node.status().condition().text()).toList()
         + " "
         + failures;
   }

@@ -78,7 +78,7 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     for (int run = 0; run < 2; run++) {
       write(put("hot"));
       awaitAgreement();
-      until(() -> third.status().condition().isEmpty());
+      until(() -> third.status().condition().isHealthy());
       third.checkpoint();
       assertThat(third.read(third.handle("hot"))).isEqualTo(valueOf("hot"));
       third.restart();

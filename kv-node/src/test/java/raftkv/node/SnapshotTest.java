@@ -227,7 +227,7 @@ class SnapshotTest {
     assertThat(leader.machine.heapBytes()).isBetween(40_000L, 40_700L);
     assertThat(cluster.await(cluster.otherThan(leader).write("k=1"))).isEqualTo(full);
     for (KvNode node : cluster.running()) {
-      assertThat(node.status().condition()).isEqualTo("store is full");
+      assertThat(node.status().condition().text()).isEqualTo("store is full");
       assertThat(node.status().isServing()).isTrue();
       assertThat(node.status().isOutOfSpace()).isTrue();
     }
@@ -237,7 +237,7 @@ class SnapshotTest {
       assertThat(cluster.await(leader.write("k" + i + "=", false, Routing.ANY, 5_000)))
           .matches(Outcome::isDone);
     }
-    assertThat(leader.status().condition()).isEmpty();
+    assertThat(leader.status().condition().text()).isEmpty();
 
     assertThat(cluster.await(leader.write("k=after"))).matches(Outcome::isDone);
   }

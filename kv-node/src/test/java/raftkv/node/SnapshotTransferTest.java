@@ -220,7 +220,7 @@ class SnapshotTransferTest {
     node.diverge("k1");
     cluster.await("the fence", () -> node.status().fence() != null);
 
-    cluster.await("the fence is lifted", () -> node.status().condition().isEmpty());
+    cluster.await("the fence is lifted", () -> node.status().condition().isHealthy());
 
     assertThat(node.status().fence()).isNull();
     assertThat(node.storedFence()).isNull();
@@ -241,7 +241,7 @@ class SnapshotTransferTest {
     old.diverge("k1");
 
     cluster.awaitLeaderOtherThan(old);
-    cluster.await("the fence is lifted", () -> old.status().condition().isEmpty());
+    cluster.await("the fence is lifted", () -> old.status().condition().isHealthy());
 
     SnapshotFixture.awaitEqual(cluster);
     assertThat(old.value("k1")).isEqualTo("11");
@@ -265,10 +265,10 @@ class SnapshotTransferTest {
     node.kill();
     node.start();
     cluster.pass(300);
-    assertThat(node.status().condition()).isEqualTo("fenced");
+    assertThat(node.status().condition().text()).isEqualTo("fenced");
 
     node.unhang(Job.FILE);
-    cluster.await("the fence is lifted", () -> node.status().condition().isEmpty());
+    cluster.await("the fence is lifted", () -> node.status().condition().isHealthy());
 
     SnapshotFixture.awaitEqual(cluster);
     assertThat(node.failures).isEmpty();

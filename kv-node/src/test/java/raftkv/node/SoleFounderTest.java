@@ -28,7 +28,9 @@ final class SoleFounderTest extends MemberCluster {
       wiped.restart();
       pass(20_000);
       assertThat(wiped.status().raft().lastIndex()).isZero();
-      assertThat(wiped.status().condition()).startsWith("forming").contains(address(2), address(3));
+      assertThat(wiped.status().condition().text())
+          .startsWith("forming")
+          .contains(address(2), address(3));
     }
     others.forEach(KvNode::start);
 
@@ -42,7 +44,7 @@ final class SoleFounderTest extends MemberCluster {
     start(requireAllThree(node(1)));
     startJoiner(2);
     pass(10_000);
-    assertThat(node(1).status().condition()).contains(address(3)).doesNotContain(address(2));
+    assertThat(node(1).status().condition().text()).contains(address(3)).doesNotContain(address(2));
 
     startJoiner(3);
 

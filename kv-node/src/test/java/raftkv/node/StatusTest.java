@@ -29,7 +29,7 @@ class StatusTest {
     Outcome<Written> outcome = cluster.await(cluster.node(1).write("x=1", true, Routing.ANY, 300));
     ReadOf read = cluster.node(1).read("x", new ReadRequest.Linearizable(), 300);
 
-    assertThat(status.condition()).isEqualTo("forming: waiting for members 2, 3");
+    assertThat(status.condition().text()).isEqualTo("forming: waiting for members 2, 3");
     assertThat(outcome)
         .isEqualTo(Outcome.refused(Refusal.notReady("forming: waiting for members 2, 3")));
     assertThat(cluster.await(read))
@@ -38,7 +38,7 @@ class StatusTest {
     cluster.node(2).start();
     cluster.node(3).start();
     cluster.awaitLeader();
-    assertThat(cluster.node(1).status().condition()).isEmpty();
+    assertThat(cluster.node(1).status().condition().text()).isEmpty();
   }
 
   @Test

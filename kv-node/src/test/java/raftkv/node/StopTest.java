@@ -95,7 +95,7 @@ class StopTest {
     stop(follower);
     cluster.pass(1);
 
-    assertThat(follower.status().condition()).isEqualTo("stopping");
+    assertThat(follower.status().condition().text()).isEqualTo("stopping");
     assertThat(follower.status().isServing()).isFalse();
     cluster.pass(60);
     assertThat(cluster.await(leader.transfer(follower.id)))

@@ -182,7 +182,7 @@ class ValueRepairTest extends ValueCluster {
 
     pass(5_000);
     assertThat(answer.isThere()).isFalse();
-    assertThat(leader.status().condition()).isEqualTo("waiting for a value");
+    assertThat(leader.status().condition().text()).isEqualTo("waiting for a value");
     third.corrupt("a"); // Flips the bit back.
 
     until(() -> nodes.stream().allMatch(node -> node.machine.keyCount() == 0));
@@ -236,7 +236,7 @@ class ValueRepairTest extends ValueCluster {
     assertThat(count(PeerMessage.ValueRequest.class))
         .as("one retry per node and peer")
         .isEqualTo(6);
-    assertThat(leader.status().condition()).isEqualTo(NodeStatus.VALUES_DAMAGED);
+    assertThat(leader.status().condition().text()).isEqualTo("values are damaged");
     assertThat(leader.status().isServing()).isTrue();
     assertRefused(new Delete(null, key("a"), Delete.ANY), Refusal.Reason.VALUE_DAMAGED);
     assertRefused(readAll(0), Refusal.Reason.VALUE_DAMAGED);
@@ -247,7 +247,7 @@ class ValueRepairTest extends ValueCluster {
     assertRefused(readAll(revision), Refusal.Reason.VALUE_DAMAGED);
     compact();
     pass(31_000);
-    assertThat(nodes).allMatch(node -> node.status().condition().isEmpty() && node.backsUp());
+    assertThat(nodes).allMatch(node -> node.status().condition().isHealthy() && node.backsUp());
   }
 
   @Test

@@ -41,7 +41,7 @@ final class MemberMetrics {
     if (standing.isExcluded()) {
       return standing.name().toLowerCase(Locale.ROOT);
     }
-    return role == null ? NodeStatus.JOINING : role.word();
+    return role == null ? "joining" : role.word();
   }
 
   /** A follower only knows its own links. */

@@ -103,10 +103,10 @@ final class MemberTable {
       addStatus(Verdict.tone(problem.get()), kind);
     } else if (report == null) {
       addStatus(Tone.NEUTRAL, "unknown");
-    } else if (report.condition().isEmpty()) {
+    } else if (report.condition().isHealthy()) {
       addStatus(Tone.GOOD, "up");
     } else {
-      addStatus(Tone.WARNING, report.condition());
+      addStatus(Tone.WARNING, report.condition().text());
     }
   }
 

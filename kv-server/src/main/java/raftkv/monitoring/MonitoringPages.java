@@ -7,6 +7,7 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
 import raftkv.net.http.Request;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.NodeStatus;
 
 /** The pages of the port for monitoring. The port opens first; the node follows when it runs. */
@@ -65,8 +66,8 @@ public final class MonitoringPages {
 
   /** The condition for those pages. A joiner's details name hosts, and change with each attempt. */
   static String openCondition(NodeStatus status) {
-    String condition = status.condition();
-    return condition.startsWith(NodeStatus.JOINING) ? NodeStatus.JOINING : condition;
+    Condition condition = status.condition();
+    return condition.kind() == Condition.Kind.JOINING ? condition.kind().text() : condition.text();
   }
 
   Answer answer(Request request) {

@@ -61,7 +61,7 @@ record Probes(boolean isStarting, @Nullable NodeStatus status) {
 
   /** A ready node still names its condition, such as a full disk. */
   private String success(Request request) {
-    return request.path().equals("/readyz") && status != null && !status.condition().isEmpty()
+    return request.path().equals("/readyz") && status != null && !status.condition().isHealthy()
         ? MonitoringPages.openCondition(status)
         : "ok";
   }
@@ -79,8 +79,7 @@ record Probes(boolean isStarting, @Nullable NodeStatus status) {
       return isStarting ? "starting" : "the node's loop does not answer";
     }
     String condition = MonitoringPages.openCondition(status);
-    boolean lacksOnlyLeader =
-        condition.equals(NodeStatus.NO_LEADER) || condition.equals(NodeStatus.NO_CONTACT);
+    boolean lacksOnlyLeader = status.condition().lacksLeader();
     MemberRole role = status.role();
     return switch (check) {
       case DATA_CORRUPTION -> status.fence() == null ? "" : condition;

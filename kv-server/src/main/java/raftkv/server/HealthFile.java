@@ -98,9 +98,9 @@ final class HealthFile implements AutoCloseable {
       return;
     }
     if (status.isServing()) {
-      write(status.condition().isEmpty() ? "serving" : "serving: " + status.condition());
+      write(status.condition().isHealthy() ? "serving" : "serving: " + status.condition());
     } else {
-      notServing(status.condition());
+      notServing(status.condition().text());
     }
   }
 

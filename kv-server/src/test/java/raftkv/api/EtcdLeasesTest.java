@@ -123,7 +123,7 @@ final class EtcdLeasesTest {
 
   /** A TTL of 0 or "no leader" would make the holder of a valid lease give up its locks. */
   @ParameterizedTest
-  @ValueSource(strings = {"removed at index 812", "joining: catching up with the leader"})
+  @ValueSource(strings = {"removed: at index 812", "joining: catching up with the leader"})
   void removalEndsStreamsWithAnErrorThatClientsRetryElsewhere(String condition) {
     Client client = new Client(1);
     client.call.request(1);

@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
 import raftkv.monitoring.health.ClusterHealth;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.MemberProgress;
 import raftkv.node.contract.MemberRole;
@@ -71,7 +72,7 @@ final class StatusFixture {
         view(),
         StateHash.EMPTY,
         "",
-        condition,
+        Condition.parse(condition),
         fence,
         0,
         NodeStatus.LeaderStatus.NONE,

@@ -15,6 +15,7 @@ import raftkv.monitoring.health.HealthState;
 import raftkv.monitoring.health.MemberHealth;
 import raftkv.monitoring.health.NodeReport;
 import raftkv.monitoring.health.Problem;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.MemberProgress;
 import raftkv.ports.DurationHistogram;
 import raftkv.ports.Rosters;
@@ -130,7 +131,7 @@ class StatusPageTest {
         new NodeReport(
             "1.2",
             3 * DAY,
-            "",
+            Condition.HEALTHY,
             new NodeReport.Replication(id == 2, 5, 100, 93, true),
             "http://kv" + id + ":9101",
             new NodeReport.Capacity(0, 0, 0, 0, 1 << 10, 3 << 10, 0),

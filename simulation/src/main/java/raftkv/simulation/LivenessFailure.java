@@ -34,7 +34,7 @@ final class LivenessFailure {
 
   private static String sentence(NodeStatus status) {
     NodeView raft = status.raft();
-    String condition = status.condition().isEmpty() ? "serves" : status.condition();
+    String condition = status.condition().isHealthy() ? "serves" : status.condition().text();
     return String.format(
         Locale.ROOT,
         "(%s in term %d, leader %s, log %d..%d, committed %d%s): %s",

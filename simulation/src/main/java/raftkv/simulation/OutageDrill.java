@@ -111,7 +111,7 @@ final class OutageDrill {
         "node " + node.id() + " does not notice its full disk",
         () -> {
           world.writeBurst().begin(oneOf(workingVoters()).id(), 1, 0);
-          return NodeStatus.isShort(status(node).condition());
+          return status(node).condition().isShortage();
         });
   }
 

@@ -3,7 +3,6 @@ package raftkv.node.contract;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import raftkv.errors.Shortage;
 import raftkv.ports.Fence;
 import raftkv.ports.StateHash;
 import raftkv.raft.Configuration;
@@ -20,11 +19,6 @@ import raftkv.raft.NodeView;
  *     replica, to compare it
  * @param levelHeldBack on the leader: why it does not raise the level of the state, although its
  *     program knows a newer one; else empty
- * @param condition empty if the node is healthy, else its problem: "forming: waiting for members 2,
- *     3", "no leader", "no contact with the leader", "fenced", "diverged", "stopping", "disk
- *     hangs", "disk full" or another {@link Shortage}, "store is full", "values are damaged",
- *     "waiting for a value", "recovering", "comparing its state", or a sentence that starts with
- *     {@link #JOINING}, {@link #REMOVED} or {@link #SUSPENDED}
  * @param fence the durable fence of this replica, or null
  * @param contactAgeNanos on the leader: the time since a majority was known to follow it; on other
  *     nodes: the time since the last message from the leader; -1 if there was none
@@ -42,7 +36,7 @@ public record NodeStatus(
     NodeView raft,
     StateHash stateHash,
     String levelHeldBack,
-    String condition,
+    Condition condition,
     @Nullable Fence fence,
     long contactAgeNanos,
     LeaderStatus leaders,
@@ -54,27 +48,6 @@ public record NodeStatus(
     StoreStatus store,
     ValueStatus values,
     ConfigurationStatus configuration) {
-
-  /** The start of the condition of a node that knows it was removed. */
-  public static final String REMOVED = "removed";
-
-  /** The start of the condition of a node that is no longer listed, but may be again. */
-  public static final String SUSPENDED = "suspended";
-
-  /** The start of the condition of a new node until it has caught up. */
-  public static final String JOINING = "joining";
-
-  /** The condition of a node that knows no leader. */
-  public static final String NO_LEADER = "no leader";
-
-  /** The condition of a follower whose leader is silent, or of a leader whose quorum is. */
-  public static final String NO_CONTACT = "no contact with the leader";
-
-  /** The condition of a node that serves everything except some damaged values. */
-  public static final String VALUES_DAMAGED = "values are damaged";
-
-  /** The condition of a node whose data has reached the cap on the index, or the quota. */
-  public static final String STORE_FULL = "store is full";
 
   /** This node's role; null while it is not a member. */
   public @Nullable MemberRole role() {
@@ -88,41 +61,21 @@ public record NodeStatus(
 
   /** "member", or "learner" or "recovering" if the node is not a full member yet. */
   public String standing() {
-    if (condition.startsWith("recovering") || snapshots.arrivingBytes() > 0) {
+    if (condition.kind() == Condition.Kind.RECOVERING || snapshots.arrivingBytes() > 0) {
       return "recovering";
     }
     return raft.counts() ? "member" : "learner";
   }
 
-  /**
-   * Whether the health service reports the node as serving. A node with a shortage or a full store
-   * still serves everything except new writes.
-   */
+  /** Whether the health service reports the node as serving. */
   public boolean isServing() {
-    return isServing(condition);
-  }
-
-  /** Whether a node in this condition serves. */
-  public static boolean isServing(String condition) {
-    return condition.isEmpty()
-        || isShort(condition)
-        || condition.equals(STORE_FULL)
-        || condition.equals(VALUES_DAMAGED);
+    return condition.isServing();
   }
 
   /** Whether the store or the disk is full, so that only deletes are accepted. */
   public boolean isOutOfSpace() {
-    return condition.equals(STORE_FULL) || condition.equals(Shortage.ROOM.condition());
-  }
-
-  /** Whether the condition is a {@link Shortage}. */
-  public static boolean isShort(String condition) {
-    for (Shortage shortage : Shortage.values()) {
-      if (condition.equals(shortage.condition())) {
-        return true;
-      }
-    }
-    return false;
+    return condition.kind() == Condition.Kind.STORE_FULL
+        || condition.kind() == Condition.Kind.DISK_FULL;
   }
 
   /**

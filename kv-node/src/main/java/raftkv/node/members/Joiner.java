@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.turn.JoinSettings;
@@ -57,7 +58,7 @@ final class Joiner {
 
   private boolean clusterExists;
   private boolean mayForm;
-  private @Nullable String formationObstacle;
+  private @Nullable Condition formationObstacle;
   private boolean gaveUp;
 
   /**
@@ -97,7 +98,7 @@ final class Joiner {
   }
 
   /** Why this founder does not form a cluster although it has found none, or null. */
-  @Nullable String formationObstacle() {
+  @Nullable Condition formationObstacle() {
     return isBlank() ? formationObstacle : null;
   }
 
@@ -196,10 +197,12 @@ final class Joiner {
   }
 
   private void holdFormation(List<String> awaited) {
-    String obstacle =
-        "forming: waiting for a response from "
-            + String.join(", ", awaited)
-            + ", which may belong to an existing cluster";
+    Condition obstacle =
+        new Condition(
+            Condition.Kind.FORMING,
+            "waiting for a response from "
+                + String.join(", ", awaited)
+                + ", which may belong to an existing cluster");
     if (!obstacle.equals(formationObstacle)) {
       formationObstacle = obstacle;
       LOG.warn("{} (--join-required) node={}", obstacle, context.self());

@@ -9,6 +9,7 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Cause;
 import raftkv.errors.Refusal.Reason;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
@@ -224,8 +225,8 @@ final class MemberRouter {
   private void onDeadline(MemberCall call) {
     Refusal refusal = call.obstacle;
     if (refusal == null) {
-      String notReady = context.notReady();
-      refusal = notReady == null ? Refusal.noLeader() : Refusal.notReady(notReady);
+      Condition notReady = context.notReady();
+      refusal = notReady == null ? Refusal.noLeader() : notReady.refusal();
     }
     refuse(call, call.interrupted(Cause.DEADLINE, refusal));
   }

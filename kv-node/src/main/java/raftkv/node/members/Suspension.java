@@ -8,7 +8,8 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
-import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.Condition;
+import raftkv.node.contract.Condition.Kind;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.raft.Standing;
@@ -29,7 +30,8 @@ final class Suspension {
   /** A learner has caught up once its state is at most this old. */
   private static final long CAUGHT_UP_NANOS = 1_000_000_000L;
 
-  private static final String CATCHING_UP = NodeStatus.JOINING + ": catching up with the leader";
+  private static final Condition CATCHING_UP =
+      new Condition(Kind.JOINING, "catching up with the leader");
 
   private final NodeContext context;
   private final Inbox inbox;
@@ -68,8 +70,8 @@ final class Suspension {
 
   /** Called once a turn. */
   void check() {
-    String condition = condition(context.raft.standing());
-    Refusal refusal = condition == null ? null : Refusal.notReady(condition);
+    Condition condition = condition(context.raft.standing());
+    Refusal refusal = condition == null ? null : condition.refusal();
     if (!Objects.equals(refusal, announced)) {
       context.absence(condition);
       announced = refusal;
@@ -77,7 +79,7 @@ final class Suspension {
     }
   }
 
-  private @Nullable String condition(Standing standing) {
+  private @Nullable Condition condition(Standing standing) {
     if (mayReplayOldRemoval(standing)) {
       return CATCHING_UP;
     } else if (standing.isExcluded()) {
@@ -87,7 +89,7 @@ final class Suspension {
       catchesUp = true;
       return context.hasLeaderContact()
           ? CATCHING_UP
-          : NodeStatus.JOINING + ": " + joiner.obstacle();
+          : new Condition(Kind.JOINING, joiner.obstacle());
     } else if (joiner.formationObstacle() != null) {
       return joiner.formationObstacle();
     }
@@ -116,7 +118,7 @@ final class Suspension {
     return freshAsOf >= 0 && context.now() - freshAsOf <= CAUGHT_UP_NANOS;
   }
 
-  private String excluded(Standing standing, long index) {
+  private Condition excluded(Standing standing, long index) {
     String fact = "node " + context.self() + " was removed from the cluster at index " + index;
     if (index != loggedRemoval) {
       loggedRemoval = index;
@@ -125,7 +127,7 @@ final class Suspension {
           fact,
           context.self());
     }
-    String word = standing == Standing.REMOVED ? NodeStatus.REMOVED : NodeStatus.SUSPENDED;
-    return word + ": " + fact + "; use another endpoint";
+    Kind kind = standing == Standing.REMOVED ? Kind.REMOVED : Kind.SUSPENDED;
+    return new Condition(kind, fact + "; use another endpoint");
   }
 }

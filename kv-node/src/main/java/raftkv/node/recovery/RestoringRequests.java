@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.Backup;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
@@ -137,7 +138,7 @@ final class RestoringRequests implements Requests {
         view(),
         StateHash.EMPTY,
         "",
-        condition.get(),
+        Condition.parse(condition.get()),
         null,
         -1,
         NodeStatus.LeaderStatus.NONE,

@@ -40,7 +40,7 @@ public final class HashQueries {
     if (closed != null) {
       answer.accept(Outcome.refused(closed));
     } else if (context.awaitsReadIndex()) {
-      answer.accept(Outcome.refused(Refusal.notReady(NodeContext.PARTIAL)));
+      answer.accept(Outcome.refused(NodeContext.PARTIAL.refusal()));
     } else if (machine.appliedIndex() >= wanted) {
       answer.accept(now(request));
     } else if (context.open()) {
@@ -61,7 +61,7 @@ public final class HashQueries {
       return Outcome.refused(fence.refusal());
     }
     if (context.isFenced()) {
-      return Outcome.refused(Refusal.notReady(NodeContext.COMPARING));
+      return Outcome.refused(NodeContext.COMPARING.refusal());
     }
     long appliedIndex = machine.appliedIndex();
     long index = request.index() == 0 ? appliedIndex : request.index();
@@ -93,7 +93,7 @@ public final class HashQueries {
       boolean recovers = machine.appliedIndex() < context.replayTarget();
       settle(
           recovers
-              ? Outcome.refused(Refusal.notReady(NodeContext.REPLAYING))
+              ? Outcome.refused(NodeContext.REPLAYING.refusal())
               : Outcome.refused(Refusal.futureIndex(place.index(), machine.appliedIndex())));
     }
 

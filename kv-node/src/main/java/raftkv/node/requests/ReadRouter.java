@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.turn.DeadlineQueue.Deadline;
@@ -191,11 +192,11 @@ public final class ReadRouter {
     if (reportable != null) {
       finish(call, Outcome.refused(reportable.refusal()));
     } else if (!context.mayGiveResults()) {
-      finish(call, Outcome.refused(Refusal.notReady(NodeContext.COMPARING)));
+      finish(call, Outcome.refused(NodeContext.COMPARING.refusal()));
     } else if (place != null) {
       finish(call, notApplied(call.stale(), place.index()));
     } else {
-      String notReady = context.notReady();
+      Condition notReady = context.notReady();
       if (notReady == null && call.stale() != null) {
         notReady = NodeContext.PARTIAL;
       }
@@ -203,14 +204,14 @@ public final class ReadRouter {
           call,
           notReady == null
               ? Outcome.refused(Refusal.noLeader())
-              : Outcome.refused(Refusal.notReady(notReady)));
+              : Outcome.refused(notReady.refusal()));
     }
   }
 
   /** FUTURE_INDEX is only for reads that name an index. */
   private Outcome<Long> notApplied(@Nullable Stale stale, long awaited) {
     if (machine.appliedIndex() < context.replayTarget()) {
-      return Outcome.refused(Refusal.notReady(NodeContext.REPLAYING));
+      return Outcome.refused(NodeContext.REPLAYING.refusal());
     }
     return stale == null
         ? Outcome.refused(Refusal.notReady("recovering: applying committed entries"))

@@ -11,6 +11,7 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Cause;
 import raftkv.errors.Refusal.Reason;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.requests.WriteCall.State;
@@ -551,11 +552,11 @@ public final class WriteRouter {
       return;
     }
     Fence fence = context.reportedFence();
-    String notReady = context.notReady();
+    Condition notReady = context.notReady();
     if (fence != null) {
       finish(call, fence.refusal());
     } else if (notReady != null) {
-      finish(call, Refusal.notReady(notReady));
+      finish(call, notReady.refusal());
     } else if (call.state() == State.QUEUED) {
       finish(call, NO_ROOM_AT_LEADER);
     } else {

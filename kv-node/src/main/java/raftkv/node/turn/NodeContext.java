@@ -6,6 +6,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.errors.Shortage;
+import raftkv.node.contract.Condition;
+import raftkv.node.contract.Condition.Kind;
 import raftkv.ports.Fence;
 import raftkv.raft.Abilities;
 import raftkv.raft.ClusterId;
@@ -18,20 +20,18 @@ import raftkv.raft.RaftNode;
  * the conditions that keep the node from serving. Owned by the loop.
  */
 public final class NodeContext {
-  /**
-   * The condition while a fence is not durable yet. The fence itself must not be reported before
-   * that.
-   */
-  public static final String COMPARING = "comparing its state";
+  /** The condition while a fence is not durable yet. */
+  public static final Condition COMPARING = new Condition(Kind.COMPARING);
 
   /**
    * The condition until the state is as new as the one that clients may have read before the
    * restart.
    */
-  public static final String REPLAYING = "recovering: applying its own log";
+  public static final Condition REPLAYING = new Condition(Kind.RECOVERING, "applying its own log");
 
   /** The condition of a node that began without data, until it knows how much it lacks. */
-  public static final String PARTIAL = "recovering: this node's data is incomplete";
+  public static final Condition PARTIAL =
+      new Condition(Kind.RECOVERING, "this node's data is incomplete");
 
   public final NodeConfig config;
   public final RaftNode raft;
@@ -44,7 +44,7 @@ public final class NodeContext {
   private final LongSupplier clock;
   private final Runnable wake;
   private CurrentMembers members;
-  private @Nullable String absence;
+  private @Nullable Condition absence;
   private long nowNanos;
   private int openRequests;
   private long throttledUntilNanos = Long.MIN_VALUE;
@@ -129,7 +129,7 @@ public final class NodeContext {
   /**
    * Sets why this node does not serve as a member: it is joining or was removed. Null if it does.
    */
-  public void absence(@Nullable String condition) {
+  public void absence(@Nullable Condition condition) {
     absence = condition;
   }
 
@@ -138,7 +138,7 @@ public final class NodeContext {
     if (ended) {
       return Refusal.notReady("stopping");
     }
-    return absence == null ? null : Refusal.notReady(absence);
+    return absence == null ? null : absence.refusal();
   }
 
   /**
@@ -402,9 +402,9 @@ public final class NodeContext {
 
   /** Why this node reaches no leader; null if it does, or if there may be just an election. */
   @Nullable
-  public String notReady() {
+  public Condition notReady() {
     if (stopping) {
-      return "stopping";
+      return new Condition(Kind.STOPPING);
     }
     if (absence != null) {
       return absence;
@@ -414,11 +414,12 @@ public final class NodeContext {
     }
     NodeView view = raft.view();
     if (view.clusterId() == null && !missingMembers.isEmpty()) {
-      return "forming: waiting for members " + TextFormat.list(missingMembers);
+      return new Condition(Kind.FORMING, "waiting for members " + TextFormat.list(missingMembers));
     }
     return view.counts() || view.clusterId() == null || members.isReplica(self())
         ? null
-        : "this node's data is new: it does not count toward a quorum yet, and has no contact with"
-            + " a leader";
+        : new Condition(
+            Kind.NEW_DATA,
+            "it does not count toward a quorum yet, and has no contact with a leader");
   }
 }

@@ -357,7 +357,7 @@ final class LogRestorationTest {
     Answer<NodeStatus> status = new Answer<>();
     restoration.requests().status(status);
     time.pass(MILLI);
-    return status.get().condition();
+    return status.get().condition().text();
   }
 
   private LogPage answerTo(LogPosition anchor, long fromIndex) {

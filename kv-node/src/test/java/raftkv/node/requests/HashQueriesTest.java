@@ -49,8 +49,7 @@ class HashQueriesTest {
   void nodeThatStillReplaysIsNotReady() {
     machine.apply(codec.encode(new LogPosition(1, 1), EntryKind.NOOP, Bytes.EMPTY));
 
-    assertThat(hashAtItsDeadline(0))
-        .isEqualTo(Outcome.refused(Refusal.notReady(NodeContext.REPLAYING)));
+    assertThat(hashAtItsDeadline(0)).isEqualTo(Outcome.refused(NodeContext.REPLAYING.refusal()));
   }
 
   @Test

@@ -29,7 +29,7 @@ class CapacityWatchTest {
     assertThat(cluster.await(leader.write("y=1"))).matches(Outcome::isDone);
     cluster.pass(1_000);
     assertThat(cluster.leaderNow()).isSameAs(leader);
-    assertThat(old.status().condition()).isEqualTo("disk full");
+    assertThat(old.status().condition().text()).isEqualTo("disk full");
     assertThat(old.status().isServing()).isTrue();
     assertThat(cluster.await(leader.transfer(old.id)))
         .isEqualTo(Outcome.refused(Refusal.noTarget()));
@@ -86,7 +86,7 @@ class CapacityWatchTest {
     cluster.pass(2_000);
 
     assertThat(cluster.await(leader.write("x=1"))).matches(Outcome::isDone);
-    assertThat(leader.status().condition()).isEmpty();
+    assertThat(leader.status().condition().text()).isEmpty();
   }
 
   /** The answer must not say that the disk is full, because deleting keys would not help. */
@@ -105,7 +105,7 @@ class CapacityWatchTest {
     assertThat(refused)
         .isEqualTo(Outcome.refused(Refusal.overloaded("a node's files: too many open files")));
     assertThat(refused.refusal().fate()).isEqualTo(Refusal.Fate.NOT_APPLIED);
-    assertThat(leader.status().condition()).isEqualTo("too many open files");
+    assertThat(leader.status().condition().text()).isEqualTo("too many open files");
     assertThat(leader.status().isServing()).isTrue();
     cluster.running().forEach(node -> node.probe.room = LogCapacity.FREE);
     cluster.pass(1_000);

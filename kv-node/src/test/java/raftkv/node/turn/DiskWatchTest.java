@@ -33,7 +33,7 @@ class DiskWatchTest {
     assertThat((cluster.time.nowNanos() - began) / VirtualTime.MILLI).isBetween(1_000L, 1_500L);
     assertThat(cluster.await(write)).matches(Outcome::isDone);
     assertThat(cluster.await(leader.write("y=1"))).matches(Outcome::isDone);
-    assertThat(old.status().condition()).isEqualTo("disk hangs");
+    assertThat(old.status().condition().text()).isEqualTo("disk hangs");
     assertThat(cluster.await(leader.transfer(old.id)))
         .isEqualTo(Outcome.refused(Refusal.noTarget()));
   }
@@ -53,10 +53,10 @@ class DiskWatchTest {
 
     node.resume();
     cluster.pass(500);
-    assertThat(node.status().condition()).isEmpty();
+    assertThat(node.status().condition().text()).isEmpty();
 
     cluster.pass(700);
-    assertThat(node.status().condition())
+    assertThat(node.status().condition().text())
         .as("the disk has hung since the pause")
         .isEqualTo("disk hangs");
   }
@@ -72,7 +72,7 @@ class DiskWatchTest {
     old.unhang(Job.DISK);
     cluster.pass(200);
 
-    assertThat(old.status().condition()).isEmpty();
+    assertThat(old.status().condition().text()).isEmpty();
     assertThat(cluster.await(leader.transfer(old.id))).isEqualTo(Outcome.of(old.id));
   }
 
@@ -88,11 +88,11 @@ class DiskWatchTest {
     }
 
     assertThat(cluster.leaderNow()).isSameAs(leader);
-    assertThat(leader.status().condition()).isEqualTo("disk hangs");
+    assertThat(leader.status().condition().text()).isEqualTo("disk hangs");
 
     cluster.running().forEach(node -> node.unhang(Job.DISK));
     assertThat(cluster.await(write)).matches(Outcome::isDone);
-    assertThat(leader.status().condition()).isEmpty();
+    assertThat(leader.status().condition().text()).isEmpty();
   }
 
   /** The leader and the faster follower are a majority. */

@@ -4,7 +4,7 @@ import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import raftkv.api.ErrorStatus;
 import raftkv.errors.Refusal;
-import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.Condition;
 import raftkv.service.auth.AuthRefusals;
 
 /** Errors in etcd's words. Programs compare code and text, so neither may differ. */
@@ -158,10 +158,10 @@ enum EtcdErrors {
    * rule 13.17).
    */
   private static boolean isOfNonMember(Refusal refusal) {
-    String condition = refusal.details().getOrDefault("waits_for", "");
-    return condition.startsWith(NodeStatus.JOINING)
-        || condition.startsWith(NodeStatus.REMOVED)
-        || condition.startsWith(NodeStatus.SUSPENDED);
+    return switch (Condition.parse(refusal.details().getOrDefault("waits_for", "")).kind()) {
+      case JOINING, REMOVED, SUSPENDED -> true;
+      default -> false;
+    };
   }
 
   /** An error that etcd does not have. */

@@ -84,8 +84,8 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
     if (leader != null) {
       response.setLeader(leader.value());
     }
-    if (!status.condition().isEmpty()) {
-      response.addErrors(status.condition());
+    if (!status.condition().isHealthy()) {
+      response.addErrors(status.condition().text());
     }
     return response.build();
   }

@@ -49,6 +49,6 @@ final class EtcdPages {
     if (local || status.isServing()) {
       return "";
     }
-    return status.raft().leader() == null ? "RAFT NO LEADER" : status.condition();
+    return status.raft().leader() == null ? "RAFT NO LEADER" : status.condition().text();
   }
 }

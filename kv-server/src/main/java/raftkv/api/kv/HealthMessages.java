@@ -4,6 +4,7 @@ import raftkv.monitoring.health.ClusterHealth;
 import raftkv.monitoring.health.MemberHealth;
 import raftkv.monitoring.health.NodeReport;
 import raftkv.monitoring.health.Problem;
+import raftkv.node.contract.Condition;
 import raftkv.proto.kv.v1.HealthMember;
 import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;
@@ -20,7 +21,7 @@ final class HealthMessages {
     return new NodeReport(
         status.getVersion(),
         status.getUptimeMs(),
-        status.getCondition(),
+        Condition.parse(status.getCondition()),
         new NodeReport.Replication(
             status.getRole() == Role.ROLE_LEADER,
             status.getTerm(),

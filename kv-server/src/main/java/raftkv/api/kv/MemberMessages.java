@@ -1,6 +1,7 @@
 package raftkv.api.kv;
 
 import java.util.List;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.MemberList;
 import raftkv.node.contract.MemberResult;
@@ -39,10 +40,10 @@ final class MemberMessages {
 
   /** This node's role, which says why if it is not a member. */
   static MemberRole roleOf(NodeStatus status) {
-    if (status.condition().startsWith(NodeStatus.REMOVED)) {
+    if (status.condition().kind() == Condition.Kind.REMOVED) {
       return MemberRole.MEMBER_ROLE_REMOVED;
     }
-    if (status.condition().startsWith(NodeStatus.SUSPENDED)) {
+    if (status.condition().kind() == Condition.Kind.SUSPENDED) {
       return MemberRole.MEMBER_ROLE_SUSPENDED;
     }
     var role = status.role();

@@ -31,7 +31,7 @@ record StatusMessages(ApiServer.Node node) {
             .setUptimeMs(status.uptimeNanos() / MILLISECOND)
             .setIncarnation(raft.incarnation().toString())
             .setCounts(raft.counts())
-            .setCondition(status.condition())
+            .setCondition(status.condition().text())
             .setFenced(status.fence() != null)
             .setSnapshotIndex(status.snapshots().lastIndex())
             .setSnapshotBytes(status.snapshots().lastBytes())

@@ -6,11 +6,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import raftkv.errors.Shortage;
 import raftkv.monitoring.health.Observation.Member;
 import raftkv.monitoring.health.Problem.Kind;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.MemberRole;
-import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Transport;
@@ -122,7 +121,7 @@ public final class HealthRules {
       problems.add(new Problem(Kind.NO_QUORUM, null, "no quorum: " + count));
       return false;
     }
-    if (observation.reports().stream().noneMatch(NodeReport::isServing)) {
+    if (observation.reports().stream().noneMatch(report -> report.condition().isServing())) {
       problems.add(new Problem(Kind.NO_QUORUM, null, "no member is serving requests"));
       return false;
     }
@@ -181,12 +180,12 @@ public final class HealthRules {
 
   /** A full store concerns all members, and without a quorum none has a leader. */
   private void checkCondition(MemberStatus member, NodeReport report, boolean available) {
-    String condition = report.condition();
-    if (condition.equals(Shortage.ROOM.condition())) {
+    Condition condition = report.condition();
+    if (condition.kind() == Condition.Kind.DISK_FULL) {
       add(Kind.DISK_FULL, member, " is out of disk space");
-    } else if (!condition.isEmpty()
-        && !condition.equals(NodeStatus.STORE_FULL)
-        && (available || !report.lacksLeader())) {
+    } else if (!condition.isHealthy()
+        && condition.kind() != Condition.Kind.STORE_FULL
+        && (available || !condition.lacksLeader())) {
       add(Kind.MEMBER_UNHEALTHY, member, ": " + condition);
     }
   }
@@ -206,7 +205,8 @@ public final class HealthRules {
 
   private void checkClusterWide() {
     List<NodeReport> reports = observation.reports();
-    if (reports.stream().anyMatch(report -> report.condition().equals(NodeStatus.STORE_FULL))) {
+    if (reports.stream()
+        .anyMatch(report -> report.condition().kind() == Condition.Kind.STORE_FULL)) {
       problems.add(
           new Problem(Kind.STORE_FULL, null, "the store is full: only reads and deletes work"));
     }

@@ -1,12 +1,11 @@
 package raftkv.monitoring.health;
 
 import org.jspecify.annotations.Nullable;
-import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.Condition;
 
 /**
  * What a node says about itself. Earlier releases report less.
  *
- * @param condition as in {@link NodeStatus}; empty if nothing is wrong
  * @param monitoringUrl its status page, such as "http://10.0.0.2:9102"; empty if none is known
  * @param capacity null if its release does not report it
  * @param certificateEndMillis when its certificate expires, in Unix time; 0 if none is known
@@ -16,7 +15,7 @@ import raftkv.node.contract.NodeStatus;
 public record NodeReport(
     String version,
     long uptimeMillis,
-    String condition,
+    Condition condition,
     Replication replication,
     String monitoringUrl,
     @Nullable Capacity capacity,
@@ -24,18 +23,9 @@ public record NodeReport(
     long lastBackupMillis,
     boolean acceptsPlaintextPasswords) {
 
-  boolean isServing() {
-    return NodeStatus.isServing(condition);
-  }
-
   /** Whether it serves and can append to its log, so that it can stand in for a failed voter. */
   boolean isWorking() {
-    return isServing() && !NodeStatus.isShort(condition);
-  }
-
-  /** On a leader: whether it has lost contact with its quorum. */
-  boolean lacksLeader() {
-    return condition.equals(NodeStatus.NO_LEADER) || condition.equals(NodeStatus.NO_CONTACT);
+    return condition.isServing() && !condition.isShortage();
   }
 
   /**

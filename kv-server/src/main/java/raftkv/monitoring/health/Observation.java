@@ -3,17 +3,17 @@ package raftkv.monitoring.health;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.raft.NodeId;
 
 /**
  * The result of polling all members once.
  *
- * @param condition the observer's own, as in {@link NodeStatus}
+ * @param condition the observer's own
  * @param members as the observer lists them, in ascending order; empty if it is not a member
  */
-public record Observation(NodeId observer, String condition, List<Member> members) {
+public record Observation(NodeId observer, Condition condition, List<Member> members) {
 
   /**
    * A member and its response.
@@ -42,7 +42,7 @@ public record Observation(NodeId observer, String condition, List<Member> member
       if (report != null
           && report.replication().isLeader()
           && report.replication().term() == term
-          && !report.lacksLeader()) {
+          && !report.condition().lacksLeader()) {
         return member;
       }
     }

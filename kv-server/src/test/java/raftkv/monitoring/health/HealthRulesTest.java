@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.MemberRole;
-import raftkv.node.contract.NodeStatus;
 import raftkv.ports.Transport;
 
 class HealthRulesTest {
@@ -96,9 +96,9 @@ class HealthRulesTest {
 
   @Test
   void votersWithoutALeaderAreUnavailableAndHaveNoLag() {
-    cluster.node(1).condition = NodeStatus.NO_CONTACT;
-    cluster.node(2).condition = NodeStatus.NO_LEADER;
-    cluster.node(3).condition = NodeStatus.NO_LEADER;
+    cluster.node(1).condition = "no contact with the leader";
+    cluster.node(2).condition = "no leader";
+    cluster.node(3).condition = "no leader";
 
     assertHealth(UNAVAILABLE, 0, "no_quorum: no member is serving requests");
     assertThat(health().members()).allMatch(member -> member.lagEntries() == null);
@@ -175,7 +175,9 @@ class HealthRulesTest {
 
   @Test
   void removedNodeDoesNotJudge() {
-    Observation removed = new Observation(ObservationFixture.OBSERVER, "removed", List.of());
+    Observation removed =
+        new Observation(
+            ObservationFixture.OBSERVER, new Condition(Condition.Kind.REMOVED), List.of());
 
     assertThat(HealthRules.evaluate(removed, new HealthRules.Context(0, NOW, 0)))
         .isEqualTo(ClusterHealth.unknown("this node is not a member: removed"));

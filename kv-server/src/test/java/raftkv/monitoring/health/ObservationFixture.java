@@ -3,6 +3,7 @@ package raftkv.monitoring.health;
 import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.MemberProgress;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.NodeStatus.MemberStatus;
@@ -46,7 +47,7 @@ final class ObservationFixture {
           ? new NodeReport(
               "1.2",
               0,
-              condition,
+              Condition.parse(condition),
               new NodeReport.Replication(leads, term, committed, reached, counts),
               "",
               null,
@@ -70,7 +71,7 @@ final class ObservationFixture {
   Observation observation() {
     List<Observation.Member> members =
         nodes.entrySet().stream().map(each -> member(each.getKey(), each.getValue())).toList();
-    return new Observation(OBSERVER, "", members);
+    return new Observation(OBSERVER, Condition.HEALTHY, members);
   }
 
   private static Observation.Member member(int id, Node node) {

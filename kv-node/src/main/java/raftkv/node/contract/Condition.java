@@ -1,0 +1,132 @@
+package raftkv.node.contract;
+
+import raftkv.errors.Refusal;
+import raftkv.errors.Shortage;
+
+/**
+ * The health of one node: healthy, or its most important problem. Code decides by the kind. The
+ * {@link #text} is for people, and is also the form in which nodes of all releases exchange it.
+ *
+ * @param detail what the text adds after the kind's name and a colon; empty if nothing
+ */
+public record Condition(Kind kind, String detail) {
+  public static final Condition HEALTHY = new Condition(Kind.HEALTHY);
+
+  private static final String SEPARATOR = ": ";
+
+  /**
+   * The kinds of conditions. Their texts are released and must not change. A new kind needs a row
+   * in docs/troubleshooting.md; nodes of earlier releases treat it as {@link #UNKNOWN}.
+   */
+  public enum Kind {
+    HEALTHY(""),
+    /** The data has reached the cap on the key index, or the quota. */
+    STORE_FULL("store is full"),
+    /** The node serves everything except the damaged values. */
+    VALUES_DAMAGED("values are damaged"),
+    DISK_FULL(Shortage.ROOM.condition()),
+    OUT_OF_DESCRIPTORS(Shortage.DESCRIPTORS.condition()),
+    OUT_OF_MEMORY(Shortage.MEMORY.condition()),
+    DISK_HANGS("disk hangs"),
+    NO_LEADER("no leader"),
+    /** A follower does not hear from its leader, or a leader from its quorum. */
+    NO_CONTACT("no contact with the leader"),
+    /** The node is repairing or replaying its log, or its state is incomplete. */
+    RECOVERING("recovering"),
+    /** Apply has waited too long for a value. */
+    WAITING_FOR_VALUE("waiting for a value"),
+    /** Two replicas differ, and it is not known which one is right. */
+    DIVERGED("diverged"),
+    /** The node is fenced, but must not say so until the fence is durable. */
+    COMPARING("comparing its state"),
+    FENCED("fenced"),
+    /** A new cluster is waiting for its members. */
+    FORMING("forming"),
+    /** The node started without data, and has not reached a leader. */
+    NEW_DATA("this node's data is new"),
+    /** A new member has not caught up yet. */
+    JOINING("joining"),
+    /** The node is no longer listed as a member, but may be again. */
+    SUSPENDED("suspended"),
+    /** The node knows that it was removed. */
+    REMOVED("removed"),
+    STOPPING("stopping"),
+    /** A condition of another release. The detail is its whole text. */
+    UNKNOWN("");
+
+    private final String text;
+
+    Kind(String text) {
+      this.text = text;
+    }
+
+    public String text() {
+      return text;
+    }
+  }
+
+  /** A condition without a detail. */
+  public Condition(Kind kind) {
+    this(kind, "");
+  }
+
+  /** The condition of a node that has run out of this resource. */
+  public static Condition of(Shortage shortage) {
+    return new Condition(
+        switch (shortage) {
+          case ROOM -> Kind.DISK_FULL;
+          case DESCRIPTORS -> Kind.OUT_OF_DESCRIPTORS;
+          case MEMORY -> Kind.OUT_OF_MEMORY;
+        });
+  }
+
+  /** The inverse of {@link #text}, for the status of a peer or the detail of a refusal. */
+  public static Condition parse(String text) {
+    for (Kind kind : Kind.values()) {
+      if (text.equals(kind.text)) {
+        return new Condition(kind);
+      }
+      String prefix = kind.text + SEPARATOR;
+      if (!kind.text.isEmpty() && text.startsWith(prefix)) {
+        return new Condition(kind, text.substring(prefix.length()));
+      }
+    }
+    return new Condition(Kind.UNKNOWN, text);
+  }
+
+  /** Such as "no leader" or "forming: waiting for members 2, 3"; empty if the node is healthy. */
+  public String text() {
+    return kind.text.isEmpty() || detail.isEmpty()
+        ? kind.text + detail
+        : kind.text + SEPARATOR + detail;
+  }
+
+  /** The refusal of a request that the node cannot serve in this condition. */
+  public Refusal refusal() {
+    return Refusal.notReady(text());
+  }
+
+  public boolean isHealthy() {
+    return kind == Kind.HEALTHY;
+  }
+
+  /** Whether the node serves clients, although it may refuse new writes or damaged values. */
+  public boolean isServing() {
+    return isHealthy() || isShortage() || kind == Kind.STORE_FULL || kind == Kind.VALUES_DAMAGED;
+  }
+
+  /** Whether a {@link Shortage} keeps the node from appending to its log. */
+  public boolean isShortage() {
+    return kind == Kind.DISK_FULL || kind == Kind.OUT_OF_DESCRIPTORS || kind == Kind.OUT_OF_MEMORY;
+  }
+
+  /** On a leader: whether it has lost contact with its quorum. */
+  public boolean lacksLeader() {
+    return kind == Kind.NO_LEADER || kind == Kind.NO_CONTACT;
+  }
+
+  @Override
+  public String toString() {
+    return text();
+  }
+}
