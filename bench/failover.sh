@@ -28,7 +28,7 @@
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
-most_nodes=5
+. "$home/demo/network.sh"
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
@@ -77,36 +77,15 @@ if [ $inside = no ]; then
   "$home/bin/make-archives" --if-missing
   case $contenders in *etcd*) "$home/bench/peers.sh" etcd >&2 ;; esac
   for tool in unshare ip; do command -v $tool >/dev/null || die "needs $tool (util-linux, iproute2)"; done
-  if [ "$(id -u)" = 0 ]; then own=(unshare --net --mount); else own=(unshare --user --map-root-user --net --mount); fi
-  "${own[@]}" ip link add kvprobe type bridge 2>/dev/null ||
-    die "this machine gives no network namespaces here; run it as root, or allow user namespaces"
-  exec "${own[@]}" "$0" --inside "${arguments[@]}"
+  has_namespaces || die "this machine gives no network namespaces here; run it as root, or allow user namespaces"
+  exec "${isolated[@]}" "$0" --inside "${arguments[@]}"
 fi
-
-lay_cables() {
-  local id
-  # Names of namespaces are files below /run/netns: in a directory of our own.
-  mount -t tmpfs none /run
-  mkdir -p /run/netns
-  ip link set lo up
-  ip link add switch type bridge
-  ip addr add 10.77.0.254/24 dev switch
-  ip link set switch up
-  for ((id = 1; id <= most_nodes; id++)); do
-    ip netns add "node$id"
-    ip link add "cable$id" type veth peer name eth0 netns "node$id"
-    ip link set "cable$id" master switch up
-    ip -n "node$id" link set lo up
-    ip -n "node$id" addr add "10.77.0.$id/24" dev eth0
-    ip -n "node$id" link set eth0 up
-  done
-}
 
 . "$home/bench/systems.sh"
 etcd=$(etcd_binary)
 find_java
 find_jar bench
-lay_cables
+nodes=5 lay_cables
 version=$(system_version raftkv)
 if [ -n "$etcd" ]; then version="$version, etcd $(system_version etcd)"; fi
 mkdir -p "$home/bench/target"

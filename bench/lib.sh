@@ -4,15 +4,6 @@
 . "$home/demo/lib.sh"
 keep=no
 
-# Always stops the processes and removes their data.
-finish() {
-  local code=$?
-  trap '' INT TERM
-  cluster_stop
-  clear_work
-  exit $code
-}
-
 # begin NAME: a fresh directory beside the sources, on a real disk, and a log of what is measured there.
 begin() {
   mkdir -p "$home/bench/target"

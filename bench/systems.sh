@@ -4,6 +4,7 @@
 # Expects home (the source tree). For system_up also: work, a fresh directory. Sets endpoints and
 # server_pids, each a list with commas, and system_pids and client_ports, of node 1 first.
 
+. "$home/demo/launch.sh"
 nodes=${nodes:-3}
 peers_home=$home/bench/target/peers
 declare -a system_pids=() node_commands=() client_ports=()
@@ -64,15 +65,13 @@ system_is_there() {
   esac
 }
 
-port_is_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-
 # free_ports COUNT: sets ports, numbered from 1.
 free_ports() {
   local port=${first_port:-9201}
   ports=()
   while [ ${#ports[@]} -lt "$1" ]; do
     if [ $port -gt 9999 ]; then echo "no free ports below 10000" >&2; return 1; fi
-    if port_is_free $port; then ports[${#ports[@]} + 1]=$port; fi
+    if is_port_free $port; then ports[${#ports[@]} + 1]=$port; fi
     port=$((port + 1))
   done
 }
@@ -82,7 +81,7 @@ spawn() {
   local id=$1
   shift
   node_commands[id]=$(printf '%q ' "$@")
-  "$@" >>"$work/node$id.out" 2>&1 </dev/null &
+  launch "node$id" "$@"
   system_pids[id - 1]=$!
 }
 
@@ -134,7 +133,9 @@ system_prepare_joiner() (
     etcd_node "$2" "http://$client" "http://$peer" "$3,node$2=http://$peer" existing
   else
     peer=$client
-    spawn "$2" "$home/bin/kv-server" --id "$2" --port "${ports[1]}" --join "$3" --data-dir "$work/node$2"
+    ports[$2]=${ports[1]}
+    node_command "$2" --join "$3"
+    spawn "$2" "${command_line[@]}"
   fi
   echo "$client,$peer" >"$work/joiner"
 )
@@ -159,14 +160,8 @@ raftkv_up() {
   free_ports "$nodes"
   client_ports=("${ports[@]}")
   for ((id = 1; id <= nodes; id++)); do
-    local others=("${client_ports[@]}")
-    unset "others[id - 1]"
-    if [ "$nodes" = 1 ]; then
-      spawn "$id" "$home/bin/kv-server" --id 1 --port "${ports[1]}" --data-dir "$work/node1"
-    else
-      spawn "$id" "$home/bin/kv-server" --id "$id" --port "${ports[$id]}" \
-        --peers "$(joined , "${others[@]}")" --data-dir "$work/node$id"
-    fi
+    founder_command "$id"
+    spawn "$id" "${command_line[@]}"
   done
 }
 
@@ -185,10 +180,8 @@ etcd_up() {
 # etcd_node ID CLIENT_URL PEER_URL CLUSTER STATE
 etcd_node() {
   # shellcheck disable=SC2086 # several options in one variable
-  spawn "$1" "$(etcd_binary)" --name "node$1" --data-dir "$work/node$1" \
-    --listen-client-urls "$2" --advertise-client-urls "$2" \
-    --listen-peer-urls "$3" --initial-advertise-peer-urls "$3" \
-    --initial-cluster "$4" --initial-cluster-state "$5" ${ETCD_OPTS:-}
+  etcd_command "$(etcd_binary)" "node$1" "$work/node$1" "$2" "$3" "$4" --initial-cluster-state "$5" ${ETCD_OPTS:-}
+  spawn "$1" "${command_line[@]}"
 }
 
 # With the heap of its own launcher, 1000 MB, and its own defaults for the rest: forceSync is one.

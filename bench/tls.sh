@@ -34,18 +34,6 @@ use() {
   export KV_TLS_CA=${own:+$own/ca.crt} KV_TLS_CERT=${own:+$own/tls.crt} KV_TLS_KEY=${own:+$own/tls.key}
 }
 
-# Nodes 1 to 3 are a cluster without TLS, 4 to 6 one with it, where they have the ids 1 to 3.
-node_start() {
-  local id=$((($1 - 1) % 3 + 1)) first=$((($1 - 1) / 3 * 3 + 1)) other peers=
-  for ((other = first; other < first + 3; other++)); do
-    if [ $other != "$1" ]; then peers=$peers,${ports[other]}; fi
-  done
-  if [ $first = 1 ]; then use ''; else use "node$id"; fi
-  "$home/bin/kv-server" --id $id --port "${ports[$1]}" --peers "${peers#,}" --data-dir "$work/node$1" \
-    >>"$work/node$1.out" 2>&1 </dev/null &
-  pids[$1]=$!
-}
-
 # call NAME: whom the programs that are started next talk to, plain or tls.
 call() {
   local first=1
@@ -56,9 +44,16 @@ call() {
 
 client_warm_up() { echo 60000; }
 
+# Nodes 1 to 3 are a cluster without TLS, and 4 to 6 one with it.
 nodes=6
+cluster_size=3
 choose_ports
-for ((id = 1; id <= nodes; id++)); do node_start $id; done
+for id in 1 2 3; do
+  use ''
+  node_start $id
+  use "node$id"
+  node_start $((3 + id))
+done
 for name in plain tls; do
   call $name
   await_healthy 60s

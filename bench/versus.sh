@@ -48,14 +48,8 @@ declare -A endpoints
 
 # start_version NAME TREE OFFSET: starts a cluster as nodes OFFSET + 1 to OFFSET + 3.
 start_version() {
-  local id node
-  for id in 1 2 3; do
-    node=$(($3 + id))
-    "$2/bin/kv-server" --id $id --port "${ports[node]}" --data-dir "$work/node$node" \
-      --peers "${ports[$3 + (id == 1 ? 2 : 1)]},${ports[$3 + (id == 3 ? 2 : 3)]}" \
-      >>"$work/node$node.out" 2>&1 </dev/null &
-    pids[node]=$!
-  done
+  local id
+  for id in 1 2 3; do home=$2 node_start $(($3 + id)); done
   endpoints[$1]=localhost:${ports[$3 + 1]},localhost:${ports[$3 + 2]},localhost:${ports[$3 + 3]}
   KV_ENDPOINTS=${endpoints[$1]} await_healthy 60s
 }
@@ -65,6 +59,7 @@ this() { KV_ENDPOINTS=${endpoints[this]} put_load this "${client[@]}" "$@"; }
 other() { KV_ENDPOINTS=${endpoints[other]} put_load other "${client[@]}" "$@"; }
 
 nodes=6
+cluster_size=3
 choose_ports
 start_version this "$home" 0
 start_version other "$other" 3

@@ -17,9 +17,8 @@ choose_etcd_url() {
 
 # start_etcd DIRECTORY [OPTION...]
 start_etcd() {
-  component_start etcd --data-dir "$1" --listen-client-urls "$etcd_url" --advertise-client-urls "$etcd_url" \
-    --listen-peer-urls "$etcd_peer_url" --initial-advertise-peer-urls "$etcd_peer_url" \
-    --initial-cluster "default=$etcd_peer_url" "${@:2}"
+  etcd_command etcd default "$1" "$etcd_url" "$etcd_peer_url" "default=$etcd_peer_url" "${@:2}"
+  component_start "${command_line[@]}"
   eventually "etcd is ready" etcd_is_ready
 }
 

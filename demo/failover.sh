@@ -38,13 +38,6 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/kv-demo.XXXXXX")
 . "$home/demo/lib.sh"
 if [ $docker = yes ]; then . "$home/demo/docker.sh"; fi
 
-finish() {
-  local code=$?
-  trap '' INT TERM
-  cluster_stop
-  clear_work
-  exit $code
-}
 trap finish EXIT
 trap 'exit 130' INT TERM
 

@@ -2,6 +2,7 @@
 # claims. Expects the variables home (the source tree), work (an empty directory) and keep (yes or no). Nodes
 # are numbered from 1.
 
+. "${BASH_SOURCE[0]%/*}/launch.sh"
 nodes=3
 declare -a pids=() ports=() node_options=()
 step_log=/dev/null
@@ -35,6 +36,15 @@ fail() {
 
 # Removes the work directory, unless --keep was given or a check failed.
 clear_work() { if [ "$keep" = no ] && [ ! -e "$work/failed" ]; then rm -rf "$work"; else echo "kept: $work"; fi; }
+
+# A trap for EXIT.
+finish() {
+  local code=$?
+  trap '' INT TERM
+  cluster_stop
+  clear_work
+  exit $code
+}
 
 # Prints the last output line of each node that has ended, which names the reason, such as a port in use.
 tell_dead() {
@@ -85,8 +95,6 @@ build_if_missing() {
 
 # --- the cluster. docker.sh and partition.sh replace some of these functions.
 
-is_port_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
-
 # Chooses consecutive free ports, starting at 9001.
 choose_ports() {
   local base id taken
@@ -103,17 +111,9 @@ choose_ports() {
   fail "no free ports from 9001 on"
 }
 
-peers_of() {
-  local id list=
-  for ((id = 1; id <= nodes; id++)); do
-    if [ "$id" != "$1" ]; then list=$list,${ports[id]}; fi
-  done
-  printf '%s' "${list#,}"
-}
-
 node_start() {
-  "$home/bin/kv-server" --id "$1" --port "${ports[$1]}" --peers "$(peers_of "$1")" \
-    --data-dir "$work/node$1" "${node_options[@]}" >>"$work/node$1.out" 2>&1 </dev/null &
+  founder_command "$1" "${node_options[@]}"
+  launch "node$1" "${command_line[@]}"
   pids[$1]=$!
 }
 

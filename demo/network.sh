@@ -1,4 +1,4 @@
-# Sourced after lib.sh, not run. Gives node N the network namespace nodeN, with the virtual cable cableN to a
+# Sourced, not run. Gives node N the network namespace nodeN, with the virtual cable cableN to a
 # common switch. The script must first restart itself by the command in `isolated`, so that it changes no
 # settings and uses no ports of this machine.
 

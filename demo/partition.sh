@@ -49,13 +49,6 @@ fi
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/kv-partition.XXXXXX")
 
-finish() {
-  local code=$?
-  trap '' INT TERM
-  cluster_stop
-  clear_work
-  exit $code
-}
 trap finish EXIT
 trap 'exit 130' INT TERM
 
@@ -69,9 +62,8 @@ choose_ports() {
 node_start() {
   local id all=
   for ((id = 1; id <= nodes; id++)); do all=$all,$id=$(address "$id"):${ports[id]}; done
-  ip netns exec "node$1" "$home/bin/kv-server" --id "$1" --port "${ports[$1]}" \
-    --listen "$(address "$1")" --peers "${all#,}" --data-dir "$work/node$1" \
-    >>"$work/node$1.out" 2>&1 </dev/null &
+  node_command "$1" --listen "$(address "$1")" --peers "${all#,}"
+  launch "node$1" ip netns exec "node$1" "${command_line[@]}"
   pids[$1]=$!
 }
 

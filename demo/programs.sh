@@ -66,7 +66,7 @@ component_start() { component_start_as "$1" "$@"; }
 
 # component_start_as NAME PROGRAM OPTION...: its output goes to $work/NAME.out.
 component_start_as() {
-  "${@:2}" >>"$work/$1.out" 2>&1 </dev/null &
+  launch "$@"
   components[$1]=$!
 }
 
