@@ -1,0 +1,172 @@
+package raftkv.e2e.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.eventually;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.client.KeyRange;
+import raftkv.client.Watch;
+import raftkv.client.WatchOptions;
+import raftkv.e2e.cluster.NodeProcess;
+
+/**
+ * Three nodes on small, uneven disks cycle through filling, deleting, damage and restarts. The
+ * operator does only what docs/recovery.md says. {@code demo/recovery-run.sh} runs this.
+ */
+class RecoveryRun {
+  private static final int[] VALUE_BYTES = {64 << 10, 4 << 10, 400};
+  private static final List<String> DAMAGED_FILES =
+      List.of("values-", "snapshot-", "segment-", "identity");
+  private static final long MIB = 1 << 20;
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
+
+  private final Random random = new Random(Long.getLong("random.seed", 1));
+  private SmallCluster small;
+
+  /** What a node takes. Files of 16 MiB come and go, so two footprints are only ever similar. */
+  private record Footprint(long mebibytes, int files, int descriptors) {
+    boolean isBackAt(Footprint baseline) {
+      return mebibytes <= baseline.mebibytes + 32
+          && files <= baseline.files + 4
+          && descriptors <= baseline.descriptors + 4;
+    }
+  }
+
+  @Test
+  void everyCycleEndsWhereTheFirstBegan() throws IOException {
+    Instant end = Instant.now().plus(Duration.ofMinutes(Long.getLong("run.minutes", 30)));
+    try (SmallCluster opened = new SmallCluster(directory, 256, 288, 384)) {
+      small = opened;
+      small.start();
+      List<Footprint> baselines = baselines();
+      for (int cycle = 0; cycle == 0 || Instant.now().isBefore(end); cycle++) {
+        fillAndDelete(VALUE_BYTES[cycle % VALUE_BYTES.length]);
+        damage(anyNode(), DAMAGED_FILES.get(cycle % DAMAGED_FILES.size()));
+        awaitBaselines(baselines);
+        if (cycle % 5 == 4) {
+          small.killAndRestartAll();
+        }
+        small.cluster.nodes().forEach(small::assertHoldsExactlyWhatWasWritten);
+        say("cycle " + (cycle + 1) + " passed; acknowledged writes: " + small.acknowledged());
+      }
+    }
+  }
+
+  private List<Footprint> baselines() {
+    settle();
+    List<Footprint> baselines = new ArrayList<>();
+    small.cluster.nodes().forEach(node -> baselines.add(footprint(node)));
+    say("baseline " + baselines);
+    return baselines;
+  }
+
+  /** Overwrites the lasting keys until the history holds nothing else, and checkpoints twice. */
+  private void settle() {
+    for (int round = 0; round < 2; round++) {
+      for (int pass = 0; pass < 5; pass++) {
+        eventually("the lasting keys are written")
+            .atMost(SmallCluster.RECOVERY)
+            .until(() -> small.write(i -> "keep/" + i, 500, 8 << 10) == null);
+      }
+      small.cluster.nodes().forEach(small::checkpoint);
+    }
+  }
+
+  private void fillAndDelete(int valueBytes) {
+    Watch idle = small.client.watch(KeyRange.prefix("idle/"), WatchOptions.NOW);
+    small.fill(i -> "fill/" + i, valueBytes);
+    say("full with values of " + valueBytes + " bytes");
+    NodeProcess killed = anyNode();
+    killed.kill();
+    killed.start();
+    small.assertHoldsExactlyWhatWasWritten(small.cluster.awaitLeader());
+    small.delete("fill/");
+    small.awaitRecovery();
+    idle.close();
+    say("recovered from full disks");
+  }
+
+  private void damage(NodeProcess node, String kind) throws IOException {
+    node.kill();
+    List<File> files = files(node, kind).stream().filter(file -> file.length() > 0).toList();
+    assertThat(files).as("%s* on %s", kind, node).isNotEmpty();
+    File victim = files.get(random.nextInt(files.size()));
+    try (RandomAccessFile file = new RandomAccessFile(victim, "rw")) {
+      long offset = random.nextLong(file.length());
+      file.seek(offset);
+      int original = file.read();
+      file.seek(offset);
+      file.write(original ^ 1);
+      say("flipped a bit of " + victim.getName() + " at " + offset + " on " + node);
+    }
+    node.start();
+    eventually(node + " responds or exits")
+        .until(() -> !node.isRunning() || small.cluster.status(node) != null);
+    if (!node.isRunning()) {
+      assertThat(node.exitCode()).as("%s", node.console()).isEqualTo(12);
+      say("exit code 12: starting it empty");
+      delete(files(node, ""));
+      node.start();
+    }
+    small.awaitRecovery();
+    small.assertHoldsExactlyWhatWasWritten(node);
+    delete(files(node, "damaged-"));
+  }
+
+  private void awaitBaselines(List<Footprint> baselines) {
+    settle();
+    List<Footprint> reached = new ArrayList<>();
+    for (NodeProcess node : small.cluster.nodes()) {
+      Footprint baseline = baselines.get(node.id() - 1);
+      reached.add(
+          eventually(node + " is back at " + baseline)
+              .atMost(SmallCluster.RECOVERY)
+              .until(() -> footprint(node), now -> now.isBackAt(baseline)));
+    }
+    say("back at " + reached);
+  }
+
+  private static Footprint footprint(NodeProcess node) {
+    File disk = node.dataDirectory().toFile();
+    return new Footprint(
+        (disk.getTotalSpace() - disk.getFreeSpace()) / MIB,
+        files(node, "").size(),
+        new File("/proc/" + node.pid() + "/fd").list().length);
+  }
+
+  private static List<File> files(NodeProcess node, String prefix) {
+    return Stream.of(node.dataDirectory().toFile().listFiles())
+        .filter(file -> !file.isDirectory() && file.getName().startsWith(prefix))
+        .sorted()
+        .toList();
+  }
+
+  private static void delete(List<File> files) throws IOException {
+    for (File file : files) {
+      Files.delete(file.toPath());
+    }
+  }
+
+  private NodeProcess anyNode() {
+    return small.cluster.node(1 + random.nextInt(3));
+  }
+
+  private static void say(String line) {
+    System.out.println(Instant.now() + " " + line);
+  }
+}
