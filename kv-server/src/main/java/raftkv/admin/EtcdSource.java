@@ -36,8 +36,8 @@ record EtcdSource(
       throws IOException {
     EtcdSnapshot.Options options =
         new EtcdSnapshot.Options(
-            request.has(EtcdSnapshot.NO_CHECKSUM),
-            request.has(EtcdSnapshot.WITHOUT_USERS),
+            request.flags().noChecksum(),
+            request.flags().withoutUsers(),
             Runtime.getRuntime().maxMemory());
     DiskFile file = open(request.source(), progress);
     try {

@@ -1,15 +1,19 @@
 package raftkv.admin;
 
+import static raftkv.admin.ToolArguments.check;
+
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import raftkv.admin.ToolArguments.Wrong;
 import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.raft.NodeId;
 
@@ -26,12 +30,15 @@ import raftkv.raft.NodeId;
  */
 record RestoreRequest(
     Path source,
-    Set<String> flags,
+    Flags flags,
     NodeId self,
     SortedSet<NodeId> members,
     String word,
     Path directory,
     long indexGap) {
+  record Flags(
+      boolean uncommitted, boolean skipDamaged, boolean withoutUsers, boolean noChecksum) {}
+
   static final String USAGE =
       "kv-server restore FILE --id N --members 1,2,3 --cluster WORD --data-dir DIR";
 
@@ -39,9 +46,6 @@ record RestoreRequest(
   static final String UNCOMMITTED = "--uncommitted";
 
   static final String SKIP_DAMAGED = "--skip-damaged";
-
-  private static final List<String> FLAGS =
-      List.of(UNCOMMITTED, SKIP_DAMAGED, EtcdSnapshot.NO_CHECKSUM, EtcdSnapshot.WITHOUT_USERS);
 
   /**
    * The default and minimum gap. The old cluster may have issued indexes after the backup, as
@@ -54,77 +58,107 @@ record RestoreRequest(
 
   private static final String INDEX_GAP = "--index-gap";
 
-  static final String OPTIONS_HELP =
-      """
+  /** The words after {@code kv-server restore}, as typed. A flag may be repeated. */
+  @Command(sortOptions = false)
+  private static final class Options {
+    @Parameters(
+        paramLabel = "FILE",
+        hideParamSyntax = true,
+        description =
+            "a backup, the data directory of a stopped node, or an etcd snapshot from 'etcdctl"
+                + " snapshot save'")
+    List<String> sources = new ArrayList<>();
 
-        FILE            a backup, the data directory of a stopped node, or an etcd
-                        snapshot from 'etcdctl snapshot save'
-        --uncommitted   from a data directory, also apply the entries that it does not
-                        know to be committed; they may include acknowledged writes
-        --skip-damaged  from a data directory, salvage what is intact, and list the
-                        lost and the uncertain keys on stderr
-        --without-users drop all users and roles, and turn authentication off;
-                        every client can then read and write all keys
-        --no-checksum   from etcd, accept a file without a checksum, such as the
-                        member/snap/db of a stopped member
-        --index-gap N   continue N indexes after the source; default and minimum
-                        1000000000, the same on all members. When you restore a backup
-                        again, raise it so that the new cluster starts above all
-                        indexes and fencing tokens of the previous restore
-      """;
+    @Option(names = "--id", paramLabel = "N", description = "the node whose directory is created")
+    String id = "";
 
-  private static final List<String> REQUIRED =
-      List.of("--id", "--members", "--cluster", "--data-dir");
+    @Option(names = "--members", paramLabel = "IDS", description = "all nodes of the new cluster")
+    String members = "";
 
-  /** The arguments are wrong; the message says what. */
-  static final class Wrong extends Exception {
-    private static final long serialVersionUID = 1L;
+    @Option(
+        names = "--cluster",
+        paramLabel = "WORD",
+        description =
+            "the same on all members, and different for each cluster restored from this file")
+    String word = "";
 
-    Wrong(String sentence) {
-      super(sentence);
-    }
+    @Option(names = "--data-dir", paramLabel = "DIR", description = "a new or empty directory")
+    String directory = "";
+
+    @Option(
+        names = UNCOMMITTED,
+        description =
+            "from a data directory, also apply the entries that it does not know to be committed;"
+                + " they may include acknowledged writes")
+    boolean[] uncommitted = {};
+
+    @Option(
+        names = SKIP_DAMAGED,
+        description =
+            "from a data directory, salvage what is intact, and list the lost and the uncertain"
+                + " keys on stderr")
+    boolean[] skipDamaged = {};
+
+    @Option(
+        names = EtcdSnapshot.WITHOUT_USERS,
+        description =
+            "drop all users and roles, and turn authentication off; every client can then read and"
+                + " write all keys")
+    boolean[] withoutUsers = {};
+
+    @Option(
+        names = EtcdSnapshot.NO_CHECKSUM,
+        description =
+            "from etcd, accept a file without a checksum, such as the member/snap/db of a stopped"
+                + " member")
+    boolean[] noChecksum = {};
+
+    @Option(
+        names = INDEX_GAP,
+        paramLabel = "N",
+        description =
+            "continue N indexes after the source; default and minimum 1000000000, the same on all"
+                + " members. When you restore a backup again, raise it so that the new cluster"
+                + " starts above all indexes and fencing tokens of the previous restore")
+    String gap = Long.toString(DEFAULT_GAP);
+  }
+
+  static String optionsHelp() {
+    CommandLine.Help help =
+        new CommandLine(new Options())
+            .setSeparator(" ")
+            .setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF))
+            .getHelp();
+    return System.lineSeparator() + help.parameterList() + help.optionList();
   }
 
   /** Parses the arguments after the tool's name. */
   static RestoreRequest parse(List<String> arguments) throws Wrong {
-    Map<String, String> options = new HashMap<>();
-    String source = "";
-    Set<String> flags = new HashSet<>();
-    for (int i = 0; i < arguments.size(); i++) {
-      String word = arguments.get(i);
-      int equals = word.startsWith("--") ? word.indexOf('=') : -1;
-      String name = equals < 0 ? word : word.substring(0, equals);
-      if (REQUIRED.contains(name) || name.equals(INDEX_GAP)) {
-        check(equals >= 0 || i + 1 < arguments.size(), name + " needs a value");
-        String value = equals >= 0 ? word.substring(equals + 1) : arguments.get(++i);
-        check(options.put(name, value) == null, name + " is given twice");
-      } else if (FLAGS.contains(word)) {
-        flags.add(word);
-      } else {
-        check(!word.startsWith("--"), "unknown option " + word);
-        check(source.isEmpty(), "unexpected argument '" + word + "'");
-        source = word;
-      }
-    }
-    check(!source.isEmpty(), "FILE is required");
-    for (String name : REQUIRED) {
-      check(!options.getOrDefault(name, "").isBlank(), name + " is required");
-    }
-    NodeId self = node("--id", String.valueOf(options.get("--id")));
-    SortedSet<NodeId> members = members(String.valueOf(options.get("--members")));
+    Options options = ToolArguments.parse(new Options(), arguments);
+    String source = ToolArguments.onePath(options.sources, "FILE");
+    check(!options.id.isBlank(), "--id is required");
+    check(!options.members.isBlank(), "--members is required");
+    check(!options.word.isBlank(), "--cluster is required");
+    check(!options.directory.isBlank(), "--data-dir is required");
+    NodeId self = node("--id", options.id);
+    SortedSet<NodeId> members = members(options.members);
     check(members.contains(self), "--members does not contain --id " + self);
     return new RestoreRequest(
         path(source),
-        flags,
+        new Flags(
+            isSet(options.uncommitted),
+            isSet(options.skipDamaged),
+            isSet(options.withoutUsers),
+            isSet(options.noChecksum)),
         self,
         members,
-        String.valueOf(options.get("--cluster")),
-        path(String.valueOf(options.get("--data-dir"))),
-        gap(options.getOrDefault(INDEX_GAP, Long.toString(DEFAULT_GAP))));
+        options.word,
+        path(options.directory),
+        gap(options.gap));
   }
 
-  boolean has(String flag) {
-    return flags.contains(flag);
+  private static boolean isSet(boolean[] flag) {
+    return flag.length > 0 && flag[flag.length - 1];
   }
 
   private static SortedSet<NodeId> members(String list) throws Wrong {
@@ -157,12 +191,6 @@ record RestoreRequest(
       return Path.of(text);
     } catch (InvalidPathException wrong) {
       throw new Wrong(String.valueOf(wrong.getMessage()));
-    }
-  }
-
-  private static void check(boolean right, String sentence) throws Wrong {
-    if (!right) {
-      throw new Wrong(sentence);
     }
   }
 }

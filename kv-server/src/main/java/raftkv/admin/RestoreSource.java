@@ -25,24 +25,19 @@ interface RestoreSource extends AutoCloseable {
    * @throws StorageFailure with the exit code of a start from these files
    */
   static RestoreSource read(RestoreRequest request, Progress progress, Consumer<String> notes)
-      throws IOException, RestoreRequest.Wrong {
+      throws IOException, ToolArguments.Wrong {
     Path source = request.source();
     ForeignInput.reject(source, progress);
     boolean fromEtcd = EtcdSource.recognizes(source, progress);
-    if (request.has(EtcdSnapshot.NO_CHECKSUM) && !fromEtcd) {
-      throw new RestoreRequest.Wrong(
-          EtcdSnapshot.NO_CHECKSUM + " needs a snapshot written by etcd");
+    if (request.flags().noChecksum() && !fromEtcd) {
+      throw new ToolArguments.Wrong(EtcdSnapshot.NO_CHECKSUM + " needs a snapshot written by etcd");
     }
     if (Files.isDirectory(source)) {
       return DirectorySource.read(
-          source,
-          request.has(RestoreRequest.UNCOMMITTED),
-          request.has(RestoreRequest.SKIP_DAMAGED),
-          progress,
-          notes);
+          source, request.flags().uncommitted(), request.flags().skipDamaged(), progress, notes);
     }
-    if (request.has(RestoreRequest.SKIP_DAMAGED)) {
-      throw new RestoreRequest.Wrong(
+    if (request.flags().skipDamaged()) {
+      throw new ToolArguments.Wrong(
           RestoreRequest.SKIP_DAMAGED + " needs a data directory, not a backup");
     }
     return fromEtcd

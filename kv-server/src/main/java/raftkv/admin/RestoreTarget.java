@@ -54,7 +54,7 @@ final class RestoreTarget implements AutoCloseable {
 
   /** Creates and locks the request's directory in the file system. */
   static RestoreTarget create(RestoreRequest request, ClusterId cluster, Function<Path, Disk> disks)
-      throws IOException, RestoreRequest.Wrong {
+      throws IOException, ToolArguments.Wrong {
     // Reading the source may have taken minutes, and only this run's files may be removed.
     check(request);
     Path path = request.directory();
@@ -67,17 +67,17 @@ final class RestoreTarget implements AutoCloseable {
   }
 
   /** Checks that the directory is absent or empty. */
-  static void check(RestoreRequest request) throws IOException, RestoreRequest.Wrong {
+  static void check(RestoreRequest request) throws IOException, ToolArguments.Wrong {
     Path path = request.directory();
     if (!Files.exists(path)) {
       return;
     }
     if (!Files.isDirectory(path)) {
-      throw new RestoreRequest.Wrong("--data-dir " + path + " is not a directory");
+      throw new ToolArguments.Wrong("--data-dir " + path + " is not a directory");
     }
     try (Stream<Path> files = Files.list(path)) {
       if (files.anyMatch(file -> !file.endsWith("lost+found"))) {
-        throw new RestoreRequest.Wrong("--data-dir " + path + " is not empty");
+        throw new ToolArguments.Wrong("--data-dir " + path + " is not empty");
       }
     }
   }

@@ -51,7 +51,7 @@ public final class RestoreTool {
   ExitCode run(List<String> arguments) {
     try {
       return run(RestoreRequest.parse(arguments));
-    } catch (RestoreRequest.Wrong wrong) {
+    } catch (ToolArguments.Wrong wrong) {
       err.println(NAME + wrong.getMessage() + " (" + RestoreRequest.USAGE + ")");
       return ExitCode.USAGE;
     } catch (StorageFailure failure) {
@@ -66,7 +66,7 @@ public final class RestoreTool {
     }
   }
 
-  private ExitCode run(RestoreRequest request) throws IOException, RestoreRequest.Wrong {
+  private ExitCode run(RestoreRequest request) throws IOException, ToolArguments.Wrong {
     RestoreTarget.check(request);
     try (RestoreSource source = RestoreSource.read(request, progress, this::note)) {
       progress.begin("checking values", 0);
@@ -111,7 +111,7 @@ public final class RestoreTool {
     RestoreRequest request =
         new RestoreRequest(
             Path.of(from.describe("")),
-            withoutUsers ? Set.of(EtcdSnapshot.WITHOUT_USERS) : Set.of(),
+            new RestoreRequest.Flags(true, true, withoutUsers, false),
             self,
             new TreeSet<>(Set.of(self)),
             word,
@@ -141,7 +141,7 @@ public final class RestoreTool {
       RestoreSource source,
       RestoreSelection selection,
       Consumer<String> notes) {
-    boolean withoutUsers = request.has(EtcdSnapshot.WITHOUT_USERS);
+    boolean withoutUsers = request.flags().withoutUsers();
     if (source.mayHaveLostAuthentication() && !withoutUsers) {
       throw new StorageFailure(
           ExitCode.DAMAGED,

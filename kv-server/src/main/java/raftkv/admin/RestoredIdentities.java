@@ -30,7 +30,7 @@ final class RestoredIdentities {
     // out, so that all releases derive the same identities.
     long gap = request.indexGap();
     String word = request.word() + (gap == RestoreRequest.DEFAULT_GAP ? "" : "\0" + gap);
-    if (request.has(EtcdSnapshot.WITHOUT_USERS)) {
+    if (request.flags().withoutUsers()) {
       word += "\0" + EtcdSnapshot.WITHOUT_USERS;
     }
     byte[] text = word.getBytes(StandardCharsets.UTF_8);

@@ -8,6 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.storage.FileDisk;
@@ -19,6 +21,14 @@ public final class Tools {
   private static final List<String> NAMES = List.of("wal-dump", "snapshot-dump", "verify", RESTORE);
 
   private Tools() {}
+
+  /** The arguments of the tools that only read. */
+  private static final class Options {
+    @Parameters List<String> paths = new ArrayList<>();
+
+    @Option(names = "--json")
+    boolean json;
+  }
 
   /** Whether the command line names a tool, instead of options of a node. */
   public static boolean isTool(String[] arguments) {
@@ -46,11 +56,11 @@ public final class Tools {
       LongSupplier nanoClock,
       Consumer<Runnable> atExit) {
     String name = arguments[0];
-    List<String> rest = new ArrayList<>(List.of(arguments).subList(1, arguments.length));
+    List<String> rest = List.of(arguments).subList(1, arguments.length);
     if (rest.contains("--help") || rest.contains("-h")) {
       out.println(usage(name));
       if (name.equals(RESTORE)) {
-        out.print(RestoreRequest.OPTIONS_HELP);
+        out.print(RestoreRequest.optionsHelp());
       }
       return ExitCode.CLEAN;
     }
@@ -59,12 +69,14 @@ public final class Tools {
     if (name.equals(RESTORE)) {
       return new RestoreTool(out, err, FileDisk::open, progress, atExit).run(rest);
     }
-    Printer.Form form = rest.remove("--json") ? Printer.Form.JSON : Printer.Form.TEXT;
-    if (rest.size() != 1 || rest.get(0).startsWith("--")) {
+    try {
+      Options options = ToolArguments.parse(new Options(), rest);
+      Printer printer = new Printer(out, options.json ? Printer.Form.JSON : Printer.Form.TEXT);
+      return run(name, ToolArguments.onePath(options.paths, "a path"), printer, progress, err);
+    } catch (ToolArguments.Wrong wrong) {
       err.println("kv-server " + name + ": expected one path: " + usage(name));
       return ExitCode.USAGE;
     }
-    return run(name, rest.get(0), new Printer(out, form), progress, err);
   }
 
   private static ExitCode run(
