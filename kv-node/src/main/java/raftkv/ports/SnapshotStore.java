@@ -64,8 +64,13 @@ public interface SnapshotStore {
    */
   void load(SnapshotFile file, Consumer<StateImage> loaded, Consumer<StorageFailure> failed);
 
-  /** Begins to read and verify all stored snapshots. The caller continues it to its end. */
-  Scan scan();
+  /**
+   * Begins to read and verify all stored snapshots, newest first. The caller continues it to its
+   * end.
+   *
+   * @param values is told, on the worker, of each value that a checkpoint refers to
+   */
+  Scan scan(Consumer<StoredValue> values);
 
   /** A pass over the stored snapshots. Like a transfer, it quarantines those that are damaged. */
   interface Scan {

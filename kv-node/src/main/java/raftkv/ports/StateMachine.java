@@ -117,6 +117,9 @@ public interface StateMachine {
    */
   List<ValueHandle> valuesNeeded(Bytes command);
 
+  /** The values that a committed entry stores under the key, in any of its branches. */
+  List<Bytes> valuesWritten(LogEntry entry, Bytes key);
+
   /** Returns the key of a wanted value that a well-formed command may read, or null. */
   @Nullable Bytes findValueRead(Bytes command, Predicate<ValueHandle> wanted);
 

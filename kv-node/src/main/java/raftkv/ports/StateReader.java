@@ -42,6 +42,9 @@ public interface StateReader {
    */
   default void acceptHandles(Consumer<ValueHandle> listener) {}
 
+  /** Reports each version whose value is a handle. Called before the first piece. */
+  default void reportStored(Consumer<StoredValue> listener) {}
+
   /**
    * Also passes the state to the sink. Called before the first piece.
    *

@@ -1,10 +1,8 @@
 // One thing: the state as the node sees it. The parts below decide.
 package raftkv.state;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -43,7 +41,6 @@ import raftkv.state.model.AuthChange;
 import raftkv.state.model.AuthCommand;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;
-import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
@@ -298,33 +295,21 @@ public final class KvStateMachine implements StateMachine {
 
   @Override
   public List<ValueHandle> valuesLikelyRead(LogEntry entry) {
-    List<Bytes> keys = new ArrayList<>();
-    try {
-      if (entry.kind() == EntryKind.COMMAND
-          && CommandCodec.decode(entry.body()) instanceof KvCommand.Operation operation) {
-        operation.rangesRead((range, revision) -> addIfSingle(range, keys));
-      }
-    } catch (MalformedInput reportedByApply) {
-      return List.of();
-    }
-    return keys.stream()
-        .map(this::get)
-        .filter(Objects::nonNull)
-        .map(KvEntry::handle)
-        .filter(handle -> handle != null && handle.cached() == null)
-        .toList();
-  }
-
-  private static void addIfSingle(KeyRange range, List<Bytes> keys) {
-    if (range.isOneKey()) {
-      keys.add(Bytes.wrap(range.from()));
-    }
+    return NeededValues.likely(entry, now());
   }
 
   @Override
   public List<ValueHandle> valuesNeeded(Bytes command) {
     return CommandCodec.decode(command) instanceof KvCommand.Operation operation
         ? NeededValues.of(operation, operations, view(NeededValues.MAX_WORK))
+        : List.of();
+  }
+
+  @Override
+  public List<Bytes> valuesWritten(LogEntry entry, Bytes key) {
+    return entry.kind() == EntryKind.COMMAND
+            && CommandCodec.decode(entry.body()) instanceof KvCommand.Operation operation
+        ? operation.valuesWritten(key)
         : List.of();
   }
 

@@ -1,15 +1,23 @@
 package raftkv.state;
 
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import raftkv.raft.Bytes;
+import raftkv.raft.EntryKind;
+import raftkv.raft.LogEntry;
+import raftkv.state.model.CommandCodec;
 import raftkv.state.model.Entries;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
+import raftkv.state.model.MalformedInput;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnStep;
+import raftkv.state.store.KvView;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValuesNotLoaded;
 
@@ -46,6 +54,31 @@ final class NeededValues {
       return List.of();
     } catch (ValuesNotLoaded missing) {
       return missing.handles();
+    }
+  }
+
+  /** A cheap guess for a prefetch: the uncached values of the single keys that an entry names. */
+  static List<ValueHandle> likely(LogEntry entry, KvView entries) {
+    List<Bytes> keys = new ArrayList<>();
+    try {
+      if (entry.kind() == EntryKind.COMMAND
+          && CommandCodec.decode(entry.body()) instanceof KvCommand.Operation operation) {
+        operation.rangesRead((range, revision) -> addIfSingle(range, keys));
+      }
+    } catch (MalformedInput reportedByApply) {
+      return List.of();
+    }
+    return keys.stream()
+        .map(entries::get)
+        .filter(Objects::nonNull)
+        .map(KvEntry::handle)
+        .filter(handle -> handle != null && handle.cached() == null)
+        .toList();
+  }
+
+  private static void addIfSingle(KeyRange range, List<Bytes> keys) {
+    if (range.isOneKey()) {
+      keys.add(Bytes.wrap(range.from()));
     }
   }
 

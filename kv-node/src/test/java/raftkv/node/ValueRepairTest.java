@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Written;
+import raftkv.state.model.Compare;
 import raftkv.state.model.Delete;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
@@ -158,11 +160,15 @@ class ValueRepairTest extends ValueCluster {
 
   @Test
   void snapshotUnblocksFollowerWhosePeersHaveCompactedTheValue() {
+    retainNoLog();
     start("a", "b");
     third.corrupt("a");
     network.loses = (from, message) -> message instanceof PeerMessage.ValueRequest;
     write(compareAndDelete("a"));
     compact();
+    pass(200);
+    leader.checkpoint();
+    second.checkpoint();
     pass(200);
     network.loses = (from, message) -> false;
 
@@ -175,8 +181,69 @@ class ValueRepairTest extends ValueCluster {
   }
 
   @Test
-  void commandWaitsUntilOneCopyIsReadableAgain() {
+  void followerGetsAValueThatOnlyTheLeadersCheckpointStillHas() {
+    retainNoLog();
+    start("a", "b", "c", "d", "e", "f", "g");
+    leader.checkpoint();
+    second.checkpoint();
+    until(() -> leader.probe.compactedIndex >= leader.machine.get(key("a")).modIndex());
+
+    assertRecoversFromAValueThatTheLeaderHasDropped();
+  }
+
+  @Test
+  void followerGetsAValueThatOnlyTheLeadersLogStillHas() {
+    start();
+    Compare never = Compare.value(KeyRange.only(key("a")), Compare.Relation.EQUAL, key("other"));
+    write(new Txn(null, new TxnBranches(List.of(never), store("other"), store("a"))));
+    pass(200);
+
+    assertRecoversFromAValueThatTheLeaderHasDropped();
+  }
+
+  @Test
+  void followerGetsAValueWhoseKeyWasTouchedAfterTheLeadersCheckpoint() {
     start("a");
+    leader.checkpoint();
+    TxnStep touch =
+        new TxnStep.Store(key("a"), KvValue.text(""), true, TxnStep.LeaseChange.KEEP, 0, false);
+    write(new Txn(null, new TxnBranches(List.of(), List.of(touch), List.of())));
+    compact();
+    pass(200);
+
+    assertRecoversFromAValueThatTheLeaderHasDropped();
+  }
+
+  private static List<TxnStep> store(String valueName) {
+    KvValue value = KvValue.bytes(valueOf(valueName));
+    return List.of(new TxnStep.Store(key("a"), value, false, TxnStep.LeaseChange.NONE, 0, false));
+  }
+
+  /** With one member down, the leader cannot confirm a snapshot that would unblock the other. */
+  private void assertRecoversFromAValueThatTheLeaderHasDropped() {
+    third.kill();
+    second.corrupt("a");
+    second.hang(Job.LOAD);
+    write(compareAndDelete("a"));
+    compact();
+    second.unhang(Job.LOAD);
+
+    until(() -> second.machine.hash().equals(leader.machine.hash()));
+
+    assertThat(second.probe.arrived).isZero();
+    assertThat(leader.backsUp()).isTrue();
+    until(() -> second.probe.snapshotIndex() == second.machine.appliedIndex());
+    second.restart();
+    write(put("a"));
+    until(() -> second.machine.hash().equals(leader.machine.hash()));
+    assertThat(second.backsUp()).isTrue();
+  }
+
+  @Test
+  void commandWaitsUntilOneCopyIsReadableAgain() {
+    retainNoLog();
+    start("a");
+    nodes.forEach(KvNode::checkpoint);
     Answer<Outcome<Written>> answer = propose(compareAndDelete("a"));
     nodes.forEach(node -> node.corrupt("a"));
 
@@ -259,6 +326,12 @@ class ValueRepairTest extends ValueCluster {
     until(() -> third.storedFence() == null);
 
     assertThat(third.read(third.handle("a"))).isEqualTo(valueOf("a"));
+  }
+
+  /** The entry that wrote a value is another copy of it. */
+  private void retainNoLog() {
+    nodes.forEach(
+        node -> node.tuning = config -> config.withLog(config.log().withRetainedBytes(0)));
   }
 
   private static Txn readAll(long revision) {

@@ -123,7 +123,7 @@ final class Scrub {
     if (snapshots.newest() == null) {
       verifyLog(state, 1, machine.appliedIndex());
     } else {
-      verifySnapshots(snapshots.scan());
+      verifySnapshots(snapshots.scan(value -> {}));
     }
   }
 

@@ -2,6 +2,8 @@ package raftkv.node.values;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,18 +12,28 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import raftkv.node.snapshots.LogPages;
 import raftkv.node.turn.DeadlineQueue;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
+import raftkv.ports.LogPage;
+import raftkv.ports.LogQuestion;
 import raftkv.ports.PeerMessage;
+import raftkv.ports.StateMachine;
 import raftkv.ports.StoredValue;
 import raftkv.ports.Transport;
 import raftkv.raft.Bytes;
+import raftkv.raft.LogReader;
 import raftkv.raft.NodeId;
 import raftkv.values.ValueHandle;
+import raftkv.values.ValueVersion;
 
 /**
  * Gets intact copies of one batch of values at a time: from the cache, or else from one peer after
  * another. Only bytes that match the entry's hash are accepted. Owned by the loop.
+ *
+ * <p>Peers that are ahead may have dropped a value that apply waits for. If it is newer than their
+ * checkpoints, their logs still have the entry that wrote it.
  */
 final class ValueFetcher {
   private static final long TIMEOUT_NANOS = 500_000_000L;
@@ -35,12 +47,17 @@ final class ValueFetcher {
       Queue<NodeId> untried,
       Consumer<Map<ValueHandle, byte[]>> done) {}
 
+  /** A value to look for in the log of a peer. */
+  private record LogLookup(NodeId peer, StoredValue value) {}
+
   private record InFlight(
       Fetch fetch, NodeId peer, List<StoredValue> wanted, DeadlineQueue.Deadline timeout) {}
 
   private final NodeContext context;
   private final Transport transport;
+  private final StateMachine machine;
   private final ValueWorker worker;
+  private final ApplyLoader loader;
   private final Map<Long, InFlight> inFlight = new TreeMap<>();
 
   /** Peers that have timed out. They are skipped, so that each costs one timeout per pass. */
@@ -48,10 +65,12 @@ final class ValueFetcher {
 
   private long lastId;
 
-  ValueFetcher(NodeContext context, Transport transport, ValueWorker worker) {
+  ValueFetcher(NodeContext context, NodePorts ports, ValueWorker worker, ApplyLoader loader) {
     this.context = context;
-    this.transport = transport;
+    this.transport = ports.transport();
+    this.machine = ports.machine();
     this.worker = worker;
+    this.loader = loader;
   }
 
   void retrySilentPeers() {
@@ -67,7 +86,8 @@ final class ValueFetcher {
       byte[] bytes = value.handle().cached();
       cached.add(bytes == null ? Bytes.EMPTY : Bytes.wrap(bytes));
     }
-    verify(new Fetch(batch, new LinkedHashMap<>(), peers, done), batch, cached);
+    Fetch fetch = new Fetch(batch, new LinkedHashMap<>(), peers, done);
+    verify(fetch, batch, cached, () -> askNextPeer(fetch));
   }
 
   private void askNextPeer(Fetch fetch) {
@@ -75,7 +95,7 @@ final class ValueFetcher {
         fetch.batch.stream().filter(value -> !fetch.found.containsKey(value.handle())).toList();
     NodeId peer = fetch.untried.poll();
     if (wanted.isEmpty() || peer == null) {
-      fetch.done.accept(fetch.found);
+      askNextLog(fetch, logLookups(wanted));
       return;
     }
     long id = ++lastId;
@@ -101,16 +121,58 @@ final class ValueFetcher {
         && request.wanted.size() == response.values().size()) {
       inFlight.remove(response.id());
       context.deadlines.cancel(request.timeout);
-      verify(request.fetch, request.wanted, response.values());
+      verify(request.fetch, request.wanted, response.values(), () -> askNextPeer(request.fetch));
     }
   }
 
-  private void verify(Fetch fetch, List<StoredValue> wanted, List<Bytes> copies) {
+  private Iterator<LogLookup> logLookups(List<StoredValue> wanted) {
+    Set<ValueHandle> blocking = loader.unreadable();
+    return wanted.stream()
+        .filter(value -> blocking.contains(value.handle()))
+        .flatMap(value -> context.peers().stream().map(peer -> new LogLookup(peer, value)))
+        .toList()
+        .iterator();
+  }
+
+  private void askNextLog(Fetch fetch, Iterator<LogLookup> lookups) {
+    // The blocked entry is committed, so a log that contains it has the same entries before it.
+    long blocked = machine.appliedIndex() + 1;
+    LogReader log = LogReader.of(context.raft);
+    while (lookups.hasNext() && context.awaitsValues() && blocked > log.base().index()) {
+      LogLookup next = lookups.next();
+      long revision = next.value.version().revision();
+      if (revision < blocked
+          && !silent.contains(next.peer)
+          && !fetch.found.containsKey(next.value.handle())) {
+        transport.fetchLog(
+            next.peer,
+            new LogQuestion(log.span(blocked, blocked).first(), revision),
+            worker.inTurn(page -> onPage(fetch, next, page, () -> askNextLog(fetch, lookups))));
+        return;
+      }
+    }
+    fetch.done.accept(fetch.found);
+  }
+
+  private void onPage(Fetch fetch, LogLookup lookup, LogPage page, Runnable then) {
+    ValueVersion version = lookup.value.version();
+    List<Bytes> copies = new ArrayList<>();
+    if (page instanceof LogPage.Entries some) {
+      some.entries().stream()
+          .filter(entry -> entry.index() == version.revision())
+          .forEach(entry -> copies.addAll(machine.valuesWritten(entry, version.key())));
+    } else if (page instanceof LogPage.Unanswered && !page.equals(LogPages.UNREADABLE)) {
+      silent.add(lookup.peer);
+    }
+    verify(fetch, Collections.nCopies(copies.size(), lookup.value), copies, then);
+  }
+
+  private void verify(Fetch fetch, List<StoredValue> wanted, List<Bytes> copies, Runnable then) {
     worker.run(
         () -> intact(wanted, copies),
         intact -> {
           fetch.found.putAll(intact);
-          askNextPeer(fetch);
+          then.run();
         });
   }
 

@@ -40,8 +40,8 @@ public final class Values implements ValueCheck {
     this.ports = ports;
     this.loader = new ApplyLoader(context, ports, worker);
     this.upkeep = new ValueUpkeep(context, ports, snapshots.own);
-    this.server = new ValueServer(ports.transport(), worker);
-    this.fetcher = new ValueFetcher(context, ports.transport(), worker);
+    this.server = new ValueServer(context, ports, worker);
+    this.fetcher = new ValueFetcher(context, ports, worker, loader);
     this.repair = new ValueRepair(context, ports, snapshots, loader, worker, fetcher);
     this.proposals = new ProposalLoader(context, ports.machine(), worker, repair::isLost);
     this.scrub = new Scrub(context, ports, snapshots.loads, worker, replicas::onOwnStateWrong);
@@ -69,6 +69,7 @@ public final class Values implements ValueCheck {
       context.applyStalls(loader.stalls() || proposals.stalls());
       repair.check();
       scrub.check();
+      server.check();
     }
   }
 

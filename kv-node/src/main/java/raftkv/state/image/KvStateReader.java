@@ -8,6 +8,7 @@ import raftkv.ports.CheckpointSink;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
+import raftkv.ports.StoredValue;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
 import raftkv.state.auth.AuthState;
@@ -58,6 +59,7 @@ public final class KvStateReader implements StateReader {
   private long changes;
   private long lastChange;
   private @Nullable Consumer<ValueHandle> handles;
+  private Consumer<StoredValue> storedValues = value -> {};
   private @Nullable ItemConversion conversion;
 
   private KvStateReader(@Nullable StateBuilder builder, @Nullable StateListener listener) {
@@ -88,6 +90,11 @@ public final class KvStateReader implements StateReader {
   @Override
   public void acceptHandles(Consumer<ValueHandle> handleListener) {
     handles = handleListener;
+  }
+
+  @Override
+  public void reportStored(Consumer<StoredValue> valueListener) {
+    storedValues = valueListener;
   }
 
   @Override
@@ -179,7 +186,10 @@ public final class KvStateReader implements StateReader {
           case StateFormat.CHANGE -> takeChange(reader, stored);
           default -> null;
         };
-    MalformedInput.unless(entry != null, "a value handle has no entry");
+    if (entry == null) {
+      throw MalformedInput.because("a value handle has no entry");
+    }
+    storedValues.accept(new LargeEntries.Large(entry, stored.handle()));
   }
 
   static KvEntry resolved(KvEntry entry, StoredItems.@Nullable Reference stored) {

@@ -126,7 +126,7 @@ final class LargeEntries implements ValueIndex {
     }
   }
 
-  private record Large(KvEntry entry, ValueHandle handle) implements StoredValue {
+  record Large(KvEntry entry, ValueHandle handle) implements StoredValue {
     static @Nullable Large of(@Nullable KvEntry entry) {
       ValueHandle handle = entry == null ? null : entry.handle();
       return entry == null || handle == null ? null : new Large(entry, handle);

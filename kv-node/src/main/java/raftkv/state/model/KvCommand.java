@@ -1,5 +1,6 @@
 package raftkv.state.model;
 
+import java.util.List;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
@@ -61,6 +62,11 @@ public interface KvCommand {
      */
     default void rangesRead(ObjLongConsumer<KeyRange> ranges) {}
 
+    /** The values that the command may store under the key. */
+    default List<Bytes> valuesWritten(Bytes key) {
+      return List.of();
+    }
+
     /** Adds everything that the client has asked for to the hash. */
     void addTo(ItemHash fingerprint);
 
@@ -97,6 +103,12 @@ public interface KvCommand {
       if (answersWithEntry()) {
         ranges.accept(KeyRange.only(key()), 0);
       }
+    }
+
+    @Override
+    default List<Bytes> valuesWritten(Bytes key) {
+      KvValue stored = value();
+      return stored != null && key().equals(key) ? List.of(stored.bytes()) : List.of();
     }
 
     @Override

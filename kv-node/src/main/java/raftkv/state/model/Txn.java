@@ -90,6 +90,11 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long
     branches.rangesRead(ranges);
   }
 
+  @Override
+  public List<Bytes> valuesWritten(Bytes key) {
+    return branches.valuesWritten(key);
+  }
+
   /** The reads whose values apply may need. With a ticket, it needs none just to return them. */
   public List<TxnStep.Read> readsAtApply() {
     List<TxnStep.Read> reads = new ArrayList<>();

@@ -3,6 +3,7 @@ package raftkv.state.model;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 
@@ -169,6 +170,19 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
 
   private static TxnStep.Read readAll(KeyRange range, long atIndex) {
     return new TxnStep.Read(RangeQuery.all(range), atIndex);
+  }
+
+  /** The values that either branch stores under the key. */
+  List<Bytes> valuesWritten(Bytes key) {
+    List<Bytes> values = new ArrayList<>();
+    for (TxnStep step : Stream.concat(then.stream(), otherwise.stream()).toList()) {
+      if (step instanceof TxnStep.Nested nested) {
+        values.addAll(nested.branches().valuesWritten(key));
+      } else if (step instanceof TxnStep.Store store && store.key().equals(key)) {
+        values.add(store.value().bytes());
+      }
+    }
+    return values;
   }
 
   /** Whether a condition or a result may need a stored value. */

@@ -17,6 +17,7 @@ import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
+import raftkv.ports.StoredValue;
 import raftkv.ports.Worker;
 import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
@@ -129,8 +130,8 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public Scan scan() {
-    return new SnapshotScan(disk, worker, stored, readers.checking(), this::quarantine);
+  public Scan scan(Consumer<StoredValue> listener) {
+    return new SnapshotScan(disk, worker, stored, readers.checking(), listener, this::quarantine);
   }
 
   private SnapshotSender sender(SnapshotFile file) {

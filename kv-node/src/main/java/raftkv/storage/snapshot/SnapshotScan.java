@@ -12,6 +12,7 @@ import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateReader;
+import raftkv.ports.StoredValue;
 import raftkv.ports.Worker;
 import raftkv.storage.io.IoCause;
 import raftkv.storage.io.QuietCleanup;
@@ -26,6 +27,7 @@ final class SnapshotScan implements SnapshotStore.Scan {
   private final Worker worker;
   private final StoredSnapshots stored;
   private final Supplier<StateReader> checkers;
+  private final Consumer<StoredValue> values;
   private final BiConsumer<StoredSnapshot, String> whenDamaged;
   private final Queue<StoredSnapshot> left;
   private @Nullable SnapshotFileReader reading;
@@ -35,11 +37,13 @@ final class SnapshotScan implements SnapshotStore.Scan {
       Worker worker,
       StoredSnapshots stored,
       Supplier<StateReader> checkers,
+      Consumer<StoredValue> values,
       BiConsumer<StoredSnapshot, String> whenDamaged) {
     this.disk = disk;
     this.worker = worker;
     this.stored = stored;
     this.checkers = checkers;
+    this.values = values;
     this.whenDamaged = whenDamaged;
     this.left = new ArrayDeque<>(stored.all());
   }
@@ -85,7 +89,9 @@ final class SnapshotScan implements SnapshotStore.Scan {
   private SnapshotFileReader reader(StoredSnapshot file) throws DamagedSnapshot {
     if (reading == null) {
       DiskFile opened = SnapshotFileReader.openStored(disk, SnapshotNames.of(file.position()));
-      reading = new SnapshotFileReader(opened, new SnapshotParser(checkers.get()));
+      StateReader checker = checkers.get();
+      checker.reportStored(values);
+      reading = new SnapshotFileReader(opened, new SnapshotParser(checker));
     }
     return reading;
   }

@@ -9,6 +9,7 @@ import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateImage;
+import raftkv.ports.StoredValue;
 import raftkv.raft.Bytes;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.storage.DataDirectory;
@@ -80,8 +81,8 @@ final class ObservedSnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public Scan scan() {
-    Scan scan = store.scan();
+  public Scan scan(Consumer<StoredValue> values) {
+    Scan scan = store.scan(values);
     return hasMore -> scan.next(more -> report(() -> hasMore.accept(more)));
   }
 

@@ -253,6 +253,11 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
+  public List<Bytes> valuesWritten(LogEntry entry, Bytes key) {
+    return machine.valuesWritten(entry, key);
+  }
+
+  @Override
   public List<ValueHandle> valuesLikelyRead(LogEntry entry) {
     return machine.valuesLikelyRead(entry);
   }
