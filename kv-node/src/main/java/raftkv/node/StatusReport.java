@@ -68,7 +68,7 @@ final class StatusReport {
         age,
         leaders.status(),
         nowNanos - startedNanos,
-        context.openRequests(),
+        context.requestLimit.used(),
         list.members(),
         snapshots.status(),
         monitors.turns.status(),

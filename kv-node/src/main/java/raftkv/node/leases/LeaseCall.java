@@ -1,16 +1,14 @@
 package raftkv.node.leases;
 
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
-import raftkv.node.turn.DeadlineQueue.Deadline;
+import raftkv.node.turn.PendingRequest;
 
 /** A lease request that has not been answered yet. */
-final class LeaseCall {
+final class LeaseCall extends PendingRequest<LeaseTime> {
   final LeaseRequest request;
-  final Consumer<Outcome<LeaseTime>> answer;
 
   /** Its number in messages to the leader; 0 until it is sent. */
   long number;
@@ -18,11 +16,11 @@ final class LeaseCall {
   /** When it was last sent to the leader. */
   long sentNanos;
 
-  /** The deadline while it waits for the leader or for a log entry. A read has its own. */
-  @Nullable Deadline deadline;
+  /** Whether it waits for the leader or for a log entry, and not for a read. */
+  boolean isWaiting;
 
   LeaseCall(LeaseRequest request, Consumer<Outcome<LeaseTime>> answer) {
+    super(answer);
     this.request = request;
-    this.answer = answer;
   }
 }

@@ -14,6 +14,7 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.requests.ReadRouter;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.PendingRequests;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LeaseBook.Lease;
 import raftkv.ports.PeerMessage;
@@ -42,6 +43,7 @@ public final class LeaseRouter {
   private final ReadRouter reads;
   private final Transport transport;
   private final LeaseForwarder forwarder;
+  private final PendingRequests<LeaseTime, LeaseCall> requests;
 
   /** Renewals that wait for a log entry. */
   private final Set<LeaseCall> blocked = new LinkedHashSet<>();
@@ -51,7 +53,6 @@ public final class LeaseRouter {
 
   private @Nullable LeaseClock clock;
   private boolean mayUnblock;
-  private int openCalls;
 
   LeaseRouter(NodeContext context, NodePorts ports, ReadRouter reads, LongSupplier random) {
     this.context = context;
@@ -59,15 +60,16 @@ public final class LeaseRouter {
     this.reads = reads;
     this.transport = ports.transport();
     this.forwarder = new LeaseForwarder(context, ports, random);
+    var limit =
+        new PendingRequests.Limit("lease requests in flight", context.config.maxOpenRequests());
+    this.requests = new PendingRequests<>(context, limit, this::onDeadline);
   }
 
   public void begin(LeaseRequest request, Consumer<Outcome<LeaseTime>> answer) {
-    if (openCalls >= context.config.maxOpenRequests()) {
-      answer.accept(Outcome.refused(Refusal.overloaded("lease requests in flight")));
-      return;
+    LeaseCall call = new LeaseCall(request, answer);
+    if (requests.admit(call, request.deadlineNanos())) {
+      route(call);
     }
-    openCalls++;
-    route(new LeaseCall(request, answer));
   }
 
   private void route(LeaseCall call) {
@@ -81,7 +83,7 @@ public final class LeaseRouter {
       serve(call, clock);
     } else {
       forwarder.add(call);
-      startWaiting(call);
+      call.isWaiting = true;
     }
   }
 
@@ -93,7 +95,7 @@ public final class LeaseRouter {
     Lease lease = book.find(call.request.lease());
     if (lease != null && call.request.renew() && !running.renew(lease)) {
       blocked.add(call);
-      startWaiting(call);
+      call.isWaiting = true;
       return;
     }
     long askedNanos = context.clock();
@@ -117,9 +119,10 @@ public final class LeaseRouter {
     } else if (stale || !running.isRunning()) {
       route(call);
     } else if (!call.request.renew()) {
-      finish(call, Outcome.of(new LeaseTime(lease.ttlMillis(), running.leftMillis(lease))));
+      requests.finish(
+          call, Outcome.of(new LeaseTime(lease.ttlMillis(), running.leftMillis(lease))));
     } else if (running.renew(lease)) {
-      finish(call, Outcome.of(new LeaseTime(lease.ttlMillis(), lease.ttlMillis())));
+      requests.finish(call, Outcome.of(new LeaseTime(lease.ttlMillis(), lease.ttlMillis())));
     } else {
       route(call);
     }
@@ -155,7 +158,7 @@ public final class LeaseRouter {
     }
     stopWaiting(call);
     if (reply.exists()) {
-      finish(call, Outcome.of(new LeaseTime(reply.ttlMillis(), reply.leftMillis())));
+      requests.finish(call, Outcome.of(new LeaseTime(reply.ttlMillis(), reply.leftMillis())));
     } else {
       refuse(call, Refusal.leaseNotFound(call.request.lease()));
     }
@@ -192,25 +195,22 @@ public final class LeaseRouter {
     use(null);
   }
 
-  private void startWaiting(LeaseCall call) {
-    call.deadline = context.deadlines.at(call.request.deadlineNanos(), () -> route(call));
+  /** A read has the same deadline, and its refusal gives a more precise reason. */
+  private void onDeadline(LeaseCall call) {
+    if (call.isWaiting) {
+      route(call);
+    }
   }
 
   private void stopWaiting(LeaseCall call) {
-    if (call.deadline != null) {
-      context.deadlines.cancel(call.deadline);
-      call.deadline = null;
+    if (call.isWaiting) {
+      call.isWaiting = false;
       blocked.remove(call);
       forwarder.remove(call);
     }
   }
 
   private void refuse(LeaseCall call, Refusal refusal) {
-    finish(call, Outcome.refused(refusal));
-  }
-
-  private void finish(LeaseCall call, Outcome<LeaseTime> outcome) {
-    openCalls--;
-    call.answer.accept(outcome);
+    requests.finish(call, Outcome.refused(refusal));
   }
 }

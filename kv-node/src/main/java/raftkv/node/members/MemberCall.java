@@ -8,7 +8,7 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.contract.MemberResult;
-import raftkv.node.turn.DeadlineQueue.Deadline;
+import raftkv.node.turn.PendingRequest;
 import raftkv.ports.Probe;
 
 /**
@@ -23,7 +23,7 @@ import raftkv.ports.Probe;
  *                                             +------replaced----> route
  * </pre>
  */
-final class MemberCall {
+final class MemberCall extends PendingRequest<MemberResult> {
   final Operation operation;
   final long deadlineNanos;
 
@@ -36,10 +36,6 @@ final class MemberCall {
   /** What the probes for this request have found, by address. */
   final Map<String, Probe> probes = new TreeMap<>();
 
-  private final Consumer<Outcome<MemberResult>> answer;
-
-  @Nullable Deadline deadline;
-
   /** Why it has not succeeded so far; the refusal at the deadline. Null if it seeks a leader. */
   @Nullable Refusal obstacle;
 
@@ -49,21 +45,15 @@ final class MemberCall {
   /** Whether its CONFIG entry is committed, so that only the admission is outstanding. */
   boolean committed;
 
-  private boolean done;
-
   MemberCall(
       Operation operation,
       long deadlineNanos,
       boolean leaderOnly,
       Consumer<Outcome<MemberResult>> answer) {
+    super(answer);
     this.operation = operation;
     this.deadlineNanos = deadlineNanos;
     this.leaderOnly = leaderOnly;
-    this.answer = answer;
-  }
-
-  boolean isDone() {
-    return done;
   }
 
   /** Whether the response waits until a promoted replica is a voter. */
@@ -86,15 +76,15 @@ final class MemberCall {
   }
 
   /** Delivers the outcome, corrected for a change that an earlier attempt committed. */
-  void answer(Outcome<MemberResult> outcome) {
-    done = true;
+  @Override
+  public void answer(Outcome<MemberResult> outcome) {
     Refusal refusal = outcome.refusal();
     if (!committed) {
-      answer.accept(outcome);
+      super.answer(outcome);
     } else if (refusal != null) {
-      answer.accept(Outcome.refused(refusal.withFate(Refusal.Fate.APPLIED)));
+      super.answer(Outcome.refused(refusal.withFate(Refusal.Fate.APPLIED)));
     } else {
-      answer.accept(Outcome.of(new MemberResult(outcome.get().node(), true, outcome.get().list())));
+      super.answer(Outcome.of(new MemberResult(outcome.get().node(), true, outcome.get().list())));
     }
   }
 }

@@ -1,10 +1,8 @@
 package raftkv.node.members;
 
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Cause;
@@ -15,6 +13,7 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.requests.ReadRouter;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Transport;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
@@ -33,12 +32,14 @@ final class MemberRouter {
   /** Joiners retry by themselves, so they must leave capacity for operators. */
   static final int MAX_CALLS_FOR_JOIN = MAX_CALLS / 2;
 
+  private static final String LIMIT_NAME = "membership requests in flight";
+
   private final NodeContext context;
   private final Transport transport;
   private final ReadRouter reads;
   private final ChangePlanner planner;
   private final MemberReport report;
-  private final Set<MemberCall> calls = new LinkedHashSet<>();
+  private final PendingRequests<MemberResult, MemberCall> calls;
   private final Map<MemberCall, Step.Proposed> proposals = new LinkedHashMap<>();
 
   MemberRouter(
@@ -52,18 +53,18 @@ final class MemberRouter {
     this.reads = reads;
     this.planner = planner;
     this.report = report;
+    this.calls =
+        new PendingRequests<>(
+            context, new PendingRequests.Limit(LIMIT_NAME, MAX_CALLS), this::onDeadline);
   }
 
   void begin(MemberCall call) {
-    int limit = call.operation instanceof Operation.Join ? MAX_CALLS_FOR_JOIN : MAX_CALLS;
-    if (calls.size() >= limit) {
-      call.answer(Outcome.refused(Refusal.overloaded("membership requests in flight")));
-      return;
+    if (call.operation instanceof Operation.Join && calls.size() >= MAX_CALLS_FOR_JOIN) {
+      call.answer(Outcome.refused(Refusal.overloaded(LIMIT_NAME)));
+    } else if (calls.admit(call, call.deadlineNanos)) {
+      call.arrivalNanos = context.now();
+      route(call);
     }
-    calls.add(call);
-    call.arrivalNanos = context.now();
-    call.deadline = context.deadlines.at(call.deadlineNanos, () -> onDeadline(call));
-    route(call);
   }
 
   private void route(MemberCall call) {
@@ -243,7 +244,7 @@ final class MemberRouter {
 
   /** Ends all requests because the process ends. */
   void endAll(Refusal refusal) {
-    for (MemberCall call : List.copyOf(calls)) {
+    for (MemberCall call : calls.all()) {
       refuse(call, call.interrupted(Cause.STOPPING, refusal));
     }
   }
@@ -257,12 +258,7 @@ final class MemberRouter {
   }
 
   private void finish(MemberCall call, Outcome<MemberResult> outcome) {
-    if (calls.remove(call)) {
-      proposals.remove(call);
-      if (call.deadline != null) {
-        context.deadlines.cancel(call.deadline);
-      }
-      call.answer(outcome);
-    }
+    proposals.remove(call);
+    calls.finish(call, outcome);
   }
 }

@@ -41,8 +41,4 @@ final class ForwardedWrites {
   List<WriteCall> calls() {
     return List.copyOf(targets.keySet());
   }
-
-  boolean isEmpty() {
-    return targets.isEmpty();
-  }
 }

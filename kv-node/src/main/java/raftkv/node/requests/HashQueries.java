@@ -1,18 +1,16 @@
 package raftkv.node.requests;
 
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
 import java.util.function.Consumer;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.integrity.HashRing;
-import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.IndexWaiters.Place;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.PendingRequest;
+import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Fence;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateMachine;
@@ -24,14 +22,14 @@ public final class HashQueries {
   private final StateMachine machine;
   private final HashRing ring;
   private final IndexWaiters applied;
-
-  private final Set<Waiting> waiting = new LinkedHashSet<>();
+  private final PendingRequests<HashAnswer, Query> waiting;
 
   HashQueries(NodeContext context, StateMachine machine, HashRing ring, IndexWaiters applied) {
     this.context = context;
     this.machine = machine;
     this.ring = ring;
     this.applied = applied;
+    this.waiting = new PendingRequests<>(context, context.requestLimit, this::onDeadline);
   }
 
   public void begin(HashRequest request, Consumer<Outcome<HashAnswer>> answer) {
@@ -43,16 +41,23 @@ public final class HashQueries {
       answer.accept(Outcome.refused(NodeContext.PARTIAL.refusal()));
     } else if (machine.appliedIndex() >= wanted) {
       answer.accept(now(request));
-    } else if (context.open()) {
-      waiting.add(new Waiting(request, wanted, answer));
     } else {
-      answer.accept(Outcome.refused(Refusal.overloaded("pending requests")));
+      waiting.admit(new Query(request, wanted, answer), request.deadlineNanos());
     }
+  }
+
+  private void onDeadline(Query query) {
+    long appliedIndex = machine.appliedIndex();
+    Refusal refusal =
+        appliedIndex < context.replayTarget()
+            ? NodeContext.REPLAYING.refusal()
+            : Refusal.futureIndex(query.place.index(), appliedIndex);
+    waiting.finish(query, Outcome.refused(refusal));
   }
 
   /** Refuses all waiting requests. */
   void endAll(Refusal refusal) {
-    List.copyOf(waiting).forEach(each -> each.settle(Outcome.refused(refusal)));
+    waiting.finishAll(Outcome.refused(refusal));
   }
 
   private Outcome<HashAnswer> now(HashRequest request) {
@@ -72,37 +77,18 @@ public final class HashQueries {
   }
 
   /** A request that waits until its index is applied or its deadline passes. */
-  private final class Waiting {
-    private final HashRequest request;
-    private final Consumer<Outcome<HashAnswer>> answer;
+  private final class Query extends PendingRequest<HashAnswer> {
     private final Place place;
-    private final Deadline deadline;
 
-    Waiting(HashRequest request, long wanted, Consumer<Outcome<HashAnswer>> answer) {
-      this.request = request;
-      this.answer = answer;
-      this.place = applied.await(wanted, this::onApplied);
-      this.deadline = context.deadlines.at(request.deadlineNanos(), this::onDeadline);
+    Query(HashRequest request, long wanted, Consumer<Outcome<HashAnswer>> answer) {
+      super(answer);
+      this.place = applied.await(wanted, () -> waiting.finish(this, now(request)));
     }
 
-    private void onApplied() {
-      settle(now(request));
-    }
-
-    private void onDeadline() {
-      boolean recovers = machine.appliedIndex() < context.replayTarget();
-      settle(
-          recovers
-              ? Outcome.refused(NodeContext.REPLAYING.refusal())
-              : Outcome.refused(Refusal.futureIndex(place.index(), machine.appliedIndex())));
-    }
-
-    void settle(Outcome<HashAnswer> outcome) {
-      waiting.remove(this);
+    @Override
+    public void answer(Outcome<HashAnswer> outcome) {
       applied.leave(place);
-      context.deadlines.cancel(deadline);
-      context.closed();
-      answer.accept(outcome);
+      super.answer(outcome);
     }
   }
 }

@@ -1,13 +1,12 @@
 package raftkv.node.requests;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.Consumer;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.TransferRequest;
-import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.PendingRequest;
+import raftkv.node.turn.PendingRequests;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
 import raftkv.raft.TransferResult;
@@ -16,13 +15,12 @@ import raftkv.raft.TransferResult;
  * Transfers leadership when an operator requests it, and waits for the result. Owned by the loop.
  */
 public final class LeadershipTransfers {
-  private record Waiting(Consumer<Outcome<NodeId>> answer, Deadline deadline) {}
-
   private final NodeContext context;
-  private List<Waiting> waiting = new ArrayList<>();
+  private final PendingRequests<NodeId, PendingRequest<NodeId>> waiting;
 
   LeadershipTransfers(NodeContext context) {
     this.context = context;
+    this.waiting = new PendingRequests<>(context, context.requestLimit, this::onDeadline);
   }
 
   public void begin(TransferRequest request, Consumer<Outcome<NodeId>> answer) {
@@ -31,66 +29,39 @@ public final class LeadershipTransfers {
       answer.accept(Outcome.of(context.self()));
       return;
     }
-    Refusal closed = context.refusal();
-    if (closed != null) {
-      answer.accept(Outcome.refused(closed));
-      return;
-    }
-    if (!context.open()) {
-      answer.accept(Outcome.refused(Refusal.overloaded("pending requests")));
+    PendingRequest<NodeId> call = new PendingRequest<>(answer);
+    if (!waiting.admit(call, request.deadlineNanos())) {
       return;
     }
     TransferResult result = context.raft.transferLeadership(target);
-    if (result instanceof TransferResult.Started) {
-      await(request, answer);
-      return;
-    }
-    context.closed();
     if (result instanceof TransferResult.NotLeader) {
-      answer.accept(Outcome.refused(Refusal.notLeader()));
+      waiting.finish(call, Outcome.refused(Refusal.notLeader()));
+    } else if (result instanceof TransferResult.NoTarget) {
+      waiting.finish(call, Outcome.refused(Refusal.noTarget()));
     } else {
-      Check.that(result instanceof TransferResult.NoTarget, "the result is NoTarget");
-      answer.accept(Outcome.refused(Refusal.noTarget()));
+      Check.that(result instanceof TransferResult.Started, "the result is Started");
     }
   }
 
-  private void await(TransferRequest request, Consumer<Outcome<NodeId>> answer) {
-    Deadline deadline =
-        context.deadlines.at(
-            request.deadlineNanos(),
-            () -> {
-              waiting.removeIf(w -> w.answer() == answer);
-              context.closed();
-              answer.accept(Outcome.refused(Refusal.transferFailed()));
-            });
-    waiting.add(new Waiting(answer, deadline));
+  private void onDeadline(PendingRequest<NodeId> call) {
+    waiting.finish(call, Outcome.refused(Refusal.transferFailed()));
   }
 
   /** Refuses all waiting requests. */
   void endAll(Refusal refusal) {
-    endAll(Outcome.refused(refusal));
+    waiting.finishAll(Outcome.refused(refusal));
   }
 
   /** Refuses all waiting requests because the target did not take over in time. */
   void onFailed() {
-    endAll(Outcome.refused(Refusal.transferFailed()));
+    endAll(Refusal.transferFailed());
   }
 
   /** Answers the waiting requests when another node leads. */
   void watchLeadership() {
     NodeId leader = context.raft.leader();
-    if (!waiting.isEmpty() && leader != null && !leader.equals(context.self())) {
-      endAll(Outcome.of(leader));
-    }
-  }
-
-  private void endAll(Outcome<NodeId> outcome) {
-    List<Waiting> ending = waiting;
-    waiting = new ArrayList<>();
-    for (Waiting each : ending) {
-      context.deadlines.cancel(each.deadline());
-      context.closed();
-      each.answer().accept(outcome);
+    if (leader != null && !leader.equals(context.self())) {
+      waiting.finishAll(Outcome.of(leader));
     }
   }
 }

@@ -6,39 +6,24 @@ import raftkv.errors.Outcome;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Consistency;
 import raftkv.node.contract.ReadRequest.Stale;
-import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.IndexWaiters;
+import raftkv.node.turn.PendingRequest;
 
 /** A read that is not answered yet. Owned by the loop. */
-final class ReadCall {
+final class ReadCall extends PendingRequest<Long> {
   private final ReadRequest request;
-  private final Consumer<Outcome<Long>> answer;
-  private boolean done;
-  private @Nullable Deadline deadline;
   private @Nullable ReadBatch batch;
   private IndexWaiters.@Nullable Place place;
 
   ReadCall(ReadRequest request, Consumer<Outcome<Long>> answer) {
+    super(answer);
     this.request = request;
-    this.answer = answer;
   }
 
   /** The limits of a stale read; null for a linearizable read. */
   @Nullable Stale stale() {
     Consistency consistency = request.consistency();
     return consistency instanceof Stale stale ? stale : null;
-  }
-
-  long deadlineNanos() {
-    return request.deadlineNanos();
-  }
-
-  void deadline(Deadline armed) {
-    deadline = armed;
-  }
-
-  @Nullable Deadline deadline() {
-    return deadline;
   }
 
   /** Notes that the read waits for a leader's confirmation, in this batch. */
@@ -63,14 +48,5 @@ final class ReadCall {
 
   IndexWaiters.@Nullable Place place() {
     return place;
-  }
-
-  boolean isDone() {
-    return done;
-  }
-
-  void answer(Outcome<Long> outcome) {
-    done = true;
-    answer.accept(outcome);
   }
 }

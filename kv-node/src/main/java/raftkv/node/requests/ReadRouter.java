@@ -12,9 +12,9 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.Condition;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Stale;
-import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Fence;
 import raftkv.ports.StateMachine;
 import raftkv.raft.Check;
@@ -43,6 +43,7 @@ public final class ReadRouter {
   private final NodeContext context;
   private final StateMachine machine;
   private final IndexWaiters applied;
+  private final PendingRequests<Long, ReadCall> requests;
 
   /** Reads that were not given to the core yet, or must be given to it again. */
   private ReadBatch unasked = new ReadBatch();
@@ -58,25 +59,19 @@ public final class ReadRouter {
     this.context = context;
     this.machine = machine;
     this.applied = applied;
+    this.requests = new PendingRequests<>(context, context.requestLimit, this::onDeadline);
   }
 
   public void begin(ReadRequest request, Consumer<Outcome<Long>> answer) {
     ReadCall call = new ReadCall(request, answer);
-    Refusal closed = context.refusal();
-    if (closed != null) {
-      call.answer(Outcome.refused(closed));
-      return;
-    }
-    if (!context.open()) {
-      call.answer(Outcome.refused(Refusal.overloaded("pending requests")));
-      return;
-    }
     Stale stale = call.stale();
     long deadline =
         stale != null && context.awaitsReadIndex()
-            ? Math.min(call.deadlineNanos(), context.now() + PARTIAL_WAIT_NANOS)
-            : call.deadlineNanos();
-    call.deadline(context.deadlines.at(deadline, () -> onDeadline(call)));
+            ? Math.min(request.deadlineNanos(), context.now() + PARTIAL_WAIT_NANOS)
+            : request.deadlineNanos();
+    if (!requests.admit(call, deadline)) {
+      return;
+    }
     Fence reportable = context.reportable();
     if (reportable != null) {
       finish(call, Outcome.refused(reportable.refusal()));
@@ -267,15 +262,10 @@ public final class ReadRouter {
   }
 
   private void finish(ReadCall call, Outcome<Long> outcome) {
-    if (call.isDone()) {
+    if (!requests.remove(call)) {
       return;
     }
-    Deadline deadline = call.deadline();
-    if (deadline != null) {
-      context.deadlines.cancel(deadline);
-    }
     leaveWaiters(call);
-    context.closed();
     call.answer(outcome);
     ReadBatch batch = call.batch();
     if (batch != null) {

@@ -66,10 +66,4 @@ final class WaitingWrites {
     budget.clear();
     return taken;
   }
-
-  /** Whether all waiting writes are answered. */
-  boolean isIdle() {
-    return unrouted.stream().allMatch(WriteCall::isDone)
-        && queued.stream().allMatch(WriteCall::isDone);
-  }
 }

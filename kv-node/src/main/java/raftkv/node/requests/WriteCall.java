@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
-import raftkv.node.turn.DeadlineQueue.Deadline;
+import raftkv.node.turn.PendingRequest;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 
@@ -21,7 +21,7 @@ import raftkv.raft.Bytes;
  *   WATCHED --> FORWARDED         (resent with the same mark)
  * </pre>
  */
-final class WriteCall {
+final class WriteCall extends PendingRequest<Written> {
   enum State {
     /** No copy is under way. */
     WAITING,
@@ -40,8 +40,6 @@ final class WriteCall {
 
   final WriteRequest request;
 
-  private final Consumer<Outcome<Written>> answer;
-  private @Nullable Deadline deadline;
   private State state = State.WAITING;
   private int copies;
   private boolean resent;
@@ -61,21 +59,13 @@ final class WriteCall {
   final long onlyInTerm;
 
   WriteCall(WriteRequest request, long onlyInTerm, Consumer<Outcome<Written>> answer) {
+    super(answer);
     this.request = request;
     this.onlyInTerm = onlyInTerm;
-    this.answer = answer;
   }
 
   Bytes command() {
     return request.command();
-  }
-
-  void deadline(Deadline armed) {
-    deadline = armed;
-  }
-
-  @Nullable Deadline deadline() {
-    return deadline;
   }
 
   State state() {
@@ -141,15 +131,11 @@ final class WriteCall {
     copyUndecided = true;
   }
 
-  boolean isDone() {
-    return state == State.DONE;
-  }
-
   /**
    * Corrects an outcome if the fate of an earlier copy is unknown: NOT_APPLIED is then true only of
    * the last copy (safety rule 3.3).
    */
-  Outcome<Written> truthOf(Outcome<Written> outcome) {
+  private Outcome<Written> truthOf(Outcome<Written> outcome) {
     if (!copyUndecided) {
       return outcome;
     }
@@ -168,12 +154,12 @@ final class WriteCall {
     return Refusal.unknown(cause, request.identified());
   }
 
-  /** Answers the write. Called once. */
-  void answer(Outcome<Written> outcome) {
+  @Override
+  public void answer(Outcome<Written> outcome) {
     state = State.DONE;
     if (load != null) {
       load.cancel();
     }
-    answer.accept(outcome);
+    super.answer(truthOf(outcome));
   }
 }

@@ -18,6 +18,7 @@ import raftkv.node.requests.WriteCall.State;
 import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Budget;
 import raftkv.ports.Fence;
 import raftkv.ports.StateMachine;
@@ -53,6 +54,7 @@ public final class WriteRouter {
   private final NodeContext context;
   private final NodePorts ports;
 
+  private final PendingRequests<Written, WriteCall> requests;
   private final WriteAdmission admission;
   private final HeldWrites held;
 
@@ -81,6 +83,7 @@ public final class WriteRouter {
     this.marked = new MarkedWrites(random);
     this.context = context;
     this.ports = ports;
+    this.requests = new PendingRequests<>(context, context.requestLimit, this::onDeadline);
     this.admission = new WriteAdmission(context, ports, snapshotOverdue, values);
     this.held = new HeldWrites(context.config);
     this.answers = Budget.ofBytes(context.config.maxAnswerBytes());
@@ -104,24 +107,14 @@ public final class WriteRouter {
   }
 
   private void begin(WriteCall call) {
-    Refusal closed = context.refusal();
-    if (closed != null) {
-      call.answer(Outcome.refused(closed));
-      return;
-    }
     RaftConfig.Flow flow = context.config.raft().flow();
-    if (!flow.fits(call.command())) {
+    if (!flow.fits(call.command()) && context.refusal() == null) {
       // Forwarding it would break the stream that other clients' writes share.
       call.answer(
           Outcome.refused(Refusal.tooLarge(call.command().length(), flow.maxCommandBytes())));
-      return;
+    } else if (requests.admit(call, call.request.deadlineNanos())) {
+      route(call);
     }
-    if (!context.open()) {
-      call.answer(Outcome.refused(Refusal.overloaded("pending requests")));
-      return;
-    }
-    call.deadline(context.deadlines.at(call.request.deadlineNanos(), () -> onDeadline(call)));
-    route(call);
   }
 
   private void route(WriteCall call) {
@@ -616,11 +609,7 @@ public final class WriteRouter {
 
   /** Whether this node has no open writes. */
   public boolean isIdle() {
-    return forwarded.isEmpty()
-        && marked.isEmpty()
-        && pending.calls().isEmpty()
-        && waiting.isIdle()
-        && held.isEmpty();
+    return requests.isEmpty();
   }
 
   private void finish(WriteCall call, Refusal refusal) {
@@ -628,14 +617,9 @@ public final class WriteRouter {
   }
 
   private void finish(WriteCall call, Outcome<Written> outcome) {
-    if (call.isDone()) {
+    if (!requests.remove(call)) {
       return;
     }
-    Deadline deadline = call.deadline();
-    if (deadline != null) {
-      context.deadlines.cancel(deadline);
-    }
-    context.closed();
     if (call.state() == State.FORWARDED) {
       forwarded.remove(call);
     } else if (call.state() == State.HELD) {
@@ -645,7 +629,7 @@ public final class WriteRouter {
       marked.forget(call);
     }
     releaseAnswer(call);
-    call.answer(call.truthOf(outcome));
+    call.answer(outcome);
   }
 
   private void releaseAnswer(WriteCall call) {

@@ -14,6 +14,8 @@ import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.PendingRequest;
+import raftkv.node.turn.PendingRequests;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Fence;
@@ -58,7 +60,12 @@ public final class Snapshotter {
   private final ReplicaCheck replicas;
   private final LogRetention retention;
   private final Consumer<Saved> completions;
-  private final SnapshotWaiters waiters;
+
+  /** Requests of operators that wait for a snapshot. */
+  private final PendingRequests<SnapshotFile, PendingRequest<SnapshotFile>> waiters;
+
+  /** What they wait for; the refusal at their deadline names it. */
+  private String obstacle = "";
 
   private LogPosition applied = LogPosition.ZERO;
 
@@ -107,7 +114,7 @@ public final class Snapshotter {
     this.replicas = replicas;
     this.retention = retention;
     this.completions = completions;
-    this.waiters = new SnapshotWaiters(context);
+    this.waiters = new PendingRequests<>(context, context.requestLimit, this::onDeadline);
   }
 
   /** The size of the entries applied after the last snapshot. */
@@ -141,17 +148,16 @@ public final class Snapshotter {
   /** Takes a snapshot at the request of an operator. */
   public void begin(SnapshotRequest request, Consumer<Outcome<SnapshotFile>> answer) {
     Fence fence = context.reportable();
-    Refusal closed = context.refusal();
-    if (closed != null) {
-      answer.accept(Outcome.refused(closed));
-    } else if (fence != null) {
+    if (fence != null && context.refusal() == null) {
       answer.accept(Outcome.refused(fence.refusal()));
-    } else if (waiters.await(request, answer)) {
-      waiters.obstacle(applied.isZero() ? "nothing is applied yet" : "a snapshot is being written");
+    } else if (waiters.admit(new PendingRequest<>(answer), request.deadlineNanos())) {
+      obstacle = applied.isZero() ? "nothing is applied yet" : "a snapshot is being written";
       want();
-    } else {
-      answer.accept(Outcome.refused(Refusal.overloaded("pending requests")));
     }
+  }
+
+  private void onDeadline(PendingRequest<SnapshotFile> request) {
+    waiters.finish(request, Outcome.refused(Refusal.notReady(obstacle)));
   }
 
   /** Requests a snapshot of the present state. */
@@ -288,7 +294,7 @@ public final class Snapshotter {
     SnapshotFile newest = ports.snapshots().newest();
     if (!rewrite && newest != null && newest.meta().lastIncluded().equals(applied)) {
       wanted = false;
-      waiters.settle(Outcome.of(newest));
+      waiters.finishAll(Outcome.of(newest));
     } else if (applied.index() <= context.raft.view().durableIndex()) {
       capture();
     }
@@ -318,7 +324,7 @@ public final class Snapshotter {
       unconfirmed = null;
       notBeforeNanos = context.now() + policy().retryNanos();
       wanted = true;
-      waiters.obstacle("waiting for a majority to confirm the state's hash");
+      obstacle = "waiting for a majority to confirm the state's hash";
       context.deadlines.at(notBeforeNanos, () -> {});
     }
   }
@@ -350,7 +356,7 @@ public final class Snapshotter {
     } else if (saved instanceof Saved.RanOut waits) {
       notBeforeNanos = context.now() + policy().retryNanos();
       warnOf(waits.shortage());
-      waiters.settle(
+      waiters.finishAll(
           waits.shortage() == Shortage.ROOM
               ? Outcome.refused(
                   new Refusal(
@@ -388,7 +394,7 @@ public final class Snapshotter {
         TextFormat.bytes(file.sizeBytes()),
         TextFormat.seconds(context.now() - captured.sinceNanos()),
         place());
-    waiters.settle(Outcome.of(file));
+    waiters.finishAll(Outcome.of(file));
   }
 
   /** Prevents new snapshots until {@link #release}. Returns false if one is being written. */
@@ -410,7 +416,7 @@ public final class Snapshotter {
     Fence fence = context.reportable();
     if (fence != null) {
       wanted = false;
-      waiters.settle(Outcome.refused(fence.refusal()));
+      waiters.finishAll(Outcome.refused(fence.refusal()));
     }
   }
 
@@ -428,7 +434,7 @@ public final class Snapshotter {
 
   /** Refuses waiting requests. */
   void endAll(Refusal refusal) {
-    waiters.settle(Outcome.refused(refusal));
+    waiters.finishAll(Outcome.refused(refusal));
   }
 
   private String place() {

@@ -44,6 +44,11 @@ public final class DeadlineQueue {
       this.task = task;
     }
 
+    /** Rises with each task that is added. */
+    long sequence() {
+      return sequence;
+    }
+
     private boolean isBefore(Deadline other) {
       return nanos < other.nanos || (nanos == other.nanos && sequence < other.sequence);
     }

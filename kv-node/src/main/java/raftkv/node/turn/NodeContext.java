@@ -38,6 +38,9 @@ public final class NodeContext {
   public final DeadlineQueue deadlines = new DeadlineQueue();
   public final ProcessPauses pauses = new ProcessPauses();
 
+  /** Shared by all requests except those for leases and membership, which have their own limits. */
+  public final PendingRequests.Limit requestLimit;
+
   private long replayTarget;
   private boolean awaitsReadIndex;
 
@@ -46,7 +49,6 @@ public final class NodeContext {
   private CurrentMembers members;
   private @Nullable Condition absence;
   private long nowNanos;
-  private int openRequests;
   private long throttledUntilNanos = Long.MIN_VALUE;
   private @Nullable Fence fence;
   private boolean fenceDurable;
@@ -74,6 +76,7 @@ public final class NodeContext {
       Runnable wake) {
     this.config = config;
     this.raft = raft;
+    this.requestLimit = new PendingRequests.Limit("pending requests", config.maxOpenRequests());
     this.clock = clock;
     this.wake = wake;
     this.replayTarget = replayTarget;
@@ -172,23 +175,6 @@ public final class NodeContext {
       awaitsReadIndex = false;
       replayTo(index);
     }
-  }
-
-  /** Counts a request as open; returns false if there are too many. */
-  public boolean open() {
-    if (openRequests >= config.maxOpenRequests()) {
-      return false;
-    }
-    openRequests++;
-    return true;
-  }
-
-  public void closed() {
-    openRequests--;
-  }
-
-  public int openRequests() {
-    return openRequests;
   }
 
   /** Holds new writes for that time, so that a member can catch up. */

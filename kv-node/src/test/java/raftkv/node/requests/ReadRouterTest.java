@@ -114,7 +114,7 @@ class ReadRouterTest {
       turn();
     }
 
-    assertThat(context.openRequests()).isEqualTo(1);
+    assertThat(context.requestLimit.used()).isEqualTo(1);
     assertThat(desk.held()).isLessThan(3);
     assertThat(patient.isThere()).isFalse();
   }
@@ -137,7 +137,7 @@ class ReadRouterTest {
 
     assertThat(asked).isBetween(1_000, 1_100);
     assertThat(desk.held()).isZero();
-    assertThat(context.openRequests()).isZero();
+    assertThat(context.requestLimit.used()).isZero();
   }
 
   @Test
@@ -161,7 +161,7 @@ class ReadRouterTest {
     turn();
 
     assertThat(late.get()).isEqualTo(Outcome.of(1L));
-    assertThat(context.openRequests()).isZero();
+    assertThat(context.requestLimit.used()).isZero();
   }
 
   /** The read has named no index, so it is told that this node lags. */
@@ -179,7 +179,7 @@ class ReadRouterTest {
     assertThat(read.isThere()).isTrue();
     assertThat(read.get())
         .isEqualTo(Outcome.refused(Refusal.notReady("recovering: applying committed entries")));
-    assertThat(context.openRequests()).isZero();
+    assertThat(context.requestLimit.used()).isZero();
   }
 
   /** The state is not fresh while the state machine lacks entries that the core has received. */
