@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Conditions;
@@ -273,11 +274,13 @@ record ClusterView(
 
   /**
    * Asks one node for the cluster's health: the leader, else a follower that knows one, since an
-   * isolated node sees only its own side. Null if no node that responded supports the call.
+   * isolated node sees only its own side.
+   *
+   * @return waits for the report, which is null if no node that responded supports the call
    */
-  @Nullable HealthReport health(ClusterCalls cluster, Duration timeout) {
+  Supplier<@Nullable HealthReport> askHealth(ClusterCalls cluster, Duration timeout) {
     if (lacksQuorumToLogIn()) {
-      return HealthReport.noQuorum();
+      return HealthReport::noQuorum;
     }
     int best = -1;
     for (int i = 0; i < statuses.size(); i++) {
@@ -285,8 +288,18 @@ record ClusterView(
         best = i;
       }
     }
-    HealthResponse health = best < 0 ? null : Futures.orNull(cluster.health(best, timeout));
-    return health == null ? null : new HealthReport(health);
+    if (best < 0) {
+      return () -> null;
+    }
+    int nodeId = Objects.requireNonNull(statuses.get(best)).getHeader().getNodeId();
+    CompletableFuture<HealthResponse> response = cluster.health(best, timeout);
+    return () -> {
+      try {
+        return new HealthReport(Futures.on(response));
+      } catch (KvException failure) {
+        return HealthReport.failed(nodeId, String.valueOf(failure.getMessage()));
+      }
+    };
   }
 
   /** Whether a node that responded supports the {@code Health} call. */

@@ -12,8 +12,25 @@ import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.HealthState;
 
-/** Presents the cluster's health. The nodes judge it; kv-cli only passes it on (ADR 71). */
-record HealthReport(HealthResponse health) {
+/**
+ * Presents the cluster's health. The nodes judge it; kv-cli only passes it on (ADR 71).
+ *
+ * @param hasFailed whether the call failed, so that the report only says why
+ */
+record HealthReport(HealthResponse health, boolean hasFailed) {
+  HealthReport(HealthResponse health) {
+    this(health, false);
+  }
+
+  /** Stands in for the report of a node that did not deliver one. */
+  static HealthReport failed(int nodeId, String why) {
+    return new HealthReport(
+        HealthResponse.newBuilder()
+            .setState(HealthState.HEALTH_STATE_UNKNOWN)
+            .setSummary("the health check on node " + nodeId + " failed: " + why)
+            .build(),
+        true);
+  }
 
   /** The one verdict that kv-cli reaches itself, because a user cannot log in to ask for it. */
   static HealthReport noQuorum() {

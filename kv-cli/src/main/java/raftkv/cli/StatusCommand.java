@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -59,7 +60,6 @@ final class StatusCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
-
     ClusterCalls cluster = shared.cluster();
     Duration whole = shared.timeoutOr(awaited == null ? DEFAULT_TIMEOUT : DEFAULT_WAIT);
     // Without --wait, an unresponsive node may use up half of the time.
@@ -80,6 +80,8 @@ final class StatusCommand implements Callable<Integer> {
       }
       obstacle = obstacle(attempt, catchUp);
     }
+    // The health call may use all the time that is left, and runs alongside that for the members.
+    attempt.askHealth(awaited == null ? whole : timeout);
     print(shared, attempt);
     if (!attempt.view.anyAnswered()) {
       return new FailureReporter(shared).reportSilence("status", attempt.view);
@@ -111,7 +113,7 @@ final class StatusCommand implements Callable<Integer> {
     private final ClusterCalls cluster;
     private final RemainingTime time;
     private final Duration timeout;
-    private @Nullable HealthReport health;
+    private @Nullable Supplier<@Nullable HealthReport> health;
 
     Attempt(ClusterCalls cluster, RemainingTime time, Duration timeout) {
       this.cluster = cluster;
@@ -120,11 +122,16 @@ final class StatusCommand implements Callable<Integer> {
       this.view = ClusterView.ask(cluster, time.atMost(timeout));
     }
 
-    @Nullable HealthReport health() {
+    /** Sends the request unless it was sent before. */
+    Supplier<@Nullable HealthReport> askHealth(Duration limit) {
       if (health == null) {
-        health = view.health(cluster, time.atMost(timeout));
+        health = view.askHealth(cluster, time.atMost(limit));
       }
       return health;
+    }
+
+    @Nullable HealthReport health() {
+      return askHealth(timeout).get();
     }
 
     @Nullable MembersResponse members() {
@@ -173,7 +180,7 @@ final class StatusCommand implements Callable<Integer> {
           : null;
     }
     HealthReport health = attempt.health();
-    if (health == null) {
+    if (health == null || health.hasFailed()) {
       return "the health check failed";
     }
     return wholeCluster ? health.clusterProblem() : health.firstProblem(view::hasStatusOf);

@@ -85,6 +85,32 @@ class HealthReportTest {
   }
 
   @Test
+  void failedHealthCallIsReportedAsUnknown() {
+    report(HEALTHY);
+    fixture.cluster().node(1).failHealth();
+
+    Call text = fixture.call("status");
+
+    assertThat(text.code()).isZero();
+    assertThat(text.err())
+        .startsWith("Cluster health: unknown (the health check on node 1 failed: ");
+    assertThat(fixture.call("status", "-o", "json").out())
+        .contains("\"health\":{\"state\":\"unknown\"");
+  }
+
+  @Test
+  void slowMemberListDoesNotDelayTheHealthCall() {
+    report(HEALTHY);
+    fixture.cluster().node(3).stop();
+    fixture.cluster().node(1).holdMembersUntilHealth();
+
+    Call call = fixture.call("status");
+
+    assertThat(call.out()).contains("3*");
+    assertThat(call.err()).contains("Cluster health: healthy");
+  }
+
+  @Test
   void waitForHealthyNeedsAVerdict() {
     report(HEALTHY);
     assertThat(fixture.call("status", "--wait", "healthy").code()).isZero();

@@ -87,6 +87,7 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
 
   @Override
   public void health(HealthRequest request, StreamObserver<HealthResponse> observer) {
+    node.membersGate().complete(null);
     if (node.failsHealth()) {
       observer.onError(Status.DEADLINE_EXCEEDED.asRuntimeException());
       return;
@@ -96,6 +97,10 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
 
   @Override
   public void members(MembersRequest request, StreamObserver<MembersResponse> observer) {
+    var unused = node.membersGate().thenRun(() -> listMembers(request, observer));
+  }
+
+  private void listMembers(MembersRequest request, StreamObserver<MembersResponse> observer) {
     membership().countListing();
     int leader = node.cluster().leadership().leaderId();
     if (request.getAskLeader() && leader == 0) {

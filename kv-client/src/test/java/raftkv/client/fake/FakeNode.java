@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.proto.kv.v1.HealthResponse;
@@ -37,6 +38,7 @@ public final class FakeNode implements AutoCloseable {
   private int leaderQuestions;
   private int pipelinesRefused;
   private boolean hung;
+  private CompletableFuture<Void> membersGate = CompletableFuture.completedFuture(null);
   private long lag;
   private String condition = "";
   private @Nullable HealthResponse health;
@@ -165,6 +167,15 @@ public final class FakeNode implements AutoCloseable {
   /** Makes {@code Health} fail, while {@code Status} still succeeds. */
   public synchronized void failHealth() {
     failsHealth = true;
+  }
+
+  /** Makes the node answer {@code Members} only after it has received {@code Health}. */
+  public synchronized void holdMembersUntilHealth() {
+    membersGate = new CompletableFuture<>();
+  }
+
+  synchronized CompletableFuture<Void> membersGate() {
+    return membersGate;
   }
 
   synchronized boolean failsHealth() {
