@@ -18,6 +18,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.client.fake.FakeStore;
 import raftkv.client.fake.Refusal;
@@ -152,6 +154,14 @@ class ClusterCommandsTest {
     assertThat(fixture.call("status", "--wait", "leader").code()).isZero();
     assertThat(fixture.call("status", "--wait", "healthy", "--timeout", "200ms").code())
         .isEqualTo(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"values are damaged", "too many open files", "out of memory"})
+  void leaderThatStillServesEndsTheWaitForALeader(String condition) {
+    fixture.cluster().node(1).report(condition);
+
+    assertThat(fixture.call("status", "--wait", "leader").code()).isZero();
   }
 
   @Test

@@ -7,11 +7,18 @@ import java.util.Set;
  * followed by a colon and a detail.
  */
 public final class Conditions {
-  private static final Set<String> SERVING = Set.of("", "store is full", "disk full");
+  private static final Set<String> SERVING =
+      Set.of(
+          "",
+          "store is full",
+          "disk full",
+          "too many open files",
+          "out of memory",
+          "values are damaged");
 
   private Conditions() {}
 
-  /** Whether the node serves reads, although it may refuse new writes. */
+  /** Whether the node serves reads, although it may refuse new writes or damaged values. */
   public static boolean isServing(String condition) {
     return SERVING.contains(condition);
   }
