@@ -175,7 +175,8 @@ public final class Snapshotter {
 
   /**
    * Reports damage in files that a restart may read: a log entry, or a value that replaying one
-   * needs. A snapshot of the present state makes the restart independent of them.
+   * needs. A snapshot of the present state makes the restart independent of them (safety rule
+   * 6.11).
    */
   public void onDamage() {
     neededIndex = Math.max(neededIndex, applied.index());
