@@ -1,19 +1,13 @@
 package raftkv.api;
 
 import io.grpc.Attributes;
-import io.grpc.Context;
-import io.grpc.Contexts;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.StatusRuntimeException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
@@ -28,10 +22,10 @@ import raftkv.service.auth.RebuildMonitor;
 import raftkv.state.KvStateMachine;
 
 /**
- * Gives each call its {@link CurrentCredentials}, and refuses methods that its caller may not call
- * ({@link AccessRules}). Rights on keys are checked later, in the state that serves the request.
+ * Gives each call its {@link Credentials}, and refuses methods that its caller may not call ({@link
+ * AccessRules}). Rights on keys are checked later, in the state that serves the request.
  */
-final class AccessGuard implements ServerInterceptor {
+final class AccessGuard implements GuardedMethods.Guard {
   private final ApiServer.Node node;
   private final KvStateMachine machine;
   private final ApiServer.Shared shared;
@@ -66,28 +60,23 @@ final class AccessGuard implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public boolean admits(GuardedCall<?, ?> call, Metadata headers) {
     // Unknown methods have an error of their own.
     if (call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNKNOWN) {
-      return next.startCall(call, headers);
+      return true;
     }
     Verdict verdict = new Verdict(call, headers);
-    ServerCallHandler<Q, A> handler = next;
+    call.setCredentials(verdict.credentials);
     if (verdict.needsCurrentState()) {
-      handler = (held, metadata) -> new HeldCall<>(held, verdict).start(metadata, next);
-    } else {
-      StatusRuntimeException error = verdict.error();
-      if (error != null) {
-        return Errors.refuse(call, error);
-      }
+      call.holdAt(verdict);
+      return true;
     }
-    Context context = Context.current().withValue(CurrentCredentials.KEY, verdict.credentials);
-    return Contexts.interceptCall(context, call, headers, handler);
+    return verdict.admits();
   }
 
   /** Applies the rule of its method to one call. */
-  private final class Verdict implements HeldCall.Gate {
+  private final class Verdict implements GuardedCall.Gate {
+    private final GuardedCall<?, ?> call;
     private final MethodDescriptor<?, ?> method;
     private final AccessRules rule;
     private final Attributes ends;
@@ -96,7 +85,8 @@ final class AccessGuard implements ServerInterceptor {
     private final boolean isInternal;
     private final Credentials credentials;
 
-    Verdict(ServerCall<?, ?> call, Metadata headers) {
+    Verdict(GuardedCall<?, ?> call, Metadata headers) {
+      this.call = call;
       this.method = call.getMethodDescriptor();
       this.rule = AccessRules.of(method);
       this.ends = call.getAttributes();
@@ -137,7 +127,7 @@ final class AccessGuard implements ServerInterceptor {
     }
 
     @Override
-    public void whenCurrent(Runnable action, Consumer<StatusRuntimeException> failure) {
+    public void whenCurrent(Runnable action) {
       // The service makes a stale read linearizable if the credentials require it.
       ReadRequest.Consistency consistency =
           rule == AccessRules.OPERATOR_WITH_QUORUM
@@ -151,13 +141,27 @@ final class AccessGuard implements ServerInterceptor {
               new Callbacks<>(
                   credentials,
                   none -> {},
-                  refusal -> failure.accept(worded(refusal)),
-                  thrown -> failure.accept(shared.errors().ofFailure(thrown))),
+                  refusal -> refuse(worded(refusal)),
+                  thrown -> refuse(shared.errors().ofFailure(thrown))),
               action);
     }
 
     @Override
-    public @Nullable StatusRuntimeException error() {
+    public boolean admits() {
+      StatusRuntimeException error = error();
+      if (error != null) {
+        refuse(error);
+      }
+      return error == null;
+    }
+
+    private void refuse(StatusRuntimeException error) {
+      if (call.isOpen()) {
+        call.abort(error);
+      }
+    }
+
+    private @Nullable StatusRuntimeException error() {
       String sentence = connectionRefusal();
       if (sentence == null) {
         sentence = rule.removalRefusal(caller, machine.membership());

@@ -4,11 +4,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -115,30 +115,16 @@ public final class ApiServer {
     this.shared = shared(node, services, errors);
     this.apis = factories.stream().map(factory -> factory.create(node, shared)).toList();
     this.access = new AccessGuard(node, shared, apis, services.authenticator(), log);
-    MessageGuard guard = new MessageGuard(loop, errors, log);
-    OutboundGuard outbound = new OutboundGuard(services.data().budget(), node.connections(), loop);
-    List<ServerInterceptor> guards =
-        List.of(
-            access,
-            new ConnectionGuard(node.connections(), errors),
-            // Added last, so it runs first: it must see a call while its stream is the newest.
-            outbound);
-    List<ServerServiceDefinition> clientServices =
-        apis.stream().flatMap(api -> api.services().stream()).map(guard::before).toList();
-    UnknownMethods unknown = new UnknownMethods(errors);
-    this.methods = new GuardedMethods(clientServices, guards, outbound, unknown);
-    ServerBuilder<?> grpc =
-        builder
-            .get()
-            .addTransportFilter(outbound)
-            .addStreamTracerFactory(TransportFault.FACTORY)
-            .fallbackHandlerRegistry(unknown)
-            .addService(guard.before(peers.get()))
-            .addService(guard.before(health.service().bindService()))
-            .addService(guard.before(ProtoReflectionServiceV1.newInstance().bindService()))
-            .addService(guard.before(OldReflection.service().bindService()));
-    guards.forEach(grpc::intercept);
-    this.server = grpc.addServices(clientServices).build();
+    List<ServerServiceDefinition> all = new ArrayList<>();
+    all.add(peers.get());
+    all.add(health.service().bindService());
+    all.add(ProtoReflectionServiceV1.newInstance().bindService());
+    all.add(OldReflection.service().bindService());
+    apis.forEach(api -> all.addAll(api.services()));
+    List<GuardedMethods.Guard> guards =
+        List.of(new ConnectionGuard(node.connections(), errors), access);
+    this.methods = new GuardedMethods(node, shared, log, guards, all);
+    this.server = methods.serve(builder.get());
   }
 
   private static Shared shared(Node node, Services services, Errors errors) {
@@ -148,7 +134,7 @@ public final class ApiServer {
     return new Shared(services.data(), errors, watches, services.users());
   }
 
-  /** The methods of all APIs, for HTTP/1.1. */
+  /** The methods of all services, for HTTP/1.1. */
   public GuardedMethods methods() {
     return methods;
   }

@@ -123,8 +123,9 @@ public final class BackupStream<T> {
       return;
     }
     backup = opened;
-    client.onNext(messages.begin(opened.file()));
+    // Before the first message, at which a guard may cancel the call.
     watch(offset);
+    client.onNext(messages.begin(opened.file()));
     next();
   }
 

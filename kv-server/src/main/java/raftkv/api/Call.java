@@ -19,8 +19,8 @@ public final class Call<T> implements Caller<T> {
   private final StreamObserver<T> observer;
   private final ToLongFunction<T> size;
   private final @Nullable MessageLite request;
-  private final OutboundCall<?, ?> outbound = OutboundCall.current();
-  private final Credentials credentials = CurrentCredentials.get();
+  private final GuardedCall<?, ?> guarded = GuardedCall.current();
+  private final Credentials credentials = guarded.credentials();
   private boolean responded;
 
   /**
@@ -63,7 +63,7 @@ public final class Call<T> implements Caller<T> {
   @Override
   public void succeedOn(Worker worker, T response, Runnable done) {
     responded = true;
-    outbound.sendOn(
+    guarded.sendOn(
         worker,
         () -> observer.onNext(response),
         () -> {
@@ -97,6 +97,6 @@ public final class Call<T> implements Caller<T> {
 
   @Override
   public Allowance allowance() {
-    return outbound.allowance();
+    return guarded.allowance();
   }
 }

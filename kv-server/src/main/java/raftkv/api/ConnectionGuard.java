@@ -1,14 +1,10 @@
 package raftkv.api;
 
 import io.grpc.Attributes;
-import io.grpc.ForwardingServerCall;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
-import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
 import java.net.SocketAddress;
 import java.util.Map;
@@ -31,7 +27,7 @@ import raftkv.proto.raft.v1.RaftPeerGrpc;
  *
  * <p>Also counts each call against the limit of its kind, and refuses it above that (ADR 57).
  */
-final class ConnectionGuard implements ServerInterceptor {
+final class ConnectionGuard implements GuardedMethods.Guard {
   private static final Set<String> ALWAYS_SERVED =
       Set.of(RaftPeerGrpc.SERVICE_NAME, ClusterServiceGrpc.SERVICE_NAME, HealthGrpc.SERVICE_NAME);
 
@@ -54,23 +50,20 @@ final class ConnectionGuard implements ServerInterceptor {
   }
 
   @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+  public boolean admits(GuardedCall<?, ?> call, Metadata headers) {
     if (limit.clients() >= limit.maxClients() && isRefused(call)) {
-      return refuse(call);
+      refuseConnection(call);
+      return false;
     }
-    MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+    MethodDescriptor<?, ?> method = call.getMethodDescriptor();
     CallKind kind = kindOf(method);
-    ServerCall<Q, A> guarded = new ClosedOnce<>(call);
-    Runnable reject =
-        () -> Errors.refuse(guarded, errors.overloaded("memory for incoming requests"));
+    Runnable reject = () -> call.abort(errors.overloaded("memory for incoming requests"));
     String exceeded = limit.admit(kind, method.getType().clientSendsOneMessage() ? reject : null);
-    if (exceeded == null) {
-      return next.startCall(guarded, headers);
+    if (exceeded != null) {
+      call.abort(
+          kind == CallKind.SHORT ? errors.overloaded(exceeded) : errors.tooManyStreams(exceeded));
     }
-    return Errors.refuse(
-        call,
-        kind == CallKind.SHORT ? errors.overloaded(exceeded) : errors.tooManyStreams(exceeded));
+    return exceeded == null;
   }
 
   private static CallKind kindOf(MethodDescriptor<?, ?> method) {
@@ -95,16 +88,13 @@ final class ConnectionGuard implements ServerInterceptor {
         && limit.isExceededBy(local, remote);
   }
 
-  private <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call) {
-    ServerCall.Listener<Q> ended =
-        Errors.refuse(
-            call,
-            errors.overloaded(
-                "connections: this node serves " + limit.maxClients() + " clients at a time"));
+  private void refuseConnection(GuardedCall<?, ?> call) {
+    call.abort(
+        errors.overloaded(
+            "connections: this node serves " + limit.maxClients() + " clients at a time"));
     limit.close(
         Objects.requireNonNull(local(call.getAttributes())),
         Objects.requireNonNull(remote(call.getAttributes())));
-    return ended;
   }
 
   private static @Nullable SocketAddress local(Attributes transport) {
@@ -113,23 +103,5 @@ final class ConnectionGuard implements ServerInterceptor {
 
   private static @Nullable SocketAddress remote(Attributes transport) {
     return transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-  }
-
-  /** A call that both this guard and a later one may close. */
-  private static final class ClosedOnce<Q, A>
-      extends ForwardingServerCall.SimpleForwardingServerCall<Q, A> {
-    private boolean closed;
-
-    ClosedOnce(ServerCall<Q, A> call) {
-      super(call);
-    }
-
-    @Override
-    public void close(Status status, Metadata trailers) {
-      if (!closed) {
-        closed = true;
-        super.close(status, trailers);
-      }
-    }
   }
 }

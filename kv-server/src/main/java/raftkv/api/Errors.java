@@ -1,13 +1,10 @@
 package raftkv.api;
 
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -277,12 +274,5 @@ public final class Errors {
       return Code.DEADLINE_EXCEEDED;
     }
     return "true".equals(refusal.details().get("retrySafe")) ? Code.UNAVAILABLE : Code.UNKNOWN;
-  }
-
-  /** Ends a call with an error before its handler sees it. */
-  static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, StatusRuntimeException error) {
-    Metadata trailers = Status.trailersFromThrowable(error);
-    call.close(error.getStatus(), Objects.requireNonNull(trailers, "trailers"));
-    return new ServerCall.Listener<>() {};
   }
 }

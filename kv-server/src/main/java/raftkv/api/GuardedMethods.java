@@ -2,63 +2,145 @@ package raftkv.api;
 
 import io.grpc.Attributes;
 import io.grpc.Grpc;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
+import io.grpc.HandlerRegistry;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerBuilder;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerTransportFilter;
+import java.io.InputStream;
 import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import raftkv.net.AbortableCall;
+import raftkv.service.OutboundBudget;
 
-/** The methods of the client APIs behind the same guards as in gRPC, for another transport. */
-public final class GuardedMethods {
+/**
+ * The methods of the server behind their guards, for gRPC and HTTP/1.1 alike. Each call is wrapped
+ * once, in a {@link GuardedCall}. It passes the {@link Guard}s when its headers arrive, and the
+ * {@link MessageGuard} with each later event.
+ */
+public final class GuardedMethods extends HandlerRegistry {
   /** Marks the calls that do not come from gRPC's transport. */
   static final Attributes.Key<Boolean> HTTP1 = Attributes.Key.create("raftkv.http1");
 
-  private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
-  private final List<ServerInterceptor> guards;
-  private final OutboundGuard outbound;
-  private final UnknownMethods unknown;
+  private static final MethodDescriptor.Marshaller<InputStream> UNREAD =
+      new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(InputStream value) {
+          return value;
+        }
 
-  /** Collects the methods. As in gRPC, the last of the guards runs first. */
+        @Override
+        public InputStream parse(InputStream stream) {
+          return stream;
+        }
+      };
+
+  /** Checks a call before its handler starts. */
+  interface Guard {
+    /** Whether the call may go on. Otherwise the guard has aborted it. */
+    boolean admits(GuardedCall<?, ?> call, Metadata headers);
+  }
+
+  private final ApiServer.Node node;
+  private final OutboundBudget budget;
+  private final Errors errors;
+  private final MessageGuard messages;
+  private final List<Guard> guards;
+  private final List<ServerServiceDefinition> services;
+  private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
+
+  /** Guards the methods of these services. The guards run in the given order. */
   GuardedMethods(
-      List<ServerServiceDefinition> services,
-      List<ServerInterceptor> guards,
-      OutboundGuard outbound,
-      UnknownMethods unknown) {
+      ApiServer.Node node,
+      ApiServer.Shared shared,
+      RefusalLog log,
+      List<Guard> guards,
+      List<ServerServiceDefinition> services) {
+    this.node = node;
+    this.budget = shared.service().budget();
+    this.errors = shared.errors();
+    this.messages = new MessageGuard(node.loop(), errors, log);
     this.guards = guards;
-    this.outbound = outbound;
-    this.unknown = unknown;
-    for (ServerServiceDefinition service : services) {
+    this.services =
+        services.stream().map(service -> ServiceMethods.changed(service, this::guarded)).toList();
+    for (ServerServiceDefinition service : this.services) {
       for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-        methods.put(method.getMethodDescriptor().getFullMethodName(), guarded(method));
+        methods.put(method.getMethodDescriptor().getFullMethodName(), method);
       }
     }
   }
 
+  /** Builds a gRPC server of these methods. */
+  Server serve(ServerBuilder<?> grpc) {
+    ServerTransportFilter connections =
+        new ServerTransportFilter() {
+          @Override
+          public Attributes transportReady(Attributes transport) {
+            return connected(transport.toBuilder());
+          }
+        };
+    return grpc.addTransportFilter(connections)
+        .addStreamTracerFactory(TransportFault.FACTORY)
+        .fallbackHandlerRegistry(this)
+        .addServices(services)
+        .build();
+  }
+
   /** The method with this full name. An unknown one has no schema, and refuses every call. */
-  public ServerMethodDefinition<?, ?> lookup(String name) {
+  @Override
+  public ServerMethodDefinition<?, ?> lookupMethod(String name, @Nullable String authority) {
     ServerMethodDefinition<?, ?> known = methods.get(name);
-    return known == null ? guarded(unknown.lookupMethod(name, null)) : known;
+    return known == null ? guarded(unknown(name)) : known;
+  }
+
+  private ServerMethodDefinition<InputStream, InputStream> unknown(String name) {
+    return ServerMethodDefinition.create(
+        MethodDescriptor.newBuilder(UNREAD, UNREAD)
+            .setFullMethodName(name)
+            .setType(MethodDescriptor.MethodType.UNKNOWN)
+            .build(),
+        (call, headers) -> {
+          AbortableCall.of(call).abort(errors.unknownMethod(name));
+          return AbortableCall.ignoring();
+        });
   }
 
   /** The attributes of a call that is alone on its connection. The guards identify it by them. */
   public Attributes attributes(SocketAddress local, SocketAddress remote) {
-    return outbound.transportReady(
+    return connected(
         Attributes.newBuilder()
             .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, local)
             .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, remote)
-            .set(HTTP1, true)
-            .build());
+            .set(HTTP1, true));
   }
 
-  private <Q, A> ServerMethodDefinition<Q, A> guarded(ServerMethodDefinition<Q, A> method) {
-    ServerCallHandler<Q, A> handler = method.getServerCallHandler();
-    for (ServerInterceptor guard : guards) {
-      ServerCallHandler<Q, A> next = handler;
-      handler = (call, headers) -> guard.interceptCall(call, headers, next);
-    }
-    return method.withServerCallHandler(handler);
+  private Attributes connected(Attributes.Builder transport) {
+    var shares = new GuardedCall.Connection(budget.connect(), budget.connect());
+    return transport.set(GuardedCall.CONNECTION, shares).build();
+  }
+
+  private <Q, A> ServerMethodDefinition<?, A> guarded(ServerMethodDefinition<Q, A> method) {
+    MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
+    return ServerMethodDefinition.create(
+        MessageGuard.reportingFaults(descriptor),
+        (transport, headers) -> {
+          node.loop().checkThread();
+          GuardedCall<Q, A> call =
+              new GuardedCall<>(
+                  transport, descriptor, node.connections().startingStream(), node.loop());
+          for (Guard guard : guards) {
+            if (!guard.admits(call, headers)) {
+              return AbortableCall.ignoring();
+            }
+          }
+          call.start(method.getServerCallHandler(), headers);
+          return messages.listenerOf(call);
+        });
   }
 }

@@ -1,17 +1,11 @@
 package raftkv.api;
 
-import io.grpc.Attributes;
-import io.grpc.ForwardingServerCall;
 import io.grpc.Grpc;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
-import io.grpc.ServerMethodDefinition;
-import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.InputStream;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Causes;
 import raftkv.ports.EventLoop;
@@ -34,26 +28,17 @@ final class MessageGuard {
     this.log = log;
   }
 
-  /** Returns the service with all methods guarded. */
-  ServerServiceDefinition before(ServerServiceDefinition service) {
-    return ServiceMethods.changed(service, this::before);
+  /** Returns the method with a parser that reports its errors instead of throwing them. */
+  static <Q, A> MethodDescriptor<Received<Q>, A> reportingFaults(MethodDescriptor<Q, A> method) {
+    return method.toBuilder(
+            new ReportingMarshaller<>(method.getRequestMarshaller()),
+            method.getResponseMarshaller())
+        .build();
   }
 
-  private <Q, A> ServerMethodDefinition<Received<Q>, A> before(
-      ServerMethodDefinition<Q, A> method) {
-    MethodDescriptor<Q, A> known = method.getMethodDescriptor();
-    MethodDescriptor<Received<Q>, A> reporting =
-        known.toBuilder(
-                new ReportingMarshaller<>(known.getRequestMarshaller()),
-                known.getResponseMarshaller())
-            .build();
-    return ServerMethodDefinition.create(
-        reporting,
-        (call, headers) -> {
-          GuardedCall<Q, A> guarded = new GuardedCall<>(call, known);
-          return new GuardedListener<>(
-              guarded, method.getServerCallHandler().startCall(guarded, headers));
-        });
+  /** Returns what receives the transport's events for a call that has just started. */
+  <Q> ServerCall.Listener<Received<Q>> listenerOf(GuardedCall<Q, ?> call) {
+    return new Events<>(call);
   }
 
   /**
@@ -62,9 +47,8 @@ final class MessageGuard {
    * @param message null if the bytes cannot be parsed
    * @param fault the parser's error, or OK
    */
-  private record Received<Q>(@Nullable Q message, Status fault) {}
+  record Received<Q>(@Nullable Q message, Status fault) {}
 
-  /** Returns the parser's error instead of throwing it. */
   private record ReportingMarshaller<Q>(MethodDescriptor.Marshaller<Q> usual)
       implements MethodDescriptor.Marshaller<Received<Q>> {
     @Override
@@ -85,105 +69,49 @@ final class MessageGuard {
     }
   }
 
-  /** A call that drops the handler's responses once the request is refused. */
-  private static final class GuardedCall<Q, A>
-      extends ForwardingServerCall.SimpleForwardingServerCall<Q, A> {
-    private final MethodDescriptor<Q, A> method;
-    private boolean closed;
-    private boolean refused;
-
-    /** The cast is safe: a call does not use the type of its requests. */
-    @SuppressWarnings("unchecked")
-    GuardedCall(ServerCall<Received<Q>, A> call, MethodDescriptor<Q, A> method) {
-      super((ServerCall<Q, A>) (ServerCall<?, A>) call);
-      this.method = method;
-    }
-
-    void refuse(StatusRuntimeException status) {
-      refused = true;
-      Metadata trailers = Status.trailersFromThrowable(status);
-      delegate().close(status.getStatus(), Objects.requireNonNull(trailers, "trailers"));
-    }
-
-    @Override
-    public MethodDescriptor<Q, A> getMethodDescriptor() {
-      return method;
-    }
-
-    @Override
-    public void sendHeaders(Metadata headers) {
-      if (!refused) {
-        super.sendHeaders(headers);
-      }
-    }
-
-    @Override
-    public void sendMessage(A message) {
-      if (!refused) {
-        super.sendMessage(message);
-      }
-    }
-
-    @Override
-    public void close(Status status, Metadata trailers) {
-      if (!refused) {
-        closed = true;
-        super.close(status, trailers);
-      }
-    }
-
-    @Override
-    public boolean isCancelled() {
-      return refused || super.isCancelled();
-    }
-  }
-
-  /** Passes messages that were parsed to the handler. */
-  private final class GuardedListener<Q, A> extends ServerCall.Listener<Received<Q>> {
-    private final GuardedCall<Q, A> call;
-    private final ServerCall.Listener<Q> handler;
+  /** Passes the events of one call to its handler. */
+  private final class Events<Q> extends ServerCall.Listener<Received<Q>> {
+    private final GuardedCall<Q, ?> call;
     private final @Nullable TransportFault transport = TransportFault.ofThisCall();
     private boolean passedOn;
 
-    GuardedListener(GuardedCall<Q, A> call, ServerCall.Listener<Q> handler) {
+    Events(GuardedCall<Q, ?> call) {
       this.call = call;
-      this.handler = handler;
     }
 
     @Override
     public void onMessage(Received<Q> received) {
       loop.checkThread();
-      if (call.refused) {
-        return;
-      }
       Q message = received.message();
-      if (message == null) {
-        refuse(received.fault());
-      } else {
+      if (message != null) {
         passedOn = true;
-        handler.onMessage(message);
+        call.handler().onMessage(message);
+      } else if (!call.isAborted()) {
+        refuse(received.fault());
       }
     }
 
     private void refuse(Status fault) {
+      Object remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
       log.refused(
-          call.method.getFullMethodName() + " of " + remote(call.getAttributes()),
+          call.getMethodDescriptor().getFullMethodName() + " of " + remote,
           String.valueOf(fault.getDescription()));
-      call.refuse(errors.unreadable(fault, passedOn));
-      // The handler sees a cancelled call.
-      handler.onCancel();
+      call.abort(errors.unreadable(fault, passedOn));
     }
 
     @Override
     public void onHalfClose() {
       loop.checkThread();
-      if (call.refused) {
-        return;
+      if (!call.isAborted()) {
+        call.whenAdmitted(this::halfClose);
       }
-      if (!passedOn && call.method.getType().clientSendsOneMessage()) {
+    }
+
+    private void halfClose() {
+      if (!passedOn && call.getMethodDescriptor().getType().clientSendsOneMessage()) {
         refuse(Status.INTERNAL.withDescription("the call has no request message"));
       } else {
-        handler.onHalfClose();
+        call.handler().onHalfClose();
       }
     }
 
@@ -194,37 +122,29 @@ final class MessageGuard {
     @Override
     public void onCancel() {
       loop.checkThread();
-      if (call.refused) {
-        return;
-      }
+      call.end();
       Status fault = transport == null ? null : transport.status();
       // After earlier messages the outcome is not known, so no details are added (see
       // PipelineStream).
-      if (fault != null && !passedOn && !call.closed) {
+      if (fault != null && !passedOn && !call.isClosed()) {
         refuse(fault);
       } else {
-        handler.onCancel();
+        call.handler().onCancel();
       }
     }
 
     @Override
     public void onComplete() {
       loop.checkThread();
-      if (!call.refused) {
-        handler.onComplete();
-      }
+      call.end();
+      call.handler().onComplete();
     }
 
     @Override
     public void onReady() {
       loop.checkThread();
-      if (!call.refused) {
-        handler.onReady();
-      }
+      call.releaseIfDrained();
+      call.handler().onReady();
     }
-  }
-
-  private static String remote(Attributes attributes) {
-    return String.valueOf(attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
   }
 }

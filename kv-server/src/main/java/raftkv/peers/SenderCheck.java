@@ -1,10 +1,8 @@
 package raftkv.peers;
 
 import io.grpc.Attributes;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
-import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
@@ -12,12 +10,14 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.identity.CallerIdentity;
 import raftkv.identity.Identity;
+import raftkv.net.AbortableCall;
 import raftkv.raft.NodeId;
 
 /**
  * Refuses the calls of peers that do not satisfy the {@link PeerRules}, and messages that a peer
  * sends under another id than its certificate or its proof names. The rules are applied again to
- * each message, because authentication may be enabled while a stream is open.
+ * each message, because authentication may be enabled while a stream is open. The server must pass
+ * each call as an {@link AbortableCall}.
  */
 final class SenderCheck {
   /** For messages without a sender. They belong to the one that the first message has named. */
@@ -61,72 +61,33 @@ final class SenderCheck {
               .callerOf(
                   ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
                   ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-      CheckedCall<Q, A> checked = new CheckedCall<>(call);
+      AbortableCall<Q, A> checked = AbortableCall.of(call);
       Status refusal = rule.refusal(caller);
       if (refusal != null) {
         refuse(checked, refusal);
-        return new ServerCall.Listener<>() {};
+        return AbortableCall.ignoring();
       }
       return new CheckedMessages<>(
           checked, handler.startCall(checked, headers), caller, senderOf, rule);
     };
   }
 
-  private void refuse(CheckedCall<?, ?> call, Status refusal) {
+  private void refuse(AbortableCall<?, ?> call, Status refusal) {
     if (refusal.getCode() == Status.Code.PERMISSION_DENIED) {
       Object address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
       context.warnings().warn("refused a peer", address + ": " + refusal.getDescription());
     }
-    call.refuse(refusal);
-  }
-
-  /** Drops what the handler still answers after a refusal. */
-  private static final class CheckedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    /** Read by the workers that respond to snapshots and log requests. */
-    private volatile boolean refused;
-
-    private boolean closed;
-
-    CheckedCall(ServerCall<Q, A> call) {
-      super(call);
-    }
-
-    void refuse(Status refusal) {
-      close(refusal, new Metadata());
-      refused = true;
-    }
-
-    @Override
-    public void sendHeaders(Metadata headers) {
-      if (!refused) {
-        super.sendHeaders(headers);
-      }
-    }
-
-    @Override
-    public void sendMessage(A message) {
-      if (!refused) {
-        super.sendMessage(message);
-      }
-    }
-
-    @Override
-    public void close(Status status, Metadata trailers) {
-      if (!closed) {
-        closed = true;
-        super.close(status, trailers);
-      }
-    }
+    call.abort(refusal.asRuntimeException());
   }
 
   private final class CheckedMessages<Q> extends SimpleForwardingServerCallListener<Q> {
-    private final CheckedCall<Q, ?> call;
+    private final AbortableCall<Q, ?> call;
     private final CallerIdentity caller;
     private final ToIntFunction<Q> senderOf;
     private final Rule rule;
 
     CheckedMessages(
-        CheckedCall<Q, ?> call,
+        AbortableCall<Q, ?> call,
         ServerCall.Listener<Q> handler,
         CallerIdentity caller,
         ToIntFunction<Q> senderOf,
@@ -140,9 +101,7 @@ final class SenderCheck {
 
     @Override
     public void onMessage(Q message) {
-      if (call.refused) {
-        return;
-      }
+
       int sender = senderOf.applyAsInt(message);
       Status refusal =
           sender == UNNAMED || isCaller(sender)
@@ -153,7 +112,6 @@ final class SenderCheck {
         super.onMessage(message);
       } else {
         refuse(call, refusal);
-        super.onCancel();
       }
     }
 
@@ -163,34 +121,6 @@ final class SenderCheck {
       NodeId proven = caller.provenId();
       return (certified == null || certified.name().equals(Integer.toString(sender)))
           && (proven == null || proven.value() == sender);
-    }
-
-    @Override
-    public void onHalfClose() {
-      if (!call.refused) {
-        super.onHalfClose();
-      }
-    }
-
-    @Override
-    public void onCancel() {
-      if (!call.refused) {
-        super.onCancel();
-      }
-    }
-
-    @Override
-    public void onComplete() {
-      if (!call.refused) {
-        super.onComplete();
-      }
-    }
-
-    @Override
-    public void onReady() {
-      if (!call.refused) {
-        super.onReady();
-      }
     }
   }
 }

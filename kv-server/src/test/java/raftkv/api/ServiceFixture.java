@@ -8,6 +8,7 @@ import com.google.rpc.RetryInfo;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -15,6 +16,8 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.protobuf.StatusProto;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
@@ -99,20 +102,12 @@ final class ServiceFixture implements AutoCloseable {
     watches = new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(64 << 20));
     ApiServer.Shared shared = new ApiServer.Shared(service, errors, watches, users(service));
     api = KvServices.of(node, shared);
-    MessageGuard guard = new MessageGuard(loop, errors, log);
-    OutboundGuard outbound = new OutboundGuard(budget, node.connections(), loop);
+    List<ServerServiceDefinition> services = new ArrayList<>(api.services());
+    services.addAll(EtcdServices.of(node, shared).services());
+    GuardedMethods methods = new GuardedMethods(node, shared, log, List.of(), services);
     String name = InProcessServerBuilder.generateName();
     try {
-      server =
-          InProcessServerBuilder.forName(name)
-              .directExecutor()
-              .intercept(outbound)
-              .addTransportFilter(outbound)
-              .fallbackHandlerRegistry(new UnknownMethods(errors))
-              .addServices(api.services().stream().map(guard::before).toList())
-              .addServices(EtcdServices.of(node, shared).services())
-              .build()
-              .start();
+      server = methods.serve(InProcessServerBuilder.forName(name).directExecutor()).start();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.net.AbortableCalls;
 import raftkv.net.NettyLoop;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
@@ -80,7 +81,12 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
     ServerBuilder<?> builder =
         netty.server(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)).get();
     try {
-      server = builder.addService(transport.service().get()).build().start();
+      server =
+          builder
+              .intercept(new AbortableCalls())
+              .addService(transport.service().get())
+              .build()
+              .start();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

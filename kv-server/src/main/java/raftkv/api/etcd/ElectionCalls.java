@@ -9,7 +9,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
 import raftkv.api.Caller;
-import raftkv.api.OutboundCall;
+import raftkv.api.GuardedCall;
 import raftkv.errors.Refusal;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.election.CampaignRequest;
@@ -153,7 +153,7 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
     /** An upper bound for a response without its key and value. */
     private static final long FRAMING_BYTES = 128;
 
-    private final Allowance allowance = OutboundCall.current().allowance();
+    private final Allowance allowance = GuardedCall.current().allowance();
     private final StreamObserver<LeaderResponse> observer;
     private final Responder<LeaderResponse> errors;
 

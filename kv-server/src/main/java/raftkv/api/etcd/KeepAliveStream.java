@@ -7,7 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import raftkv.api.OutboundCall;
+import raftkv.api.GuardedCall;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.RequestDeadline;
@@ -54,7 +54,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   private final Registry registry;
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> responses;
   private final Responder<LeaseKeepAliveResponse> failures;
-  private final Allowance allowance = OutboundCall.current().allowance();
+  private final Allowance allowance = GuardedCall.current().allowance();
   private final ArrayDeque<Renewal> window = new ArrayDeque<>();
   private boolean requested;
   private boolean halfClosed;

@@ -1,18 +1,15 @@
 package raftkv.api.etcd;
 
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import io.grpc.ForwardingServerCallListener;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import java.util.LinkedHashSet;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import raftkv.net.AbortableCall;
 import raftkv.ports.EventLoop;
 import raftkv.proto.etcd.election.ElectionGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;
@@ -44,7 +41,7 @@ final class LeaderGuard implements ServerInterceptor {
 
   private final EventLoop loop;
   private final BooleanSupplier hasLeader;
-  private final Set<GuardedCall<?, ?>> open = new LinkedHashSet<>();
+  private final Set<AbortableCall<?, ?>> open = new LinkedHashSet<>();
 
   private int leaderlessChecks;
   private boolean suspended;
@@ -74,13 +71,32 @@ final class LeaderGuard implements ServerInterceptor {
       return next.startCall(call, headers);
     }
     if (leaderlessChecks == GRACE_CHECKS && isLeaderless()) {
-      StatusRuntimeException error = EtcdErrors.NO_LEADER.status();
-      call.close(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
-      return new ServerCall.Listener<>() {};
+      AbortableCall.of(call).abort(EtcdErrors.NO_LEADER.status());
+      return AbortableCall.ignoring();
     }
+    ServerCall.Listener<Q> handler = next.startCall(call, headers);
     return isLongLived(call.getMethodDescriptor())
-        ? new GuardedCall<>(call).start(headers, next)
-        : next.startCall(call, headers);
+        ? track(AbortableCall.of(call), handler)
+        : handler;
+  }
+
+  /** Keeps the call in {@link #open} until it ends. */
+  private <Q> ServerCall.Listener<Q> track(
+      AbortableCall<Q, ?> call, ServerCall.Listener<Q> handler) {
+    open.add(call);
+    return new SimpleForwardingServerCallListener<>(handler) {
+      @Override
+      public void onCancel() {
+        open.remove(call);
+        super.onCancel();
+      }
+
+      @Override
+      public void onComplete() {
+        open.remove(call);
+        super.onComplete();
+      }
+    };
   }
 
   private static boolean isLongLived(MethodDescriptor<?, ?> method) {
@@ -92,74 +108,15 @@ final class LeaderGuard implements ServerInterceptor {
     leaderlessChecks = isLeaderless() ? Math.min(leaderlessChecks + 1, GRACE_CHECKS) : 0;
     boolean cutOff = leaderlessChecks == GRACE_CHECKS;
     if (cutOff) {
-      open.stream().limit(CALLS_PER_TURN).toList().forEach(GuardedCall::abort);
+      open.stream().limit(CALLS_PER_TURN).toList().forEach(this::abort);
     }
     loop.schedule(this::check, cutOff && !open.isEmpty() ? 0 : CHECK_NANOS);
   }
 
-  /** A call that the guard can end. Whatever its handler sends afterwards is dropped. */
-  private final class GuardedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    private Listener<Q> handler = new Listener<>() {};
-    private boolean aborted;
-
-    GuardedCall(ServerCall<Q, A> call) {
-      super(call);
-    }
-
-    Listener<Q> start(Metadata headers, ServerCallHandler<Q, A> next) {
-      open.add(this);
-      handler = next.startCall(this, headers);
-      return new ForwardingServerCallListener<>() {
-        @Override
-        protected Listener<Q> delegate() {
-          return handler;
-        }
-
-        @Override
-        public void onCancel() {
-          open.remove(GuardedCall.this);
-          super.onCancel();
-        }
-      };
-    }
-
-    void abort() {
-      if (!open.remove(this)) {
-        return;
-      }
-      aborted = true;
-      Listener<Q> cancelled = handler;
-      handler = new Listener<>() {};
+  private void abort(AbortableCall<?, ?> call) {
+    if (open.remove(call) && call.isOpen()) {
       // Without the usual details, which would claim that the call had no effect.
-      super.close(EtcdErrors.NO_LEADER.status().getStatus(), new Metadata());
-      cancelled.onCancel();
-    }
-
-    @Override
-    public boolean isCancelled() {
-      return aborted || super.isCancelled();
-    }
-
-    @Override
-    public void sendHeaders(Metadata headers) {
-      if (!aborted) {
-        super.sendHeaders(headers);
-      }
-    }
-
-    @Override
-    public void sendMessage(A message) {
-      if (!aborted) {
-        super.sendMessage(message);
-      }
-    }
-
-    @Override
-    public void close(Status status, Metadata trailers) {
-      if (!aborted) {
-        open.remove(this);
-        super.close(status, trailers);
-      }
+      call.abort(EtcdErrors.NO_LEADER.status().getStatus().asRuntimeException());
     }
   }
 }

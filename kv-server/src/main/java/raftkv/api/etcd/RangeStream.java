@@ -8,9 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
 import raftkv.api.Caller;
-import raftkv.api.CurrentCredentials;
 import raftkv.api.ErrorStatus;
-import raftkv.api.OutboundCall;
+import raftkv.api.GuardedCall;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.RangeStreamResponse;
@@ -51,8 +50,8 @@ final class RangeStream implements Caller<RangeStream.Page> {
   private final EtcdNode node;
   private final RangeRequest request;
   private final ServerCallStreamObserver<WireMessage> client;
-  private final Allowance allowance = OutboundCall.current().allowance();
-  private final Credentials credentials = CurrentCredentials.get();
+  private final Allowance allowance = GuardedCall.current().allowance();
+  private final Credentials credentials = GuardedCall.current().credentials();
   private @Nullable Position paused;
 
   RangeStream(EtcdNode node, RangeRequest request, StreamObserver<WireMessage> client) {

@@ -9,9 +9,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
-import raftkv.api.CurrentCredentials;
 import raftkv.api.Errors;
-import raftkv.api.OutboundCall;
+import raftkv.api.GuardedCall;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
@@ -38,8 +37,8 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
    */
   private static final int MAX_UNSENT_REFUSALS = 128;
 
-  private final OutboundCall<?, ?> outbound = OutboundCall.current();
-  private final Credentials credentials = CurrentCredentials.get();
+  private final GuardedCall<?, ?> guarded = GuardedCall.current();
+  private final Credentials credentials = guarded.credentials();
   private final EtcdNode node;
   private final Errors errors;
   private final WatchEvents events;
@@ -57,7 +56,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     this.errors = shared.errors();
     this.events = events;
     this.call = call;
-    this.subscription = shared.watches().subscribe(outbound.allowance(), this);
+    this.subscription = shared.watches().subscribe(guarded.allowance(), this);
     call.setOnCancelHandler(subscription::close);
     call.setOnCloseHandler(subscription::close);
     call.disableAutoRequest();
@@ -192,7 +191,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   public void ended(Refusal refusal) {
     if (!AuthRefusals.isDenial(refusal)) {
       call.onError(EtcdErrors.STOPPED.status());
-    } else if (outbound.isJson()) {
+    } else if (guarded.isJson()) {
       call.onError(EtcdErrors.of(refusal));
     } else {
       String text = EtcdErrors.of(refusal).getStatus().getDescription();
@@ -270,7 +269,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
               : WireMessage.concat(events.shared(batch.changes(), withPrevious));
       WireMessage response = WireMessage.concat(List.of(head, body));
       if (streamed) {
-        outbound.sendOn(node.service.readWorker(), () -> call.onNext(response), () -> {});
+        guarded.sendOn(node.service.readWorker(), () -> call.onNext(response), () -> {});
       } else {
         call.onNext(response);
       }

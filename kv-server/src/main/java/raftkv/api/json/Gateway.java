@@ -51,7 +51,9 @@ public final class Gateway implements HttpHandler {
         .forEach(
             (path, route) ->
                 endpoints.put(
-                    path, Endpoint.of(node.methods().lookup(route.method()), route.isNative())));
+                    path,
+                    Endpoint.of(
+                        node.methods().lookupMethod(route.method(), null), route.isNative())));
   }
 
   @Override

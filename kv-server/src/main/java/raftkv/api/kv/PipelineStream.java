@@ -19,9 +19,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
 import raftkv.api.Caller;
-import raftkv.api.CurrentCredentials;
+import raftkv.api.GuardedCall;
 import raftkv.api.InvalidRequest;
-import raftkv.api.OutboundCall;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
@@ -61,10 +60,10 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
   private final long endNanos;
   private final StreamBudget budget = new StreamBudget();
 
-  private final OutboundCall<?, ?> outbound = OutboundCall.current();
+  private final GuardedCall<?, ?> guarded = GuardedCall.current();
   private final @Nullable CallMetrics metrics = CallMetrics.current();
-  private final Credentials credentials = CurrentCredentials.get();
-  private final Allowance streamAllowance = outbound.allowance();
+  private final Credentials credentials = guarded.credentials();
+  private final Allowance streamAllowance = guarded.allowance();
 
   /** The allowances of single calls that are open. */
   private final Set<Allowance> callAllowances = new HashSet<>();
@@ -95,7 +94,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     out.disableAutoRequest();
     out.setOnReadyHandler(this::resume);
     out.setOnCancelHandler(this::abandon);
-    outbound.onProgress(
+    guarded.onProgress(
         () -> {
           streamAllowance.progress();
           undrained.forEach(Allowance::progress);
@@ -256,7 +255,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     @Override
     public Allowance allowance() {
       if (allowance == null) {
-        allowance = closed ? streamAllowance : outbound.openAllowance();
+        allowance = closed ? streamAllowance : guarded.openAllowance();
         callAllowances.add(allowance);
       }
       return allowance;
@@ -306,7 +305,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
       undrainedBytes += bytes;
       out.onNext(message.build());
     } else {
-      outbound.reset();
+      guarded.reset();
       abandon();
     }
   }

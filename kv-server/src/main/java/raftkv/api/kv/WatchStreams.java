@@ -2,9 +2,8 @@ package raftkv.api.kv;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import raftkv.api.Call;
-import raftkv.api.CurrentCredentials;
+import raftkv.api.GuardedCall;
 import raftkv.api.InvalidRequest;
-import raftkv.api.OutboundCall;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.Requests;
 import raftkv.proto.kv.v1.Entry;
@@ -45,7 +44,7 @@ final class WatchStreams {
   private void subscribe(WatchRequest request, ServerCallStreamObserver<WatchResponse> responses) {
     ClientWatch.Request watch = parse(request);
     Stream stream = new Stream(request, responses);
-    Subscription subscription = registry.subscribe(OutboundCall.current().allowance(), stream);
+    Subscription subscription = registry.subscribe(GuardedCall.current().allowance(), stream);
     responses.setOnCancelHandler(subscription::close);
     responses.setOnCloseHandler(subscription::close);
     Refusal refusal =
@@ -88,7 +87,7 @@ final class WatchStreams {
     private final String clusterId;
     private final boolean withPrevious;
     private final ServerCallStreamObserver<WatchResponse> responses;
-    private final Credentials credentials = CurrentCredentials.get();
+    private final Credentials credentials = GuardedCall.current().credentials();
     private long sentThrough;
     private boolean closed;
 

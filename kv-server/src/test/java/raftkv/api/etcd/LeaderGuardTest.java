@@ -6,6 +6,7 @@ import static raftkv.node.VirtualTime.MILLI;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.net.AbortableCalls;
 import raftkv.node.VirtualTime;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.LeaseGrpc;
@@ -47,6 +49,7 @@ class LeaderGuardTest {
     assertThat(call.events).containsExactly("started");
 
     pass(1_500, false);
+    call.listener.onHalfClose();
     call.listener.onCancel();
 
     assertThat(call.events).containsExactly("started", NO_LEADER, "cancelled");
@@ -69,6 +72,15 @@ class LeaderGuardTest {
     pass(5_000, true);
 
     assertThat(watch.events).containsExactly("started");
+  }
+
+  @Test
+  void streamThatItsHandlerHasClosedIsLeftAlone() {
+    Recorded<?, ?> watch = new Recorded<>(WatchGrpc.getWatchMethod(), true);
+    watch.listener.onHalfClose();
+    pass(5_000, false);
+
+    assertThat(watch.events).containsExactly("started", "OK: null");
   }
 
   @Test
@@ -104,12 +116,21 @@ class LeaderGuardTest {
       this.method = method;
       Metadata headers = new Metadata();
       headers.put(LeaderGuard.HAS_LEADER, String.valueOf(requiresLeader));
-      this.listener = guard.interceptCall(this, headers, (call, metadata) -> handle(call));
+      ServerCallHandler<Q, A> handler = (call, metadata) -> handle(call);
+      this.listener =
+          new AbortableCalls()
+              .interceptCall(
+                  this, headers, (call, metadata) -> guard.interceptCall(call, metadata, handler));
     }
 
     private Listener<Q> handle(ServerCall<Q, A> call) {
       events.add("started");
       return new Listener<>() {
+        @Override
+        public void onHalfClose() {
+          call.close(Status.OK, new Metadata());
+        }
+
         @Override
         public void onCancel() {
           events.add("cancelled");

@@ -1,0 +1,241 @@
+package raftkv.api;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
+import raftkv.net.AbortableCall;
+import raftkv.ports.EventLoop;
+import raftkv.ports.StreamControl;
+import raftkv.ports.Worker;
+import raftkv.raft.Check;
+import raftkv.service.Allowance;
+import raftkv.service.OutboundBudget;
+import raftkv.service.auth.Credentials;
+
+/**
+ * One incoming call, as all guards and its handler share it. It has the caller's credentials and
+ * the call's {@link Allowance}, which it releases when the transport has written everything, and
+ * closes when the call ends. A handler only reserves and sends. Owned by the loop.
+ */
+public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
+  static final Attributes.Key<Connection> CONNECTION = Attributes.Key.create("raftkv.outbound");
+
+  private static final Context.Key<GuardedCall<?, ?>> CURRENT = Context.key("raftkv.call");
+  private static final Logger LOG = LogManager.getLogger(GuardedCall.class);
+
+  /**
+   * A connection's shares of the outbound budget. Streams have their own, so that they never block
+   * its calls.
+   */
+  record Connection(OutboundBudget.Share calls, OutboundBudget.Share streams) {}
+
+  /** Decides about a caller who cannot be checked when the call starts. */
+  interface Gate {
+    /** Runs the action once the node's state is recent enough, or else aborts the call. */
+    void whenCurrent(Runnable action);
+
+    /** Whether the caller qualifies in the present state. Otherwise the call is aborted. */
+    boolean admits();
+  }
+
+  private final MethodDescriptor<Q, A> method;
+  private final @Nullable StreamControl control;
+  private final EventLoop loop;
+  private final boolean streaming;
+  private final Context context = Context.current().withValue(CURRENT, this);
+  private Credentials credentials = Credentials.NONE;
+  private @Nullable Gate gate;
+  private @Nullable Allowance allowance;
+  private boolean ended;
+
+  /** While the worker serializes the response, the loop must not touch the call. */
+  private boolean onWorker;
+
+  private @Nullable Runnable deferredClose;
+
+  /** The cast is safe: a call does not use the type of its requests. */
+  @SuppressWarnings("unchecked")
+  GuardedCall(
+      ServerCall<?, A> call,
+      MethodDescriptor<Q, A> method,
+      @Nullable StreamControl control,
+      EventLoop loop) {
+    super((ServerCall<Q, A>) call);
+    this.method = method;
+    this.streaming = !method.getType().serverSendsOneMessage();
+    this.control = control;
+    this.loop = loop;
+  }
+
+  /** The call whose handler is being invoked. It is not set in the handler's later callbacks. */
+  public static GuardedCall<?, ?> current() {
+    return Check.present(CURRENT.get(), "a handler runs behind the guards");
+  }
+
+  @Override
+  public MethodDescriptor<Q, A> getMethodDescriptor() {
+    return method;
+  }
+
+  /** Who has made the call. */
+  public Credentials credentials() {
+    return credentials;
+  }
+
+  void setCredentials(Credentials credentials) {
+    this.credentials = credentials;
+  }
+
+  /**
+   * Holds back the handler of a call with one request until the gate admits the caller. If it
+   * streams responses, the caller is checked again before each.
+   */
+  void holdAt(Gate gate) {
+    this.gate = gate;
+  }
+
+  /** gRPC invokes the handler of a stream of requests here. */
+  @Override
+  public void start(ServerCallHandler<Q, A> next, Metadata headers) {
+    context.run(() -> super.start(next, headers));
+  }
+
+  /** Passes on the end of the requests, at which gRPC invokes the handler of a single request. */
+  void whenAdmitted(Runnable halfClose) {
+    Gate checker = gate;
+    if (checker == null) {
+      context.run(halfClose);
+      return;
+    }
+    checker.whenCurrent(
+        () -> {
+          if (isOpen() && checker.admits()) {
+            context.run(halfClose);
+          }
+        });
+  }
+
+  /** Whether the call came as JSON over HTTP/1.1. */
+  public boolean isJson() {
+    return getAttributes().get(GuardedMethods.HTTP1) != null;
+  }
+
+  /** The call's allowance. From now on, a stream is ready only while it has nothing unsent. */
+  public Allowance allowance() {
+    Allowance own = allowance;
+    if (own == null) {
+      own = (streaming ? connection().streams() : connection().calls()).open(this::reset);
+      allowance = own;
+      onProgress(own::progress);
+      if (streaming) {
+        setOnReadyThreshold(1);
+      }
+      closeAllowanceIfEnded();
+    }
+    return own;
+  }
+
+  /** Opens a further allowance, for one of many requests on a stream. The caller closes it. */
+  public Allowance openAllowance() {
+    return connection().calls().open(this::reset);
+  }
+
+  private Connection connection() {
+    return Check.present(getAttributes().get(CONNECTION), "a call's transport is ready");
+  }
+
+  /** Sets what runs when the client has consumed data. */
+  public void onProgress(Runnable action) {
+    if (control != null) {
+      control.onProgress(action);
+    }
+  }
+
+  /** Cancels the call and discards what the client has not read. */
+  public void reset() {
+    if (ended) {
+      return;
+    }
+    ended = true;
+    LOG.warn(
+        "cancelled {} of {}: the client is not reading, and other calls need the memory",
+        method.getFullMethodName(),
+        getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    if (control != null) {
+      control.reset();
+    }
+    closeAllowanceIfEnded();
+  }
+
+  /**
+   * Runs {@code send} on the worker, and then {@code done} on the loop. The allowance is not
+   * released in between, so a stream whose message fills its window cannot send another.
+   */
+  public void sendOn(Worker worker, Runnable send, Runnable done) {
+    onWorker = true;
+    worker.execute(
+        () -> {
+          try {
+            send.run();
+          } catch (RuntimeException failure) {
+            LOG.warn("cannot send a response", failure);
+          }
+          loop.execute(() -> backOnLoop(done));
+        });
+  }
+
+  private void backOnLoop(Runnable done) {
+    onWorker = false;
+    if (deferredClose != null) {
+      deferredClose.run();
+    }
+    done.run();
+    releaseIfDrained();
+    closeAllowanceIfEnded();
+  }
+
+  @Override
+  public void sendMessage(A message) {
+    if (streaming && gate != null && (isAborted() || !gate.admits())) {
+      return;
+    }
+    super.sendMessage(message);
+    releaseIfDrained();
+  }
+
+  @Override
+  protected void sendStatus(Status status, Metadata trailers) {
+    if (onWorker) {
+      deferredClose = () -> super.sendStatus(status, trailers);
+    } else {
+      super.sendStatus(status, trailers);
+    }
+  }
+
+  /** Releases the allowance of a stream that has nothing unsent. */
+  void releaseIfDrained() {
+    if (streaming && !onWorker && allowance != null && isReady()) {
+      allowance.release();
+    }
+  }
+
+  /** The transport is done with the call. */
+  void end() {
+    ended = true;
+    closeAllowanceIfEnded();
+  }
+
+  private void closeAllowanceIfEnded() {
+    if (ended && !onWorker && allowance != null) {
+      allowance.close();
+    }
+  }
+}
