@@ -1,15 +1,50 @@
 package raftkv.service;
 
+import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
+import raftkv.ports.Worker;
+import raftkv.service.auth.Requester;
 
 /**
  * Receives the outcome of a request: one response, refusal or failure, on the loop. A request whose
- * allowance was closed may get none.
+ * allowance was closed may get none. The defaults suit a responder inside the process, which needs
+ * no outbound memory.
  */
-public interface Responder<A> extends Recipient<A> {
+public interface Responder<A> extends Requester {
+  /** Delivers the response. Its memory is reserved. */
+  void succeed(A response);
+
   /** The request was refused, or its outcome is unknown. */
   void refuse(Refusal refusal);
 
-  /** Code that serves this request has thrown. Rethrowing stops the node. */
+  /**
+   * Ends the request with an error of its API, or with what the code that serves it has thrown.
+   * Rethrowing stops the node.
+   */
   void fail(RuntimeException failure);
+
+  /**
+   * Delivers a response that took too long to build on the loop, and may take as long to serialize.
+   *
+   * @param done to run on the loop once the response is no longer referenced
+   */
+  default void succeedOn(Worker worker, A response, Runnable done) {
+    succeed(response);
+    done.run();
+  }
+
+  /** The serialized size of a response. Also called on the read worker. */
+  default long sizeOf(A response) {
+    return 0;
+  }
+
+  /** The size of the request, which stays on the heap while it waits. */
+  default long requestBytes() {
+    return 0;
+  }
+
+  /** The outbound memory of this request alone, or null. The responder closes it. */
+  default @Nullable Allowance allowance() {
+    return null;
+  }
 }

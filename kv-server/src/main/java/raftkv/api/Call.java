@@ -7,40 +7,55 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.Worker;
 import raftkv.service.Allowance;
+import raftkv.service.Responder;
 import raftkv.service.auth.Credentials;
 
-/** One unary call. It gets exactly one response, even if the client has gone. Owned by the loop. */
-public final class Call<T> implements Caller<T> {
-  private final StreamObserver<T> observer;
-  private final ToLongFunction<T> size;
-  private final @Nullable MessageLite request;
-  private final GuardedCall<?, ?> guarded = GuardedCall.current();
-  private final Credentials credentials = guarded.credentials();
-  private boolean responded;
+/**
+ * The responder of a client's request, on a unary call or a pipeline. It reports refusals and
+ * failures as the errors of the client's API. Owned by the loop.
+ */
+public abstract class Call<T> implements Responder<T> {
+  private final Errors errors;
+  private final Credentials credentials;
+  private Function<Refusal, StatusRuntimeException> refusals;
 
   /**
-   * Creates the call, inside its handler.
+   * Creates the call.
+   *
+   * @param refusals translates a refusal
+   */
+  protected Call(
+      Errors errors, Function<Refusal, StatusRuntimeException> refusals, Credentials credentials) {
+    this.errors = errors;
+    this.refusals = refusals;
+    this.credentials = credentials;
+  }
+
+  /**
+   * Creates a unary call, inside its handler. It gets exactly one response, even if the client has
+   * gone.
    *
    * @param request null if it is always small
    * @param size returns the serialized size of a response
    */
-  public Call(@Nullable MessageLite request, StreamObserver<T> observer, ToLongFunction<T> size) {
-    this.request = request;
-    this.observer = observer;
-    this.size = size;
+  public static <T> Call<T> unary(
+      Errors errors,
+      Function<Refusal, StatusRuntimeException> refusals,
+      @Nullable MessageLite request,
+      StreamObserver<T> observer,
+      ToLongFunction<T> size) {
     // Without a handler, responding to a cancelled call throws.
     ((ServerCallStreamObserver<T>) observer).setOnCancelHandler(() -> {});
-  }
-
-  /** Creates a call whose response is a protobuf message. */
-  public static <T extends MessageLite> Call<T> of(
-      @Nullable MessageLite request, StreamObserver<T> observer) {
-    return new Call<>(request, observer, MessageLite::getSerializedSize);
+    return new Unary<>(errors, refusals, GuardedCall.current(), request, observer, size);
   }
 
   /** Returns the deadline of the call whose handler is running. */
@@ -51,52 +66,122 @@ public final class Call<T> implements Caller<T> {
         : RequestDeadline.answerBy(nowNanos, deadline.timeRemaining(TimeUnit.NANOSECONDS));
   }
 
-  @Override
-  public void succeed(T response) {
-    if (!responded) {
-      responded = true;
-      observer.onNext(response);
-      observer.onCompleted();
+  /** Changes the translation of refusals, for example once the request turns out to be a write. */
+  public final Call<T> refusingWith(Function<Refusal, StatusRuntimeException> translation) {
+    refusals = translation;
+    return this;
+  }
+
+  /**
+   * Runs a step of the request, and fails the call if it throws. A bug must not stop the node: the
+   * client would repeat its request at the next one.
+   */
+  public final void run(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException thrown) {
+      fail(thrown);
     }
   }
 
-  @Override
-  public void succeedOn(Worker worker, T response, Runnable done) {
-    responded = true;
-    guarded.sendOn(
-        worker,
-        () -> observer.onNext(response),
-        () -> {
-          observer.onCompleted();
-          done.run();
-        });
+  /** Returns a callback that responds with the result of a request, or with its refusal. */
+  public final <R> Consumer<Outcome<R>> responding(Function<R, T> response) {
+    return outcome ->
+        run(
+            () -> {
+              Refusal refusal = outcome.refusal();
+              if (refusal == null) {
+                succeed(response.apply(outcome.get()));
+              } else {
+                refuse(refusal);
+              }
+            });
   }
 
   @Override
-  public void fail(StatusRuntimeException status) {
-    if (!responded) {
-      responded = true;
-      observer.onError(status);
-    }
+  public final void refuse(Refusal refusal) {
+    sendError(refusals.apply(refusal));
   }
 
   @Override
-  public Credentials credentials() {
+  public final void fail(RuntimeException failure) {
+    sendError(errors.ofFailure(failure));
+  }
+
+  @Override
+  public final Credentials credentials() {
     return credentials;
   }
 
   @Override
-  public long sizeOf(T response) {
-    return size.applyAsLong(response);
-  }
+  public abstract Allowance allowance();
 
-  @Override
-  public long requestBytes() {
-    return request == null ? 0 : request.getSerializedSize();
-  }
+  /** Responds with an error. Must not throw. */
+  protected abstract void sendError(StatusRuntimeException error);
 
-  @Override
-  public Allowance allowance() {
-    return guarded.allowance();
+  private static final class Unary<T> extends Call<T> {
+    private final GuardedCall<?, ?> guarded;
+    private final @Nullable MessageLite request;
+    private final StreamObserver<T> observer;
+    private final ToLongFunction<T> size;
+    private boolean responded;
+
+    Unary(
+        Errors errors,
+        Function<Refusal, StatusRuntimeException> refusals,
+        GuardedCall<?, ?> guarded,
+        @Nullable MessageLite request,
+        StreamObserver<T> observer,
+        ToLongFunction<T> size) {
+      super(errors, refusals, guarded.credentials());
+      this.guarded = guarded;
+      this.request = request;
+      this.observer = observer;
+      this.size = size;
+    }
+
+    @Override
+    public void succeed(T response) {
+      if (!responded) {
+        responded = true;
+        observer.onNext(response);
+        observer.onCompleted();
+      }
+    }
+
+    @Override
+    public void succeedOn(Worker worker, T response, Runnable done) {
+      responded = true;
+      guarded.sendOn(
+          worker,
+          () -> observer.onNext(response),
+          () -> {
+            observer.onCompleted();
+            done.run();
+          });
+    }
+
+    @Override
+    protected void sendError(StatusRuntimeException error) {
+      if (!responded) {
+        responded = true;
+        observer.onError(error);
+      }
+    }
+
+    @Override
+    public long sizeOf(T response) {
+      return size.applyAsLong(response);
+    }
+
+    @Override
+    public long requestBytes() {
+      return request == null ? 0 : request.getSerializedSize();
+    }
+
+    @Override
+    public Allowance allowance() {
+      return guarded.allowance();
+    }
   }
 }

@@ -5,11 +5,8 @@ import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import java.util.Map;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.NodeHeader;
@@ -38,39 +35,6 @@ public final class Errors {
     this.endpoints = endpoints;
     this.electionNanos = electionNanos;
     this.log = log;
-  }
-
-  /**
-   * Runs what answers a call. If it throws, the call fails: with the error of a malformed request,
-   * or with INTERNAL for a fault of this program. Such a fault must not end the node, because the
-   * client would then repeat its request at the next one.
-   *
-   * @param failure fails the call
-   */
-  public void answer(Consumer<StatusRuntimeException> failure, Runnable answering) {
-    try {
-      answering.run();
-    } catch (RuntimeException thrown) {
-      failure.accept(ofFailure(thrown));
-    }
-  }
-
-  /** Returns a callback that responds with the result of a request, or with its refusal. */
-  public <T, A> Consumer<Outcome<T>> responding(
-      Caller<A> caller,
-      Function<Refusal, StatusRuntimeException> refusals,
-      Function<T, A> response) {
-    return outcome ->
-        answer(
-            caller::fail,
-            () -> {
-              Refusal refusal = outcome.refusal();
-              if (refusal == null) {
-                caller.succeed(response.apply(outcome.get()));
-              } else {
-                caller.fail(refusals.apply(refusal));
-              }
-            });
   }
 
   /** The error of a call whose handler has thrown. */

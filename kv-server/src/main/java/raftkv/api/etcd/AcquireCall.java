@@ -6,7 +6,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
-import raftkv.api.Caller;
 import raftkv.api.LeaseIds;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
@@ -28,8 +27,8 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
       Status.UNKNOWN.withDescription("mutex: session is expired");
 
   private final EtcdNode node;
-  private final ServerCallStreamObserver<A> call;
-  private final Caller<A> caller;
+  private final ServerCallStreamObserver<A> stream;
+  private final Call<A> call;
   private final Response<A> response;
   private long lease;
   private Runnable abandon = () -> {};
@@ -41,10 +40,10 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
 
   AcquireCall(EtcdNode node, StreamObserver<A> observer, Response<A> response) {
     this.node = node;
-    this.call = (ServerCallStreamObserver<A>) observer;
-    this.caller = node.caller(observer);
+    this.stream = (ServerCallStreamObserver<A>) observer;
+    this.call = node.lockCall(null, observer);
     this.response = response;
-    call.setOnCancelHandler(() -> abandon.run());
+    stream.setOnCancelHandler(() -> abandon.run());
   }
 
   /** See {@link LockService#acquire}. A lease of 0 asks for a new one. */
@@ -54,7 +53,7 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
     lease = requestedLease != 0 ? requestedLease : LeaseIds.next(now);
     Runnable acquire =
         () -> {
-          if (!call.isCancelled()) {
+          if (!stream.isCancelled()) {
             abandon = locks.acquire(name, lease, value, deadline, this);
           }
         };
@@ -73,26 +72,26 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
 
   @Override
   public Credentials credentials() {
-    return caller.credentials();
+    return call.credentials();
   }
 
   @Override
   public void succeed(Place place) {
-    caller.succeed(response.of(place, lease));
+    call.succeed(response.of(place, lease));
   }
 
   @Override
   public void keyDeleted() {
-    caller.fail(KEY_DELETED.asRuntimeException());
+    call.fail(KEY_DELETED.asRuntimeException());
   }
 
   @Override
   public void refuse(Refusal refusal) {
-    caller.fail(LockCalls.error(refusal));
+    call.refuse(refusal);
   }
 
   @Override
   public void fail(RuntimeException failure) {
-    node.responder(caller).fail(failure);
+    call.fail(failure);
   }
 }

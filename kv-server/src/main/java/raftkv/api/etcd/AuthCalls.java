@@ -45,7 +45,6 @@ import raftkv.proto.etcd.AuthenticateResponse;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.raft.Bytes;
 import raftkv.service.KvService;
-import raftkv.service.Responder;
 import raftkv.service.UserService;
 import raftkv.service.auth.Permit;
 import raftkv.state.auth.AuthState;
@@ -73,7 +72,7 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
         request.getName(),
         request.getPassword(),
         deadline(),
-        node.responder(node.caller(observer)),
+        node.call(observer),
         token ->
             AuthenticateResponse.newBuilder().setHeader(node.header()).setToken(token).build());
   }
@@ -95,7 +94,7 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
   public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> observer) {
     users.enable(
         deadline(),
-        node.responder(node.caller(observer)),
+        node.call(observer),
         () -> AuthEnableResponse.newBuilder().setHeader(node.header()).build());
   }
 
@@ -110,19 +109,19 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
 
   @Override
   public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> observer) {
-    Responder<AuthUserAddResponse> responder = node.responder(node.caller(observer));
+    Call<AuthUserAddResponse> call = node.call(observer);
     long deadline = deadline();
     Consumer<Bytes> add =
         hash ->
             users.change(
                 new AuthChange.AddUser(request.getName(), hash),
                 deadline,
-                responder,
+                call,
                 () -> AuthUserAddResponse.newBuilder().setHeader(node.header()).build());
     if (request.getOptions().getNoPassword()) {
       add.accept(Bytes.EMPTY);
     } else {
-      withHash(request.getPassword(), request.getHashedPassword(), deadline, responder, add);
+      withHash(request.getPassword(), request.getHashedPassword(), deadline, call, add);
     }
   }
 
@@ -130,33 +129,29 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
   public void userChangePassword(
       AuthUserChangePasswordRequest request,
       StreamObserver<AuthUserChangePasswordResponse> observer) {
-    Responder<AuthUserChangePasswordResponse> responder = node.responder(node.caller(observer));
+    Call<AuthUserChangePasswordResponse> call = node.call(observer);
     long deadline = deadline();
     Consumer<Bytes> change =
         hash ->
             users.change(
                 new AuthChange.ChangePassword(request.getName(), hash),
                 deadline,
-                responder,
+                call,
                 () -> AuthUserChangePasswordResponse.newBuilder().setHeader(node.header()).build());
     if (request.getPassword().isEmpty() && request.getHashedPassword().isEmpty()) {
       // etcd would store a hash that nothing matches, which here would be final.
-      responder.refuse(Refusal.invalid("the new password is empty"));
+      call.refuse(Refusal.invalid("the new password is empty"));
     } else {
-      withHash(request.getPassword(), request.getHashedPassword(), deadline, responder, change);
+      withHash(request.getPassword(), request.getHashedPassword(), deadline, call, change);
     }
   }
 
   private void withHash(
-      String password,
-      String hashed,
-      long deadline,
-      Responder<?> responder,
-      Consumer<Bytes> action) {
+      String password, String hashed, long deadline, Call<?> call, Consumer<Bytes> action) {
     if (password.isEmpty() && !hashed.isEmpty()) {
-      node.errors.answer(responder::fail, () -> action.accept(AuthMessages.passwordHash(hashed)));
+      call.run(() -> action.accept(AuthMessages.passwordHash(hashed)));
     } else {
-      users.whenHashed(password, deadline, responder, action);
+      users.whenHashed(password, deadline, call, action);
     }
   }
 
@@ -265,14 +260,16 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
       observer.onError(EtcdErrors.PERMISSION_NOT_GIVEN.status());
       return;
     }
-    node.errors.answer(
-        observer::onError,
+    Call<AuthRoleGrantPermissionResponse> call = node.call(observer);
+    call.run(
         () ->
-            change(
+            users.change(
                 new AuthChange.GrantPermission(
                     request.getName(), AuthMessages.permission(request.getPerm())),
-                observer,
-                header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build()));
+                deadline(),
+                call,
+                () ->
+                    AuthRoleGrantPermissionResponse.newBuilder().setHeader(node.header()).build()));
   }
 
   @Override
@@ -290,11 +287,7 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
 
   private <A extends MessageLite> void change(
       AuthChange change, StreamObserver<A> observer, Function<ResponseHeader, A> response) {
-    users.change(
-        change,
-        deadline(),
-        node.responder(node.caller(observer)),
-        () -> response.apply(node.header()));
+    users.change(change, deadline(), node.call(observer), () -> response.apply(node.header()));
   }
 
   /** A state below level 3 has no users, and says so. */
@@ -304,7 +297,7 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
         new ReadRequest(new ReadRequest.Linearizable(), deadline()),
         KvService.ANY_LEVEL,
         permit,
-        node.responder(node.caller(observer)),
+        node.call(observer),
         machine -> response.apply(machine.auth()));
   }
 

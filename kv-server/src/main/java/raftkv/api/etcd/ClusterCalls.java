@@ -3,14 +3,11 @@ package raftkv.api.etcd;
 import com.google.protobuf.MessageLite;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import raftkv.api.Call;
-import raftkv.api.Caller;
 import raftkv.api.InvalidRequest;
 import raftkv.api.MemberFields;
-import raftkv.errors.Outcome;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.MemberRole;
@@ -45,19 +42,19 @@ final class ClusterCalls extends ClusterGrpc.ClusterImplBase {
 
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> observer) {
-    Caller<MemberListResponse> caller = node.caller(observer);
+    Call<MemberListResponse> call = node.call(observer);
     long deadline = Call.answerBy(node.requests.nowNanos());
     node.whenReadable(
         !request.getLinearizable(),
         deadline,
-        caller,
+        call,
         () -> {
           // Before the first change every node knows all members, and the leader may run a release
           // that cannot be asked.
           if (request.getLinearizable() && node.requests.header().configurationIndex() > 0) {
-            node.requests.listMembers(deadline, respond(caller, list -> list(list.members())));
+            node.requests.listMembers(deadline, call.responding(list -> list(list.members())));
           } else {
-            node.status(caller, status -> list(status.members()));
+            node.status(call, status -> list(status.members()));
           }
         });
   }
@@ -153,18 +150,13 @@ final class ClusterCalls extends ClusterGrpc.ClusterImplBase {
       StreamObserver<A> observer,
       Supplier<MemberRequest.Change> change,
       Function<MemberResult, A> response) {
-    Caller<A> caller = node.caller(observer);
+    Call<A> call = node.call(observer);
     long deadline = Call.answerBy(node.requests.nowNanos());
-    node.errors.answer(
-        caller::fail,
+    call.run(
         () ->
             node.requests.changeMembers(
                 new MemberRequest(change.get(), MemberRequest.UNCONDITIONAL, deadline),
-                respond(caller, response)));
-  }
-
-  private <T, A> Consumer<Outcome<T>> respond(Caller<A> caller, Function<T, A> response) {
-    return node.errors.responding(caller, EtcdErrors::of, response);
+                call.responding(response)));
   }
 
   private List<Member> membersIfChanged(MemberResult result, EtcdErrors otherwise) {

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
-import raftkv.api.Caller;
 import raftkv.api.GuardedCall;
 import raftkv.errors.Refusal;
 import raftkv.proto.etcd.ResponseHeader;
@@ -77,7 +76,7 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
     writeAsLeader(
         request.hasLeader() ? request.getLeader() : null,
         place -> LockCommands.proclaim(place, value),
-        node.caller(observer),
+        node.lockCall(null, observer),
         done -> {
           if (!((Txn.Done) done).result().succeeded()) {
             throw NOT_LEADER.asRuntimeException();
@@ -91,23 +90,22 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
     writeAsLeader(
         request.hasLeader() ? request.getLeader() : null,
         LockCommands::resign,
-        node.caller(observer),
+        node.lockCall(null, observer),
         done -> ResignResponse.newBuilder().setHeader(node.header()).build());
   }
 
   private <A> void writeAsLeader(
       @Nullable LeaderKey leader,
       Function<Place, Txn> command,
-      Caller<A> caller,
+      Call<A> call,
       Function<KvAnswer.Result, A> response) {
     if (leader == null) {
-      caller.fail(LEADER_MISSING.asRuntimeException());
+      call.fail(LEADER_MISSING.asRuntimeException());
     } else if (leader.getKey().isEmpty()) {
-      caller.fail(LockCalls.error(EtcdErrors.EMPTY_KEY));
+      call.fail(LockCalls.error(EtcdErrors.EMPTY_KEY));
     } else {
       Txn txn = command.apply(new Place(bytes(leader.getKey()), leader.getRev()));
-      node.write(
-          txn, Call.answerBy(node.requests.nowNanos()), node.lockResponder(caller), response);
+      node.write(txn, Call.answerBy(node.requests.nowNanos()), call, response);
     }
   }
 
@@ -118,7 +116,7 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
         false,
         Call.answerBy(node.requests.nowNanos()),
         Permit.read(LockCommands.line(name)),
-        node.lockResponder(Call.of(request, observer)),
+        node.lockCall(request, observer),
         (view, header) -> {
           List<KvEntry> first = view.range(LockCommands.holder(name), 0).entries();
           if (first.isEmpty()) {
@@ -159,7 +157,7 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
 
     LeaderStream(StreamObserver<LeaderResponse> observer) {
       this.observer = observer;
-      this.errors = node.lockResponder(node.caller(observer));
+      this.errors = node.lockCall(null, observer);
     }
 
     @Override

@@ -6,8 +6,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
 import raftkv.api.Call;
-import raftkv.api.Caller;
-import raftkv.api.CallerResponder;
 import raftkv.api.Errors;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
@@ -38,37 +36,37 @@ final class EtcdNode {
     this.errors = shared.errors();
   }
 
-  /** Returns the caller of the present unary call, whose request is small. */
-  <A extends MessageLite> Caller<A> caller(StreamObserver<A> observer) {
-    return Call.of(null, observer);
+  /** Creates the unary call whose handler is running, and whose request is small. */
+  <A extends MessageLite> Call<A> call(StreamObserver<A> observer) {
+    return Call.unary(errors, EtcdErrors::of, null, observer, MessageLite::getSerializedSize);
   }
 
-  <A> Responder<A> responder(Caller<A> caller) {
-    return new CallerResponder<>(caller, EtcdErrors::of, errors);
+  /** The same for a call whose request and response may be large. */
+  Call<WireMessage> call(MessageLite request, StreamObserver<WireMessage> observer) {
+    return Call.unary(errors, EtcdErrors::of, request, observer, WireMessage::size);
   }
 
-  /** The responder of a call of the Lock or Election service. */
-  <A> Responder<A> lockResponder(Caller<A> caller) {
-    return new CallerResponder<>(caller, LockCalls::error, errors);
+  /**
+   * The same for the Lock and Election services.
+   *
+   * @param request null if it is not counted while the call waits
+   */
+  <A extends MessageLite> Call<A> lockCall(
+      @Nullable MessageLite request, StreamObserver<A> observer) {
+    return Call.unary(errors, LockCalls::error, request, observer, MessageLite::getSerializedSize);
   }
 
   /** Responds with something about this node. */
   <A extends MessageLite> void status(
       StreamObserver<A> observer, Function<NodeStatus, A> response) {
-    status(caller(observer), response);
+    status(call(observer), response);
   }
 
-  <A> void status(Caller<A> caller, Function<NodeStatus, A> response) {
-    requests.status(
-        service.contain(responder(caller), status -> caller.succeed(response.apply(status))));
+  <A> void status(Call<A> call, Function<NodeStatus, A> response) {
+    requests.status(status -> call.run(() -> call.succeed(response.apply(status))));
   }
 
   /** Replicates a command and responds with its result. */
-  <A> void write(
-      KvCommand command, long answerBy, Caller<A> caller, Function<KvAnswer.Result, A> response) {
-    write(command, answerBy, responder(caller), response);
-  }
-
   <A> void write(
       KvCommand command,
       long answerBy,
@@ -92,32 +90,19 @@ final class EtcdNode {
       boolean serializable,
       long answerBy,
       Permit permit,
-      Caller<A> caller,
+      Responder<A> responder,
       KvService.Lookup<A> lookup) {
     service.read(
-        request(serializable, answerBy),
-        KvService.HISTORY_LEVEL,
-        permit,
-        responder(caller),
-        lookup);
+        request(serializable, answerBy), KvService.HISTORY_LEVEL, permit, responder, lookup);
   }
 
   /** Runs an action once the state machine may be read. */
-  void whenReadable(boolean serializable, long answerBy, Caller<?> caller, Runnable action) {
+  void whenReadable(boolean serializable, long answerBy, Responder<?> responder, Runnable action) {
     service.whenReadable(
-        request(serializable, answerBy), KvService.HISTORY_LEVEL, responder(caller), action);
+        request(serializable, answerBy), KvService.HISTORY_LEVEL, responder, action);
   }
 
   /** Reads any number of keys. */
-  <A> void scan(
-      boolean serializable,
-      long answerBy,
-      Permit permit,
-      Caller<A> caller,
-      KvService.Scan<ResponseHeader, Draft<A>> scan) {
-    scan(serializable, answerBy, permit, responder(caller), scan);
-  }
-
   <A> void scan(
       boolean serializable,
       long answerBy,

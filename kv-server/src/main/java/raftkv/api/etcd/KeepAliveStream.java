@@ -67,7 +67,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     this.node = node;
     this.registry = registry;
     this.responses = responses;
-    this.failures = node.responder(node.caller(responses));
+    this.failures = node.call(responses);
     registry.open.add(this);
     responses.setOnCancelHandler(this::end);
     responses.disableAutoRequest();

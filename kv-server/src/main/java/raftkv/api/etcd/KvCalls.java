@@ -13,7 +13,6 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import raftkv.api.Call;
-import raftkv.api.Caller;
 import raftkv.api.ServiceMethods;
 import raftkv.proto.etcd.CompactionRequest;
 import raftkv.proto.etcd.CompactionResponse;
@@ -23,6 +22,7 @@ import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.proto.etcd.TxnRequest;
+import raftkv.service.Responder;
 import raftkv.service.auth.Permit;
 import raftkv.state.model.Compact;
 import raftkv.state.model.KvAnswer;
@@ -63,9 +63,9 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
   }
 
   private void read(RangeRequest request, StreamObserver<WireMessage> observer) {
-    Caller<WireMessage> caller = new Call<>(request, observer, WireMessage::size);
+    Call<WireMessage> call = node.call(request, observer);
     refusing(
-        caller,
+        call,
         () -> {
           RangeQuery query = KvMessages.query(request);
           long revision = Math.max(0, request.getRevision());
@@ -73,7 +73,7 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
               request.getSerializable(),
               Call.answerBy(node.requests.nowNanos()),
               Permit.read(query.range()),
-              caller,
+              call,
               (view, header) -> {
                 view.requireReached(revision);
                 RangeResult range = view.range(query, revision);
@@ -90,49 +90,49 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
 
   private void store(PutRequest request, StreamObserver<WireMessage> observer) {
     single(
-        new Call<>(request, observer, WireMessage::size),
+        node.call(request, observer),
         () -> KvMessages.put(request),
         (result, header) -> RangeResponses.put((TxnResult.Stored) result, header));
   }
 
   private void remove(DeleteRangeRequest request, StreamObserver<WireMessage> observer) {
     single(
-        new Call<>(request, observer, WireMessage::size),
+        node.call(request, observer),
         () -> KvMessages.remove(request),
         (result, header) -> RangeResponses.delete((TxnResult.Removed) result, header));
   }
 
   /** Runs a transaction of one operation. */
   private void single(
-      Caller<WireMessage> caller,
+      Call<WireMessage> call,
       Supplier<TxnStep> operation,
       BiFunction<TxnResult, ResponseHeader, WireMessage> response) {
 
     refusing(
-        caller,
+        call,
         () ->
             write(
                 new TxnBranches(List.of(), List.of(operation.get()), List.of()),
-                caller,
+                call,
                 (branch, header) -> response.apply(branch.results().get(0), header)));
   }
 
   private void transact(TxnRequest request, StreamObserver<WireMessage> observer) {
-    Caller<WireMessage> caller = new Call<>(request, observer, WireMessage::size);
+    Call<WireMessage> call = node.call(request, observer);
     refusing(
-        caller,
+        call,
         () -> {
           TxnBranches branches =
               KvMessages.branches(request, node.machine.limits().maxBatchOperations());
           if (branches.canWrite()) {
-            write(branches, caller, RangeResponses::transaction);
+            write(branches, call, RangeResponses::transaction);
           } else {
             check(branches);
             node.scan(
                 isSerializable(request),
                 Call.answerBy(node.requests.nowNanos()),
                 Permit.read(branches),
-                caller,
+                call,
                 (view, header) -> {
                   TxnResult.Branch result = view.transaction(branches);
                   return RangeResponses.transaction(result, header).reading(result.entries());
@@ -153,13 +153,13 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
 
   private void write(
       TxnBranches branches,
-      Caller<WireMessage> caller,
+      Call<WireMessage> call,
       BiFunction<TxnResult.Branch, ResponseHeader, WireMessage> response) {
     check(branches);
     node.service.transact(
         branches,
         Call.answerBy(node.requests.nowNanos()),
-        node.responder(caller),
+        call,
         done ->
             response
                 .apply(done.result(), node.header(done.revision()))
@@ -175,22 +175,22 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
 
   @Override
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> observer) {
-    Caller<CompactionResponse> caller = node.caller(observer);
+    Call<CompactionResponse> call = node.call(observer);
     node.write(
         // etcd accepts a first compaction at 0. Our history begins after index 1, so this drops
         // nothing either.
         new Compact(null, request.getRevision() == 0 ? 1 : request.getRevision()),
         Call.answerBy(node.requests.nowNanos()),
-        caller,
+        call,
         done -> CompactionResponse.newBuilder().setHeader(node.header()).build());
   }
 
   /** Answers a malformed request with its error. */
-  private static void refusing(Caller<?> caller, Runnable call) {
+  private static void refusing(Responder<?> responder, Runnable step) {
     try {
-      call.run();
+      step.run();
     } catch (StatusRuntimeException malformed) {
-      caller.fail(malformed);
+      responder.fail(malformed);
     }
   }
 }

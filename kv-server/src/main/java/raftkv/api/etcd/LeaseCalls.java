@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
-import raftkv.api.Caller;
 import raftkv.api.LeaseIds;
 import raftkv.api.ServiceMethods;
 import raftkv.errors.Refusal;
@@ -71,10 +70,10 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
 
   @Override
   public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> observer) {
-    Caller<LeaseGrantResponse> caller = node.caller(observer);
+    Call<LeaseGrantResponse> call = node.call(observer);
     long ttl = Math.max(MIN_TTL, request.getTTL());
     if (ttl > GrantLease.MAX_TTL_MILLIS / SECOND) {
-      caller.fail(EtcdErrors.TTL_TOO_LARGE.status());
+      call.fail(EtcdErrors.TTL_TOO_LARGE.status());
       return;
     }
     long id = request.getID();
@@ -84,7 +83,7 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
     node.write(
         new GrantLease(null, id, ttl * SECOND),
         Call.answerBy(node.requests.nowNanos()),
-        caller,
+        call,
         result -> {
           GrantLease.Done done = (GrantLease.Done) result;
           return LeaseGrantResponse.newBuilder()
@@ -98,11 +97,11 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
   @Override
   public void leaseRevoke(
       LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
-    Caller<LeaseRevokeResponse> caller = node.caller(observer);
+    Call<LeaseRevokeResponse> call = node.call(observer);
     node.write(
         new RevokeLease(null, request.getID()),
         Call.answerBy(node.requests.nowNanos()),
-        caller,
+        call,
         done -> LeaseRevokeResponse.newBuilder().setHeader(node.header()).build());
   }
 
@@ -116,30 +115,30 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> observer) {
-    Caller<LeaseTimeToLiveResponse> caller = node.caller(observer);
+    Call<LeaseTimeToLiveResponse> call = node.call(observer);
     long answerBy = Call.answerBy(node.requests.nowNanos());
     node.service.whenPermitted(
-        Permit.USER, answerBy, node.responder(caller), () -> askLeader(request, answerBy, caller));
+        Permit.USER, answerBy, call, () -> askLeader(request, answerBy, call));
   }
 
   private void askLeader(
-      LeaseTimeToLiveRequest request, long answerBy, Caller<LeaseTimeToLiveResponse> caller) {
+      LeaseTimeToLiveRequest request, long answerBy, Call<LeaseTimeToLiveResponse> call) {
     node.requests.lease(
         new LeaseRequest(request.getID(), false, answerBy),
-        node.service.contain(
-            node.responder(caller),
-            outcome -> {
-              Refusal refusal = outcome.refusal();
-              if (outcome.isRefusedFor(Refusal.Reason.LEASE_NOT_FOUND)) {
-                caller.succeed(time(request.getID(), null).build());
-              } else if (refusal != null) {
-                caller.fail(EtcdErrors.of(refusal));
-              } else if (request.getKeys()) {
-                timeWithKeys(request.getID(), outcome.get(), answerBy, caller);
-              } else {
-                caller.succeed(time(request.getID(), outcome.get()).build());
-              }
-            }));
+        outcome ->
+            call.run(
+                () -> {
+                  Refusal refusal = outcome.refusal();
+                  if (outcome.isRefusedFor(Refusal.Reason.LEASE_NOT_FOUND)) {
+                    call.succeed(time(request.getID(), null).build());
+                  } else if (refusal != null) {
+                    call.refuse(refusal);
+                  } else if (request.getKeys()) {
+                    timeWithKeys(request.getID(), outcome.get(), answerBy, call);
+                  } else {
+                    call.succeed(time(request.getID(), outcome.get()).build());
+                  }
+                }));
   }
 
   private LeaseTimeToLiveResponse.Builder time(long id, @Nullable LeaseTime time) {
@@ -152,13 +151,13 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
 
   /** The leader knows the time, and a linearizable read of this node the keys. */
   private void timeWithKeys(
-      long id, LeaseTime time, long answerBy, Caller<LeaseTimeToLiveResponse> caller) {
+      long id, LeaseTime time, long answerBy, Call<LeaseTimeToLiveResponse> call) {
     record Captured(LeaseTimeToLiveResponse.Builder response, List<byte[]> keys) {}
     node.service.scan(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
         KvService.HISTORY_LEVEL,
         Permit.lease(id, Access.READ),
-        node.responder(caller),
+        call,
         () -> {
           LeaseTable leases = node.machine.leases();
           return new Captured(time(id, leases.get(id) == null ? null : time), leases.keysOf(id));
@@ -178,7 +177,7 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
         new ReadRequest(new ReadRequest.Linearizable(), Call.answerBy(node.requests.nowNanos())),
         KvService.HISTORY_LEVEL,
         Permit.ROOT,
-        node.responder(new Call<>(request, observer, WireMessage::size)),
+        node.call(request, observer),
         () -> new Captured(node.header(), node.machine.leases().capture()),
         (view, captured) -> {
           view.requireCaptured();

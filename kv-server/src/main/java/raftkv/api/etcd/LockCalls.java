@@ -5,7 +5,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import raftkv.api.Call;
-import raftkv.api.Caller;
 import raftkv.errors.Refusal;
 import raftkv.proto.etcd.lock.LockGrpc;
 import raftkv.proto.etcd.lock.LockRequest;
@@ -56,15 +55,15 @@ final class LockCalls extends LockGrpc.LockImplBase {
 
   @Override
   public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> observer) {
-    Caller<UnlockResponse> caller = node.caller(observer);
+    Call<UnlockResponse> call = node.lockCall(null, observer);
     if (request.getKey().isEmpty()) {
-      caller.fail(error(EtcdErrors.EMPTY_KEY));
+      call.fail(error(EtcdErrors.EMPTY_KEY));
       return;
     }
     node.write(
         LockCommands.unlock(Bytes.wrap(request.getKey().toByteArray())),
         Call.answerBy(node.requests.nowNanos()),
-        node.lockResponder(caller),
+        call,
         done -> UnlockResponse.newBuilder().setHeader(node.header()).build());
   }
 }

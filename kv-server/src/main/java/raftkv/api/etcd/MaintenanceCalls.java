@@ -5,7 +5,6 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import raftkv.api.BackupStream;
 import raftkv.api.Call;
-import raftkv.api.Caller;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.TransferRequest;
 import raftkv.ports.EventLoop;
@@ -96,12 +95,12 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
    */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> observer) {
-    Caller<AlarmResponse> caller = node.caller(observer);
+    Call<AlarmResponse> call = node.call(observer);
     node.service.whenPermitted(
         request.getAction() == AlarmRequest.AlarmAction.GET ? Permit.PUBLIC : Permit.ROOT,
         Call.answerBy(node.requests.nowNanos()),
-        node.responder(caller),
-        () -> node.status(caller, status -> alarm(request, status)));
+        call,
+        () -> node.status(call, status -> alarm(request, status)));
   }
 
   private AlarmResponse alarm(AlarmRequest request, NodeStatus status) {
@@ -155,7 +154,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
         true,
         Call.answerBy(node.requests.nowNanos()),
         Permit.ROOT,
-        node.caller(observer),
+        node.call(observer),
         machine -> {
           StateHash hash = machine.hash();
           return HashResponse.newBuilder()
@@ -167,12 +166,12 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
 
   @Override
   public void hashKV(HashKVRequest request, StreamObserver<HashKVResponse> observer) {
-    Caller<HashKVResponse> caller = node.caller(observer);
+    Call<HashKVResponse> call = node.call(observer);
     node.scan(
         true,
         Call.answerBy(node.requests.nowNanos()),
         Permit.ROOT,
-        caller,
+        call,
         (view, header) -> {
           long revision = request.getRevision() == 0 ? header.getRevision() : request.getRevision();
           return Draft.of(
@@ -200,27 +199,27 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
 
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
-    Caller<MoveLeaderResponse> caller = node.caller(observer);
+    Call<MoveLeaderResponse> call = node.call(observer);
     long target = request.getTargetID();
     if (target < 1 || target > NodeId.MAX) {
-      caller.fail(EtcdErrors.BAD_LEADER_TRANSFEREE.status());
+      call.fail(EtcdErrors.BAD_LEADER_TRANSFEREE.status());
       return;
     }
     node.requests.transfer(
         new TransferRequest(new NodeId((int) target), Call.answerBy(node.requests.nowNanos())),
-        node.service.contain(
-            node.responder(caller),
-            outcome -> {
-              if (outcome.refusal() == null) {
-                caller.succeed(MoveLeaderResponse.newBuilder().setHeader(node.header()).build());
-                return;
-              }
-              caller.fail(
-                  switch (outcome.refusal().reason()) {
-                    case NOT_LEADER -> EtcdErrors.NOT_LEADER.status();
-                    case NO_TARGET -> EtcdErrors.BAD_LEADER_TRANSFEREE.status();
-                    default -> EtcdErrors.of(outcome.refusal());
-                  });
-            }));
+        outcome ->
+            call.run(
+                () -> {
+                  if (outcome.refusal() == null) {
+                    call.succeed(MoveLeaderResponse.newBuilder().setHeader(node.header()).build());
+                    return;
+                  }
+                  call.fail(
+                      switch (outcome.refusal().reason()) {
+                        case NOT_LEADER -> EtcdErrors.NOT_LEADER.status();
+                        case NO_TARGET -> EtcdErrors.BAD_LEADER_TRANSFEREE.status();
+                        default -> EtcdErrors.of(outcome.refusal());
+                      });
+                }));
   }
 }

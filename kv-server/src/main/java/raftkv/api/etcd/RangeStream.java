@@ -1,21 +1,21 @@
 package raftkv.api.etcd;
 
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
-import raftkv.api.Caller;
 import raftkv.api.ErrorStatus;
 import raftkv.api.GuardedCall;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.RangeStreamResponse;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.service.Allowance;
 import raftkv.service.Draft;
+import raftkv.service.Responder;
 import raftkv.service.auth.Credentials;
 import raftkv.service.auth.Permit;
 import raftkv.state.ReadView;
@@ -29,7 +29,7 @@ import raftkv.state.model.Rejection;
  * previous one has left, and nothing is held in between. So a compaction of the revision fails the
  * stream, as in etcd. Owned by the loop.
  */
-final class RangeStream implements Caller<RangeStream.Page> {
+final class RangeStream implements Responder<RangeStream.Page> {
   private static final int PAGE_KEYS = 1_000;
   private static final int PAGE_BYTES = 512 << 10;
 
@@ -130,8 +130,13 @@ final class RangeStream implements Caller<RangeStream.Page> {
   }
 
   @Override
-  public void fail(StatusRuntimeException status) {
-    client.onError(status);
+  public void refuse(Refusal refusal) {
+    client.onError(EtcdErrors.of(refusal));
+  }
+
+  @Override
+  public void fail(RuntimeException failure) {
+    client.onError(node.errors.ofFailure(failure));
   }
 
   @Override

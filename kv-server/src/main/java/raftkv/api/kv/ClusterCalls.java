@@ -11,10 +11,8 @@ import raftkv.api.Endpoints;
 import raftkv.api.Errors;
 import raftkv.api.InvalidRequest;
 import raftkv.api.MemberFields;
-import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.monitoring.health.HealthMonitor;
-import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
@@ -22,7 +20,6 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.TransferRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
-import raftkv.ports.SnapshotFile;
 import raftkv.proto.kv.v1.AddMemberRequest;
 import raftkv.proto.kv.v1.AddMemberResponse;
 import raftkv.proto.kv.v1.BackupRequest;
@@ -87,20 +84,18 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> observer) {
-    Call<StatusResponse> call = Call.of(request, observer);
-    requests.status(status -> errors.answer(call::fail, () -> call.succeed(statuses.of(status))));
+    Call<StatusResponse> call = data.call(request, observer);
+    requests.status(status -> call.run(() -> call.succeed(statuses.of(status))));
   }
 
   @Override
   public void health(HealthRequest request, StreamObserver<HealthResponse> observer) {
-    Call<HealthResponse> call = Call.of(request, observer);
+    Call<HealthResponse> call = data.call(request, observer);
     health.refresh(
         result -> {
           HealthResponse.Builder response = HealthMessages.response(result);
           loop.execute(
-              () ->
-                  errors.answer(
-                      call::fail, () -> call.succeed(response.setHeader(data.header()).build())));
+              () -> call.run(() -> call.succeed(response.setHeader(data.header()).build())));
         });
   }
 
@@ -135,7 +130,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   @Override
   public void transferLeadership(
       TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> observer) {
-    Call<TransferLeadershipResponse> call = Call.of(request, observer);
+    Call<TransferLeadershipResponse> call = data.call(request, observer);
     long deadline = Call.answerBy(requests.nowNanos());
     int target = request.getTargetId();
     if (target == 0) {
@@ -167,50 +162,38 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   private void transfer(Call<TransferLeadershipResponse> call, TransferRequest request) {
     requests.transfer(
-        request, outcome -> errors.answer(call::fail, () -> onTransferred(call, outcome)));
-  }
-
-  private void onTransferred(Call<TransferLeadershipResponse> call, Outcome<NodeId> outcome) {
-    if (refused(call, outcome)) {
-      return;
-    }
-    call.succeed(
-        TransferLeadershipResponse.newBuilder()
-            .setHeader(endpoints.header(requests.header()))
-            .setLeaderId(outcome.get().value())
-            .build());
+        request,
+        call.responding(
+            leader ->
+                TransferLeadershipResponse.newBuilder()
+                    .setHeader(endpoints.header(requests.header()))
+                    .setLeaderId(leader.value())
+                    .build()));
   }
 
   @Override
   public void finishUpgrade(
       FinishUpgradeRequest request, StreamObserver<FinishUpgradeResponse> observer) {
-    Call<FinishUpgradeResponse> call = Call.of(request, observer);
+    Call<FinishUpgradeResponse> call = data.call(request, observer);
     requests.finishUpgrade(
-        outcome -> errors.answer(call::fail, () -> onUpgradeFinished(call, outcome)));
-  }
-
-  private void onUpgradeFinished(Call<FinishUpgradeResponse> call, Outcome<String> outcome) {
-    if (!refused(call, outcome)) {
-      call.succeed(
-          FinishUpgradeResponse.newBuilder()
-              .setHeader(endpoints.header(requests.header()))
-              .setLevel(machine.level())
-              .setHeldBack(outcome.get())
-              .build());
-    }
+        call.responding(
+            heldBack ->
+                FinishUpgradeResponse.newBuilder()
+                    .setHeader(endpoints.header(requests.header()))
+                    .setLevel(machine.level())
+                    .setHeldBack(heldBack)
+                    .build()));
   }
 
   @Override
   public void getLimits(GetLimitsRequest request, StreamObserver<GetLimitsResponse> observer) {
-    Call<GetLimitsResponse> call = Call.of(request, observer);
+    Call<GetLimitsResponse> call = data.call(request, observer);
     data.service()
         .whenReadable(
             new ReadRequest(new ReadRequest.Linearizable(), Call.answerBy(requests.nowNanos())),
             KvService.ANY_LEVEL,
-            data.responder(call),
-            () ->
-                requests.status(
-                    status -> errors.answer(call::fail, () -> call.succeed(limits(status)))));
+            call,
+            () -> requests.status(status -> call.run(() -> call.succeed(limits(status)))));
   }
 
   private GetLimitsResponse limits(NodeStatus status) {
@@ -223,9 +206,8 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   @Override
   public void setLimits(SetLimitsRequest request, StreamObserver<SetLimitsResponse> observer) {
-    Call<SetLimitsResponse> call = Call.of(request, observer);
-    errors.answer(
-        call::fail,
+    Call<SetLimitsResponse> call = data.call(request, observer);
+    call.run(
         () ->
             data.write(
                 LimitMessages.command(request.getLimits()),
@@ -237,7 +219,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   @Override
   public void diagnose(DiagnoseRequest request, StreamObserver<DiagnoseResponse> observer) {
-    Call<DiagnoseResponse> call = Call.of(request, observer);
+    Call<DiagnoseResponse> call = data.call(request, observer);
     diagnostics.collect(texts -> loop.execute(() -> onDiagnosis(call, texts)));
   }
 
@@ -251,57 +233,44 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     if (call.allowance().tryOverdraw(call.sizeOf(response))) {
       call.succeed(response);
     } else {
-      call.fail(errors.of(Refusal.overloaded("memory for responses"), requests::header));
+      call.refuse(Refusal.overloaded("memory for responses"));
     }
   }
 
   @Override
   public void stateHash(StateHashRequest request, StreamObserver<StateHashResponse> observer) {
-    Call<StateHashResponse> call = Call.of(request, observer);
+    Call<StateHashResponse> call = data.call(request, observer);
     try {
       InvalidRequest.unlessNumber(request.getIndex(), "index");
     } catch (InvalidRequest invalid) {
-      call.fail(errors.invalid(invalid));
+      call.fail(invalid);
       return;
     }
     requests.stateHash(
         new HashRequest(request.getIndex(), Call.answerBy(requests.nowNanos())),
-        answer -> errors.answer(call::fail, () -> onHash(call, answer)));
-  }
-
-  private void onHash(Call<StateHashResponse> call, Outcome<HashAnswer> answer) {
-    if (refused(call, answer)) {
-      return;
-    }
-    call.succeed(
-        StateHashResponse.newBuilder()
-            .setHeader(endpoints.header(requests.header()))
-            .setIndex(answer.get().index())
-            .setStateHash(answer.get().hash().toString())
-            .build());
+        call.responding(
+            answer ->
+                StateHashResponse.newBuilder()
+                    .setHeader(endpoints.header(requests.header()))
+                    .setIndex(answer.index())
+                    .setStateHash(answer.hash().toString())
+                    .build()));
   }
 
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
-    Call<SnapshotResponse> call = Call.of(request, observer);
+    Call<SnapshotResponse> call = data.call(request, observer);
     requests.snapshot(
         new raftkv.node.contract.SnapshotRequest(Call.answerBy(requests.nowNanos())),
-        outcome -> errors.answer(call::fail, () -> onSnapshot(call, outcome)));
-  }
-
-  private void onSnapshot(Call<SnapshotResponse> call, Outcome<SnapshotFile> outcome) {
-    if (refused(call, outcome)) {
-      return;
-    }
-    SnapshotFile file = outcome.get();
-    call.succeed(
-        SnapshotResponse.newBuilder()
-            .setHeader(endpoints.header(requests.header()))
-            .setIndex(file.meta().lastIncluded().index())
-            .setTerm(file.meta().lastIncluded().term())
-            .setSizeBytes(file.sizeBytes())
-            .setStateHash(file.hash().toString())
-            .build());
+        call.responding(
+            file ->
+                SnapshotResponse.newBuilder()
+                    .setHeader(endpoints.header(requests.header()))
+                    .setIndex(file.meta().lastIncluded().index())
+                    .setTerm(file.meta().lastIncluded().term())
+                    .setSizeBytes(file.sizeBytes())
+                    .setStateHash(file.hash().toString())
+                    .build()));
   }
 
   @Override
@@ -313,14 +282,5 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
         new BackupMessages(() -> endpoints.header(requests.header()).build()),
         refusal -> errors.of(refusal, requests::header),
         health.local()::backupSent);
-  }
-
-  /** Answers with the error if the request was refused. */
-  private boolean refused(Call<?> call, Outcome<?> outcome) {
-    Refusal refusal = outcome.refusal();
-    if (refusal != null) {
-      call.fail(errors.of(refusal, requests::header));
-    }
-    return refusal != null;
   }
 }

@@ -1,6 +1,6 @@
 package raftkv.api.kv;
 
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.proto.kv.v1.CountRequest;
 import raftkv.proto.kv.v1.CountResponse;
 import raftkv.proto.kv.v1.KvServiceGrpc;
@@ -16,7 +16,7 @@ final class CountMethod extends DataMethod<CountRequest, CountResponse> {
   }
 
   @Override
-  void begin(CountRequest request, DataRequests data, long answerBy, Caller<CountResponse> caller) {
+  void begin(CountRequest request, DataRequests data, long answerBy, Call<CountResponse> call) {
     KeyRange keys =
         KeySelection.ofPrefix(request.getPrefix(), request.getFrom(), request.getTo())
             .or(request.hasBinaryKeys(), request.getBinaryKeys())
@@ -32,7 +32,7 @@ final class CountMethod extends DataMethod<CountRequest, CountResponse> {
         atIndex,
         request.getRead(),
         answerBy,
-        caller,
+        call,
         (view, header) ->
             Draft.of(
                 CountResponse.newBuilder()

@@ -2,7 +2,7 @@ package raftkv.api.kv;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 
@@ -32,5 +32,5 @@ abstract class DataMethod<Q extends MessageLite, A extends MessageLite> {
    *
    * @throws raftkv.api.InvalidRequest if it is malformed
    */
-  abstract void begin(Q request, DataRequests data, long answerBy, Caller<A> caller);
+  abstract void begin(Q request, DataRequests data, long answerBy, Call<A> call);
 }

@@ -2,12 +2,12 @@ package raftkv.api.kv;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import raftkv.api.ApiServer;
-import raftkv.api.Caller;
-import raftkv.api.CallerResponder;
+import raftkv.api.Call;
 import raftkv.api.Errors;
 import raftkv.api.InvalidRequest;
 import raftkv.errors.Refusal;
@@ -18,7 +18,6 @@ import raftkv.proto.kv.v1.ReadOptions;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.service.Draft;
 import raftkv.service.KvService;
-import raftkv.service.Responder;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Access;
@@ -65,15 +64,25 @@ final class DataRequests {
     return headers.of(requests.header());
   }
 
-  /** Returns the responder of a request that is not a write. */
-  <A> Responder<A> responder(Caller<A> caller) {
-    return new CallerResponder<>(caller, readErrors, errors);
+  /** Creates the call whose handler is running. */
+  <A extends MessageLite> Call<A> call(MessageLite request, StreamObserver<A> observer) {
+    return Call.unary(errors, readErrors, request, observer, MessageLite::getSerializedSize);
+  }
+
+  /** Translates the refusals of a request that is not a write. */
+  Function<Refusal, StatusRuntimeException> readErrors() {
+    return readErrors;
+  }
+
+  /** Makes the errors of a call say whether its write was applied. */
+  <A> Call<A> asWrite(Call<A> call) {
+    return call.refusingWith(writeErrors);
   }
 
   /** Starts a request. A malformed one is refused at once. */
   <Q extends MessageLite, A extends MessageLite> void begin(
-      DataMethod<Q, A> method, Q request, long answerBy, Caller<A> caller) {
-    errors.answer(caller::fail, () -> method.begin(request, this, answerBy, caller));
+      DataMethod<Q, A> method, Q request, long answerBy, Call<A> call) {
+    call.run(() -> method.begin(request, this, answerBy, call));
   }
 
   /** Replicates a command and responds with its result. */
@@ -81,19 +90,19 @@ final class DataRequests {
       KvCommand command,
       WriteRequest.Routing routing,
       long answerBy,
-      Caller<A> caller,
+      Call<A> call,
       BiFunction<KvAnswer, ResponseHeader, A> response) {
     service.write(
         command,
         routing,
         KvService.Acknowledge.COMMITTED,
         answerBy,
-        new CallerResponder<>(caller, writeErrors, errors),
+        asWrite(call),
         result -> response.apply(result, header(result)));
   }
 
   /** Starts a write if the cluster has this level, and otherwise refuses it. */
-  <A> void whenAtLevel(int level, long answerBy, Caller<A> caller, Runnable write) {
+  <A> void whenAtLevel(int level, long answerBy, Call<A> call, Runnable write) {
     if (machine.level() >= level) {
       write.run();
       return;
@@ -102,8 +111,8 @@ final class DataRequests {
     service.whenReadable(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
         level,
-        new CallerResponder<>(caller, writeErrors, errors),
-        () -> errors.answer(caller::fail, write));
+        asWrite(call),
+        () -> call.run(write));
   }
 
   private ResponseHeader header(KvAnswer answer) {
@@ -112,12 +121,12 @@ final class DataRequests {
   }
 
   /** Looks something up in a linearizable state, for any user. */
-  <A> void read(long answerBy, Caller<A> caller, KvService.Lookup<A> lookup) {
+  <A> void read(long answerBy, Call<A> call, KvService.Lookup<A> lookup) {
     service.read(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
         KvService.ANY_LEVEL,
         Permit.USER,
-        responder(caller),
+        call,
         lookup);
   }
 
@@ -132,42 +141,41 @@ final class DataRequests {
       long atIndex,
       ReadOptions options,
       long answerBy,
-      Caller<A> caller,
+      Call<A> call,
       KvService.Scan<ResponseHeader, Draft<A>> scan) {
     InvalidRequest.unlessNumber(atIndex, "at_index");
     ReadRequest.Consistency consistency = RequestFields.consistency(options);
     Permit permit = Permit.read(keys);
     if (atIndex == 0) {
-      scan(new ReadRequest(consistency, answerBy), KvService.ANY_LEVEL, permit, caller, scan);
+      scan(new ReadRequest(consistency, answerBy), KvService.ANY_LEVEL, permit, call, scan);
       return;
     }
     ReadRequest.Stale past =
         consistency instanceof ReadRequest.Stale stale
             ? new ReadRequest.Stale(Math.max(atIndex, stale.minIndex()), stale.maxStalenessNanos())
             : new ReadRequest.Stale(atIndex, 0);
-    scan(new ReadRequest(past, answerBy), KvService.HISTORY_LEVEL, permit, caller, scan);
+    scan(new ReadRequest(past, answerBy), KvService.HISTORY_LEVEL, permit, call, scan);
   }
 
   <A> void scan(
       ReadRequest request,
       int level,
       Permit permit,
-      Caller<A> caller,
+      Call<A> call,
       KvService.Scan<ResponseHeader, Draft<A>> scan) {
-    service.fetch(request, level, permit, responder(caller), this::header, scan);
+    service.fetch(request, level, permit, call, this::header, scan);
   }
 
   /** The keys of a lease in the state that the header names. */
   record LeaseKeys(ResponseHeader header, List<byte[]> keys) {}
 
   /** Reads the keys of a lease in a linearizable state. */
-  <A> void scanKeysOf(
-      long lease, long answerBy, Caller<A> caller, KvService.Scan<LeaseKeys, A> scan) {
+  <A> void scanKeysOf(long lease, long answerBy, Call<A> call, KvService.Scan<LeaseKeys, A> scan) {
     service.scan(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
         KvService.HISTORY_LEVEL,
         Permit.lease(lease, Access.READ),
-        responder(caller),
+        call,
         () -> new LeaseKeys(header(), machine.leases().keysOf(lease)),
         scan);
   }

@@ -2,7 +2,7 @@ package raftkv.api.kv;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.proto.kv.v1.GetRequest;
 import raftkv.proto.kv.v1.GetResponse;
 import raftkv.proto.kv.v1.KvServiceGrpc;
@@ -21,7 +21,7 @@ final class GetMethod extends DataMethod<GetRequest, GetResponse> {
   }
 
   @Override
-  void begin(GetRequest request, DataRequests data, long answerBy, Caller<GetResponse> caller) {
+  void begin(GetRequest request, DataRequests data, long answerBy, Call<GetResponse> call) {
     KeyRange only = KeyRange.only(data.fields().key(request.getKey(), request.getBytesKey()));
     long atIndex = request.getAtIndex();
     data.scanAt(
@@ -29,7 +29,7 @@ final class GetMethod extends DataMethod<GetRequest, GetResponse> {
         atIndex,
         request.getRead(),
         answerBy,
-        caller,
+        call,
         (view, header) -> draft(view.get(only.from(), atIndex), atIndex, header));
   }
 

@@ -71,6 +71,6 @@ final class KvCalls implements BindableService {
                     method,
                     request,
                     Call.answerBy(requests.nowNanos()),
-                    Call.of(request, observer))));
+                    data.call(request, observer))));
   }
 }

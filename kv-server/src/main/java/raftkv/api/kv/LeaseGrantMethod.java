@@ -1,6 +1,6 @@
 package raftkv.api.kv;
 
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.api.LeaseIds;
 import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
 import raftkv.proto.kv.v1.KvServiceGrpc;
@@ -28,15 +28,12 @@ final class LeaseGrantMethod
 
   @Override
   void begin(
-      LeaseGrantRequest request,
-      DataRequests data,
-      long answerBy,
-      Caller<LeaseGrantResponse> caller) {
+      LeaseGrantRequest request, DataRequests data, long answerBy, Call<LeaseGrantResponse> call) {
     LeaseGrantRequest named =
         request.getLeaseId() == KvEntry.NO_LEASE
             ? request.toBuilder().setLeaseId(newId(request, answerBy)).build()
             : request;
-    super.begin(named, data, answerBy, caller);
+    super.begin(named, data, answerBy, call);
   }
 
   private static long newId(LeaseGrantRequest request, long answerBy) {

@@ -1,7 +1,7 @@
 package raftkv.api.kv;
 
 import java.util.List;
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.proto.kv.v1.KvServiceGrpc;
@@ -29,10 +29,7 @@ final class LeaseInfoMethod extends DataMethod<LeaseInfoRequest, LeaseInfoRespon
   /** The leader knows the time, and a linearizable read of this node the keys. */
   @Override
   void begin(
-      LeaseInfoRequest request,
-      DataRequests data,
-      long answerBy,
-      Caller<LeaseInfoResponse> caller) {
+      LeaseInfoRequest request, DataRequests data, long answerBy, Call<LeaseInfoResponse> call) {
     long lease = RequestFields.lease(request.getLeaseId());
     RangeQuery first =
         RangeQuery.page(ALL, data.fields().pageSize(request.getPageSize()), false, true);
@@ -41,12 +38,12 @@ final class LeaseInfoMethod extends DataMethod<LeaseInfoRequest, LeaseInfoRespon
     data.service()
         .whenLeaseKnown(
             new LeaseRequest(lease, false, answerBy),
-            data.responder(caller),
+            call,
             time ->
                 data.scanKeysOf(
                     lease,
                     answerBy,
-                    caller,
+                    call,
                     (view, captured) -> {
                       long maxBytes = data.fields().limits().maxPageBytes();
                       RangeResult page = page(view, captured.keys(), query, maxBytes);

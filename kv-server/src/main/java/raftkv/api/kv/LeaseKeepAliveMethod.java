@@ -1,6 +1,6 @@
 package raftkv.api.kv;
 
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.LeaseKeepAliveRequest;
@@ -19,12 +19,12 @@ final class LeaseKeepAliveMethod extends DataMethod<LeaseKeepAliveRequest, Lease
       LeaseKeepAliveRequest request,
       DataRequests data,
       long answerBy,
-      Caller<LeaseKeepAliveResponse> caller) {
+      Call<LeaseKeepAliveResponse> call) {
     long lease = RequestFields.lease(request.getLeaseId());
     data.service()
         .lease(
             new LeaseRequest(lease, true, answerBy),
-            data.responder(caller),
+            call,
             time ->
                 LeaseKeepAliveResponse.newBuilder()
                     .setHeader(data.header())

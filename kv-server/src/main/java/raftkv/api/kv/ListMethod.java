@@ -1,7 +1,7 @@
 package raftkv.api.kv;
 
 import java.util.List;
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.api.InvalidRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.ListRequest;
@@ -22,7 +22,7 @@ final class ListMethod extends DataMethod<ListRequest, ListResponse> {
   }
 
   @Override
-  void begin(ListRequest request, DataRequests data, long answerBy, Caller<ListResponse> caller) {
+  void begin(ListRequest request, DataRequests data, long answerBy, Call<ListResponse> call) {
     RequestFields fields = data.fields();
     KeyRange keys =
         KeySelection.ofPrefix(request.getPrefix(), request.getFrom(), request.getTo())
@@ -39,7 +39,7 @@ final class ListMethod extends DataMethod<ListRequest, ListResponse> {
         atIndex,
         request.getRead(),
         answerBy,
-        caller,
+        call,
         (view, header) -> {
           RangeResult page = view.page(query, atIndex, fields.limits().maxPageBytes());
           return Draft.of(

@@ -3,14 +3,10 @@ package raftkv.api.kv;
 import com.google.protobuf.MessageLite;
 import io.grpc.stub.StreamObserver;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import raftkv.api.Call;
-import raftkv.api.Errors;
 import raftkv.api.InvalidRequest;
 import raftkv.api.MemberFields;
-import raftkv.errors.Outcome;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.contract.Requests;
 import raftkv.proto.kv.v1.AddMemberRequest;
@@ -31,31 +27,27 @@ import raftkv.raft.NodeId;
 final class MemberCalls {
   private final Requests requests;
   private final DataRequests data;
-  private final Errors errors;
 
   MemberCalls(Requests requests, DataRequests data) {
     this.requests = requests;
     this.data = data;
-    this.errors = data.errors();
   }
 
   void list(MembersRequest request, StreamObserver<MembersResponse> observer) {
-    Call<MembersResponse> call = Call.of(request, observer);
+    Call<MembersResponse> call = data.asWrite(data.call(request, observer));
     if (request.getAskLeader()) {
       requests.listMembers(
           Call.answerBy(requests.nowNanos()),
-          respond(call, list -> MemberMessages.ofLeader(list, data.header())));
+          call.responding(list -> MemberMessages.ofLeader(list, data.header())));
     } else {
       requests.status(
-          status ->
-              errors.answer(
-                  call::fail, () -> call.succeed(MemberMessages.ofNode(status, data.header()))));
+          status -> call.run(() -> call.succeed(MemberMessages.ofNode(status, data.header()))));
     }
   }
 
   void add(AddMemberRequest request, StreamObserver<AddMemberResponse> observer) {
     change(
-        Call.of(request, observer),
+        data.call(request, observer),
         () ->
             request(
                 new MemberRequest.Add(
@@ -71,7 +63,7 @@ final class MemberCalls {
 
   void remove(RemoveMemberRequest request, StreamObserver<RemoveMemberResponse> observer) {
     change(
-        Call.of(request, observer),
+        data.call(request, observer),
         () ->
             request(
                 new MemberRequest.Remove(nodeId(request.getNodeId())),
@@ -83,7 +75,7 @@ final class MemberCalls {
 
   void replace(ReplaceMemberRequest request, StreamObserver<ReplaceMemberResponse> observer) {
     change(
-        Call.of(request, observer),
+        data.call(request, observer),
         () ->
             request(
                 new MemberRequest.Replace(
@@ -96,7 +88,7 @@ final class MemberCalls {
 
   void promote(PromoteMemberRequest request, StreamObserver<PromoteMemberResponse> observer) {
     change(
-        Call.of(request, observer),
+        data.call(request, observer),
         () ->
             request(
                 new MemberRequest.Promote(nodeId(request.getNodeId()), /* awaitsAdmission= */ true),
@@ -128,16 +120,12 @@ final class MemberCalls {
       Call<A> call,
       Supplier<MemberRequest> request,
       BiFunction<ResponseHeader, MemberChangeResult, A> response) {
-    errors.answer(
-        call::fail,
+    call.run(
         () ->
             requests.changeMembers(
                 request.get(),
-                respond(
-                    call, result -> response.apply(data.header(), MemberMessages.result(result)))));
-  }
-
-  private <T, A> Consumer<Outcome<T>> respond(Call<A> call, Function<T, A> response) {
-    return errors.responding(call, refusal -> errors.ofWrite(refusal, requests::header), response);
+                data.asWrite(call)
+                    .responding(
+                        result -> response.apply(data.header(), MemberMessages.result(result)))));
   }
 }

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import raftkv.api.Call;
 import raftkv.api.CallMetrics;
-import raftkv.api.Caller;
 import raftkv.api.GuardedCall;
 import raftkv.api.InvalidRequest;
 import raftkv.node.contract.RequestDeadline;
@@ -26,7 +26,6 @@ import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.PipelineResponse;
 import raftkv.service.Allowance;
-import raftkv.service.auth.Credentials;
 
 /**
  * One pipeline. At the end of a turn it sends the responses of that turn together. Owned by the
@@ -62,7 +61,6 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
 
   private final GuardedCall<?, ?> guarded = GuardedCall.current();
   private final @Nullable CallMetrics metrics = CallMetrics.current();
-  private final Credentials credentials = guarded.credentials();
   private final Allowance streamAllowance = guarded.allowance();
 
   /** The allowances of single calls that are open. */
@@ -193,8 +191,8 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     abandon();
   }
 
-  /** The caller of one call of this pipeline. */
-  private final class Reply<T extends MessageLite> implements Caller<T> {
+  /** One call of this pipeline. */
+  private final class Reply<T extends MessageLite> extends Call<T> {
     /** Null if the call names no method, or cannot be parsed. */
     private final @Nullable MethodDescriptor<?, ?> method;
 
@@ -209,6 +207,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
         long id,
         int requestBytes,
         BiConsumer<PipelineAnswer.Builder, T> setter) {
+      super(data.errors(), data.readErrors(), guarded.credentials());
       this.method = method;
       this.id = id;
       this.requestBytes = requestBytes;
@@ -224,7 +223,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     }
 
     @Override
-    public void fail(StatusRuntimeException thrown) {
+    protected void sendError(StatusRuntimeException thrown) {
       Status status = Objects.requireNonNull(StatusProto.fromThrowable(thrown), "status");
       PipelineAnswer answer = PipelineAnswer.newBuilder().setId(id).setError(status).build();
       count(thrown.getStatus());
@@ -235,11 +234,6 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
       if (metrics != null && method != null) {
         metrics.countPipelined(method, status, startNanos);
       }
-    }
-
-    @Override
-    public Credentials credentials() {
-      return credentials;
     }
 
     @Override

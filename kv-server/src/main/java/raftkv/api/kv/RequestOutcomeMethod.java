@@ -1,6 +1,6 @@
 package raftkv.api.kv;
 
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.api.InvalidRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.proto.kv.v1.GetRequestOutcomeRequest;
@@ -26,14 +26,14 @@ final class RequestOutcomeMethod
       GetRequestOutcomeRequest request,
       DataRequests data,
       long answerBy,
-      Caller<GetRequestOutcomeResponse> caller) {
+      Call<GetRequestOutcomeResponse> call) {
     RequestIdentity asked = identity(request);
     if (request.getCancel()) {
       data.write(
           new Cancel(asked),
           WriteRequest.Routing.ANY,
           answerBy,
-          caller,
+          call,
           (answer, header) ->
               response(((Cancel.Done) answer).outcome(), data).setHeader(header).build());
       return;
@@ -41,10 +41,10 @@ final class RequestOutcomeMethod
     OutcomeQuery query = new OutcomeQuery(asked.clientId(), asked.seqNum(), asked.sessionStart());
     data.read(
         answerBy,
-        caller,
+        call,
         machine -> {
           RequestOutcome outcome =
-              machine.requestOutcome(query, caller.credentials().rights(machine));
+              machine.requestOutcome(query, call.credentials().rights(machine));
           return response(outcome, data).setHeader(data.header()).build();
         });
   }

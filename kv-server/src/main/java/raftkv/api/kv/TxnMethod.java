@@ -1,6 +1,6 @@
 package raftkv.api.kv;
 
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.api.InvalidRequest;
 import raftkv.node.contract.ReadRequest;
 import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
@@ -29,7 +29,7 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
   }
 
   @Override
-  void begin(TxnRequest request, DataRequests data, long answerBy, Caller<TxnResponse> caller) {
+  void begin(TxnRequest request, DataRequests data, long answerBy, Call<TxnResponse> call) {
     Txn txn = command(request, data.fields());
     if (txn.branches().canWrite()) {
       InvalidRequest.unless(
@@ -37,7 +37,7 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
           "READ_OPTIONS_INVALID",
           "read",
           "read options apply only to read-only transactions");
-      write(txn, request, data, answerBy, caller);
+      write(txn, request, data, answerBy, call);
       return;
     }
     data.fields().checkSize(request);
@@ -45,7 +45,7 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
         new ReadRequest(RequestFields.consistency(request.getRead()), answerBy),
         KvService.HISTORY_LEVEL,
         Permit.read(txn.branches()),
-        caller,
+        call,
         (view, header) -> {
           TxnResult.Branch result = withinLimits(view.transaction(txn.branches()));
           return Draft.of(result.entries(), () -> response(result).setHeader(header).build());

@@ -38,7 +38,11 @@ final class WatchStreams {
 
   /** Starts a watch, inside the call's handler. */
   void open(WatchRequest request, ServerCallStreamObserver<WatchResponse> responses) {
-    data.errors().answer(responses::onError, () -> subscribe(request, responses));
+    try {
+      subscribe(request, responses);
+    } catch (RuntimeException thrown) {
+      responses.onError(data.errors().ofFailure(thrown));
+    }
   }
 
   private void subscribe(WatchRequest request, ServerCallStreamObserver<WatchResponse> responses) {

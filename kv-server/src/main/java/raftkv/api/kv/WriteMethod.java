@@ -2,7 +2,7 @@ package raftkv.api.kv;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
-import raftkv.api.Caller;
+import raftkv.api.Call;
 import raftkv.node.contract.WriteRequest;
 import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
 import raftkv.proto.kv.v1.PipelineCall;
@@ -42,7 +42,7 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
   abstract void addTo(R stored, GetRequestOutcomeResponse.Builder outcome);
 
   @Override
-  void begin(Q request, DataRequests data, long answerBy, Caller<A> caller) {
+  void begin(Q request, DataRequests data, long answerBy, Call<A> call) {
     KvCommand command = command(request, data.fields());
     if (storesBinaryKey(request)) {
       // Level 1 can have nodes of the first release, which fail to list such a key.
@@ -50,10 +50,10 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
       data.whenAtLevel(
           KvService.HISTORY_LEVEL,
           answerBy,
-          caller,
-          () -> write(command, request, data, answerBy, caller));
+          call,
+          () -> write(command, request, data, answerBy, call));
     } else {
-      write(command, request, data, answerBy, caller);
+      write(command, request, data, answerBy, call);
     }
   }
 
@@ -62,11 +62,10 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
     return false;
   }
 
-  final void write(
-      KvCommand command, Q request, DataRequests data, long answerBy, Caller<A> caller) {
+  final void write(KvCommand command, Q request, DataRequests data, long answerBy, Call<A> call) {
     data.fields().checkSize(request);
     WriteRequest.Routing routing = RequestFields.routing(routing(request));
-    data.write(command, routing, answerBy, caller, this::responseTo);
+    data.write(command, routing, answerBy, call, this::responseTo);
   }
 
   /** Sets the stored result in the response if it belongs to this method; else returns false. */
