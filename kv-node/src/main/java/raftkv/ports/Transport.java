@@ -161,10 +161,7 @@ public interface Transport {
    */
   String linkState(NodeId peer);
 
-  /**
-   * Receives what arrives on the links. All methods can be called from any thread and return at
-   * once.
-   */
+  /** Receives what arrives on the links. All methods are called on the loop and return at once. */
   interface Receiver {
     /**
      * Receives a message from a peer. Its ranges and checksums are checked, and its entries are
@@ -189,7 +186,7 @@ public interface Transport {
     void snapshotOffered(
         NodeId from, long term, SnapshotFile file, Consumer<SnapshotAnswer> answer);
 
-    /** A follower forwards a write. {@code answer} is called exactly once, on any thread. */
+    /** A follower forwards a write. {@code answer} is called exactly once, on the loop. */
     void forwarded(NodeId from, ForwardRequest request, Consumer<Outcome<Written>> answer);
 
     /**

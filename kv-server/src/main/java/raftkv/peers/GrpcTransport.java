@@ -33,7 +33,7 @@ import raftkv.raft.NodeId;
 
 /**
  * The links to the other members, over gRPC. Their calls arrive through {@link #service}, on the
- * port that clients use too. Owned by the event loop, except {@link #service}.
+ * port that clients use too. Owned by the loop.
  */
 public final class GrpcTransport implements Transport, AutoCloseable {
   private final LinkContext context;

@@ -15,15 +15,15 @@ import raftkv.proto.raft.v1.SnapshotOutcome;
 import raftkv.proto.raft.v1.SnapshotPiece;
 
 /**
- * Receives one snapshot from a peer. Frames arrive on gRPC's thread, one at a time; the node
- * answers on any thread. What both use is guarded by this.
+ * Receives one snapshot from a peer. Frames arrive on the loop; the node answers on any thread.
+ * What both use is guarded by this.
  */
 final class IncomingSnapshot implements StreamObserver<InstallSnapshotRequest> {
   private final SnapshotServer server;
   private final ServerCallStreamObserver<InstallSnapshotResponse> responses;
   private final Runnable whenMembers;
 
-  /** Only used by gRPC's thread. */
+  /** Only used on the loop. */
   private @Nullable SnapshotFile file;
 
   private long offset;

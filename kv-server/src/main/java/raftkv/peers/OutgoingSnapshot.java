@@ -212,7 +212,7 @@ final class OutgoingSnapshot {
     }
   }
 
-  /** Receives the call's events, on gRPC's thread. */
+  /** Receives the call's events. */
   private final class Listener extends ClientCall.Listener<InstallSnapshotResponse> {
     @Override
     public void onReady() {

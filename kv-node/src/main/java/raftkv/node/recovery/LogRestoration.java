@@ -343,7 +343,6 @@ public final class LogRestoration {
     return "node=" + config.raft().self() + " term=" + repair.found().hardState().term();
   }
 
-  /** Called on the transport's threads. */
   private final class Receiver implements Transport.Receiver {
     @Override
     public void received(NodeId from, PeerMessage message, int sizeBytes) {
