@@ -66,6 +66,16 @@ final class RemovalTest extends MemberCluster {
   }
 
   @Test
+  void aRemovalIsRefusedIfOtherFilesHaveFilledTheDiskOfAnIdleVoter() {
+    node(2).disk.freeSpace(0);
+    pass(1_200);
+
+    Refusal refusal = await(request(node(1), new Remove(id(3)))).refusal();
+
+    assertThat(refusal).isNotNull().extracting(Refusal::sentence).asString().contains("full");
+  }
+
+  @Test
   void aRemovedNodeThatRestartsStaysUpAndDisturbsNobody() {
     change(node(1), new Remove(id(3)));
     pass(1_000);
