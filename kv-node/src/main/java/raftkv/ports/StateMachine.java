@@ -188,8 +188,19 @@ public interface StateMachine {
   /** The size of the state for log lines, such as "1,204 keys". */
   String summary();
 
-  /** The total size of the large values in the store and its history. */
+  /**
+   * The total size of the live large values: those in the store, in its history, and in changes
+   * that are held for watches. {@link StateCapture#valueHandles} lists the same values.
+   */
   long storedValueBytes();
+
+  /**
+   * Frees the changes that have left the history and that no watch has yet to read.
+   *
+   * @param evenUnread whether to free the unread ones too, which cancels their watches
+   * @return whether changes are still held
+   */
+  boolean releaseHistory(boolean evenUnread);
 
   /** An upper estimate of the size of a checkpoint of this state. */
   long checkpointBytes();

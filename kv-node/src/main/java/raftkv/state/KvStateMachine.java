@@ -337,6 +337,12 @@ public final class KvStateMachine implements StateMachine {
   }
 
   @Override
+  public boolean releaseHistory(boolean evenUnread) {
+    History history = operations.history();
+    return history != null && history.release(evenUnread);
+  }
+
+  @Override
   public long checkpointBytes() {
     History.View history = history();
     long changes = history == null || level() < 3 ? 0 : history.end - history.first;

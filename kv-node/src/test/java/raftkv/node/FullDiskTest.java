@@ -24,6 +24,12 @@ import raftkv.state.model.Put;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
+import raftkv.state.store.History;
+import raftkv.state.watch.Batch;
+import raftkv.state.watch.Quota;
+import raftkv.state.watch.Selection;
+import raftkv.state.watch.Watch;
+import raftkv.state.watch.Watches;
 
 /** Deletes free a full disk. Sizes are 1/256 of the defaults, so 16 files are 256 MiB. */
 final class FullDiskTest {
@@ -43,6 +49,7 @@ final class FullDiskTest {
     cluster.tuning = config -> config.withSnapshots(scaled(config.snapshots()));
     for (int i = 0; i < disks.length; i++) {
       cluster.node(i + 1).newestLevel = 3;
+      cluster.node(i + 1).historyFloorBytes = 2 * FILE;
       cluster.node(i + 1).disk.capacity((long) disks[i] * FILE);
     }
     node = cluster.node(1);
@@ -160,16 +167,90 @@ final class FullDiskTest {
   }
 
   @Test
+  void threeNodesWithUnevenDisksRecover() {
+    start(16, 20, 64);
+    fill(LARGE);
+
+    delete(i -> true);
+
+    assertRecovers();
+  }
+
+  @Test
+  void anIdleWatchDoesNotKeepDeletedValues() {
+    start(16);
+    Watch idle = watch(KeyRange.only(key(-1)));
+    fill(LARGE);
+
+    deleteAllAtOnce();
+    cluster.pass(5_000);
+
+    assertThat(node.status().values().fileBytes()).isLessThan(FILE);
+    assertThat(idle.isCompacted()).isFalse();
+    assertRecovers();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSlowWatchKeepsDeletedValuesUntilItReadsThemOrCloses(boolean reads) {
+    start(16);
+    fill(LARGE);
+    Watch slow = watch(KeyRange.ALL);
+    deleteAllAtOnce();
+    cluster.pass(5_000);
+    assertThat(node.machine.storedValueBytes()).isEqualTo((long) keys * LARGE);
+
+    if (reads) {
+      Batch events = slow.peek(Long.MAX_VALUE, new Quota(Long.MAX_VALUE));
+      assertThat(events.changes()).hasSize(keys).allMatch(this::isReadable);
+      slow.advance(events);
+    } else {
+      slow.close();
+    }
+    cluster.pass(4_000);
+
+    assertThat(node.status().values().fileBytes()).isLessThan(FILE);
+  }
+
+  @Test
+  void aWatchThatNeverReadsIsCanceledOnAFullDisk() {
+    start(16);
+    fill(20_000);
+    Watch stuck = watch(KeyRange.ALL);
+
+    deleteAllAtOnce();
+
+    writeEventually(put(0, SMALL));
+    assertThat(stuck.isCompacted()).isTrue();
+  }
+
+  @Test
+  void aTrimThatDropsNothingIsNotRepeated() {
+    start(16);
+    // The newest revision is above two segments, and below the size from which it can be dropped.
+    node.historyFloorBytes = 100 * FILE;
+    node.restart();
+    fill(LARGE);
+
+    deleteAllAtOnce();
+    cluster.pass(1_000);
+    long index = node.machine.appliedIndex();
+    cluster.pass(1_000);
+
+    assertThat(node.machine.appliedIndex()).isEqualTo(index);
+  }
+
+  @Test
   void deletesThatAreSpreadOverAllFilesFreeAFullDisk() {
     start(100);
     // Eighteen of these fill a segment.
     fill(3_500);
-    long full = node.disk.usedBytes();
+    int before = keys;
 
     delete(i -> i % 18 == 0);
 
-    cluster.until(() -> node.disk.usedBytes() < full - FILE);
-    writeEventually(put(0, LARGE));
+    fill(3_500);
+    assertThat(keys - before).as("new keys").isGreaterThan(before / 18 * 2 / 3);
   }
 
   @Test
@@ -245,6 +326,24 @@ final class FullDiskTest {
       List<TxnStep> batch = steps.subList(i, Math.min(steps.size(), i + 50));
       writeEventually(new Txn(null, new TxnBranches(List.of(), batch, List.of())));
     }
+  }
+
+  private void deleteAllAtOnce() {
+    List<TxnStep> all = List.of(new TxnStep.Remove(KeyRange.ALL, false));
+    writeEventually(new Txn(null, new TxnBranches(List.of(), all, List.of())));
+  }
+
+  /** Opens a watch that is matched after each change, as the service does it. */
+  private Watch watch(KeyRange range) {
+    Watches watches = new Watches(node.machine);
+    node.requests().onChange(() -> {
+ watches.match(Long.MAX_VALUE);
+ return false; });
+    return watches.open(Selection.of(range), node.machine.appliedIndex() + 1, () -> {});
+  }
+
+  private boolean isReadable(History.Change change) {
+    return node.read(Objects.requireNonNull(change.before()).handle()) != null;
   }
 
   /** Writes resume, go on for more than the smallest disk holds, and reach every node. */

@@ -20,6 +20,7 @@ import raftkv.node.contract.Requests;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.EventLoop;
+import raftkv.ports.LimitBook;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Transport;
 import raftkv.ports.ValueStore;
@@ -62,6 +63,7 @@ public abstract class MemoryPlatform implements Platform {
 
   int newestLevel = 3;
   long historyBytes = 16 << 20;
+  long historyFloorBytes = LimitBook.MIN_BYTES_ON_FULL_DISK;
   WalConfig wal = segmentsOf(64 << 10);
   UnaryOperator<NodeConfig> tuning = UnaryOperator.identity();
 
@@ -110,7 +112,7 @@ public abstract class MemoryPlatform implements Platform {
 
   @Override
   public KvStateMachine newMachine() {
-    return new KvStateMachine(raisesLevel ? newestLevel : 1, historyBytes);
+    return new KvStateMachine(raisesLevel ? newestLevel : 1, historyBytes, historyFloorBytes);
   }
 
   @Override

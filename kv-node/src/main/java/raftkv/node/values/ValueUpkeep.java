@@ -20,6 +20,9 @@ final class ValueUpkeep {
   /** Further attempts follow after this many checks, and whenever that number has doubled. */
   private static final int CHECKS_BEFORE_RETRY = 30;
 
+  /** How many checks a full disk waits for watches to read the changes that are held for them. */
+  private static final int CHECKS_FOR_WATCHES = 10;
+
   private final NodeContext context;
   private final NodePorts ports;
   private final Snapshotter snapshotter;
@@ -28,6 +31,7 @@ final class ValueUpkeep {
   private long lastGarbage;
   private int attemptsLeft = ATTEMPTS;
   private long checksWithoutAttempt;
+  private int checksWhileHeld;
 
   ValueUpkeep(NodeContext context, NodePorts ports, Snapshotter snapshotter) {
     this.context = context;
@@ -58,8 +62,15 @@ final class ValueUpkeep {
       checkNanos = context.now() + context.config.snapshots().retryNanos();
     } else if (context.now() >= checkNanos) {
       checkNanos = context.now() + context.config.snapshots().retryNanos();
+      releaseHistory();
       reclaim();
     }
+  }
+
+  /** Applying a command does this too, but a full or idle node applies none. */
+  private void releaseHistory() {
+    boolean held = ports.machine().releaseHistory(checksWhileHeld >= CHECKS_FOR_WATCHES);
+    checksWhileHeld = held && context.isDiskFull() ? checksWhileHeld + 1 : 0;
   }
 
   private boolean isReplayed() {

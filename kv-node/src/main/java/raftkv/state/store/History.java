@@ -235,7 +235,7 @@ public final class History {
   /** Drops the oldest changes until the rest fits. Called after each applied entry. */
   public void trim() {
     trimBefore(oldestWithin(maxBytes, maxHeapBytes), Long.MAX_VALUE);
-    release();
+    release(false);
   }
 
   /** The index before which changes have to go for the rest to fit. The newest always stay. */
@@ -293,12 +293,17 @@ public final class History {
     }
   }
 
-  /** Frees the records that have left the state, unless they are held. */
-  private void release() {
-    long wanted = Math.max(records.first(), hold.from());
+  /**
+   * Frees the records that have left the state, and returns whether some are still held.
+   *
+   * @param evenHeld whether to ignore the {@link Hold}
+   */
+  public boolean release(boolean evenHeld) {
+    long wanted = evenHeld ? first : Math.max(records.first(), hold.from());
     long held =
         wanted < first ? records.firstWithin(Chunk.WRITTEN_BYTES, spareBytes, wanted) : first;
     records.freeBefore(Math.min(held, first));
+    return held < first;
   }
 
   /** The index of the newest change; of the beginning of the history if there is none. */
@@ -339,9 +344,9 @@ public final class History {
     return records.sumFrom(first, Chunk.HEAP_BYTES);
   }
 
-  /** The total length of those large values. */
+  /** The total length of those large values, and of the held ones. */
   public long storedBytes() {
-    return records.sumFrom(first, Chunk.STORED_BYTES);
+    return records.sumFrom(records.first(), Chunk.STORED_BYTES);
   }
 
   /** Returns a view of the changes. It is valid on the loop until the next change. */

@@ -19,7 +19,7 @@ public final class Hold {
     from = Math.min(from, number);
   }
 
-  /** Holds nothing. The memory is freed when the next command is applied. */
+  /** Holds nothing. The memory is freed by the next {@link History#release}. */
   public void clear() {
     from = Long.MAX_VALUE;
   }

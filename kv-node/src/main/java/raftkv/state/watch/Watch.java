@@ -132,6 +132,7 @@ public final class Watch {
     if (batch.resumeAt() >= matched.number) {
       clearBacklog();
       matched.resumeMatching(this);
+      watches.shrinkHold();
     } else {
       backlog.startAt(batch.resumeAt());
       if (!hasUnread()) {

@@ -77,14 +77,20 @@ public final class Watches {
   public void match(long steps) {
     History.View history = history();
     checkPasses(history);
-    if (backlogs == 0 && !hasStragglers() && !live.isEmpty()) {
-      history.hold.clear();
-      history.hold.extendTo(live.number);
-    }
+    shrinkHold();
     live.run(history, history.end, machine.appliedIndex(), new Quota(steps));
     Quota quota = new Quota(steps);
     restartAbandoned(history, quota);
     catchUp(history, quota);
+    shrinkHold();
+  }
+
+  /** Lets go of the changes that every watch has passed. No later change may come to do it. */
+  void shrinkHold() {
+    if (hold != null && backlogs == 0 && !hasStragglers() && !live.isEmpty()) {
+      hold.clear();
+      hold.extendTo(live.number);
+    }
   }
 
   /** Whether {@link #match} has work left. */
@@ -166,6 +172,7 @@ public final class Watches {
     if (count == 0 && hold != null) {
       hold.clear();
     }
+    shrinkHold();
   }
 
   History.View history() {

@@ -188,6 +188,11 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
+  public boolean releaseHistory(boolean evenUnread) {
+    return machine.releaseHistory(evenUnread);
+  }
+
+  @Override
   public long checkpointBytes() {
     return machine.checkpointBytes();
   }
