@@ -10,8 +10,8 @@ package raftkv.ports;
  * <pre>
  *   unreserved, in segments
  *   under 16 + 4 checkpoints   history shrinks to two segments
- *   under 4: tight             one checkpoint is kept, and the next is written early
- *   under 2: short             value files are packed even if that frees little
+ *   under 4: tight             one checkpoint is kept; the next is early, and packs value files
+ *   under 2: short             any garbage is worth a checkpoint
  *   under 1                    the WAL does not grow, except for deletes
  *   under 0                    only deletes are accepted
  * </pre>

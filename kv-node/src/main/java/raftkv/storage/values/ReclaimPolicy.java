@@ -13,8 +13,7 @@ import raftkv.ports.DiskBudget;
  *   disk     files are packed down to         a file is copied if its dead part exceeds
  *   ample    1.6 times the live data          13%
  *   filling  1.15 times the live data         13%
- *   tight    the live data and 1/16 file      13%
- *   short    the live data and 1/16 file      2%
+ *   tight    the live data and 1/16 file      2%
  * </pre>
  *
  * <p>A copy contains no garbage, so packing ends by itself, and copies at most 50 bytes for each
@@ -24,8 +23,8 @@ final class ReclaimPolicy {
   /** Under uniform updates, this copies about half a byte per byte written. */
   private static final double SPACE_FACTOR = 1.6;
 
-  private static final double TIGHT_SPACE_FACTOR = 1.15;
-  private static final double SHORT_SPACE_FACTOR = 1.02;
+  private static final double FILLING_SPACE_FACTOR = 1.15;
+  private static final double TIGHT_SPACE_FACTOR = 1.02;
 
   /** Garbage of this many files is never worth copying for, unless the disk is nearly full. */
   private static final long SPARE_FILES = 4;
@@ -43,7 +42,7 @@ final class ReclaimPolicy {
 
   /** The total size of the value files below which nothing is reclaimed. */
   private static double packedSize(DiskBudget disk, long liveBytes, boolean tight) {
-    double size = TIGHT_SPACE_FACTOR * liveBytes;
+    double size = FILLING_SPACE_FACTOR * liveBytes;
     return tight ? Math.min(size, (double) liveBytes + negligibleBytes(disk)) : size;
   }
 
@@ -54,7 +53,7 @@ final class ReclaimPolicy {
 
   /** Whether files of this total size have enough garbage for a checkpoint that is not due. */
   static boolean hasExcess(DiskBudget disk, long size, long liveBytes, boolean diskFull) {
-    if (diskFull) {
+    if (diskFull || disk.isShort()) {
       return size > packedSize(disk, liveBytes, true);
     }
     long margin = EXCESS_FILES * disk.fileBytes();
@@ -73,7 +72,7 @@ final class ReclaimPolicy {
             .toList();
     long size = files.stream().mapToLong(Usage::size).sum();
     double target = targetSize(disk, size, files.stream().mapToLong(Usage::live).sum());
-    double factor = disk.isShort() ? SHORT_SPACE_FACTOR : TIGHT_SPACE_FACTOR;
+    double factor = disk.isTight() ? TIGHT_SPACE_FACTOR : FILLING_SPACE_FACTOR;
     boolean merges = files.stream().filter(usage -> isSmall(disk, usage)).count() > MAX_SMALL_FILES;
     long budget = disk.copyBytes();
     Set<Long> victims = new LinkedHashSet<>();
