@@ -32,4 +32,7 @@ public interface StateCapture {
 
   /** The values of {@link #valueHandles} by key and revision. */
   ValueIndex valueIndex();
+
+  /** The total size of those values without the history. Not called on the loop. */
+  long currentValueBytes();
 }

@@ -249,6 +249,7 @@ final class FullDiskTest {
 
     delete(i -> i % 18 == 0);
 
+    cluster.pass(20_000);
     fill(3_500);
     assertThat(keys - before).as("new keys").isGreaterThan(before / 18 * 2 / 3);
   }
@@ -305,15 +306,19 @@ final class FullDiskTest {
 
   /** Writes new keys until checkpoints free no more space for them. */
   private void fill(int valueBytes) {
-    int before;
-    do {
-      before = keys;
-      while (write(put(keys, valueBytes)) == null) {
-        keys++;
+    while (add(valueBytes)) {
+      while (add(valueBytes)) {
+        // until the disk is full
       }
       cluster.pass(13_000);
-    } while (keys > before);
-    assertThat(write(put(keys, valueBytes))).isEqualTo(Refusal.diskFull());
+    }
+  }
+
+  private boolean add(int valueBytes) {
+    Refusal refusal = write(put(keys, valueBytes));
+    assertThat(refusal).isIn(null, Refusal.diskFull());
+    keys += refusal == null ? 1 : 0;
+    return refusal == null;
   }
 
   private void delete(IntPredicate chosen) {
@@ -336,9 +341,12 @@ final class FullDiskTest {
   /** Opens a watch that is matched after each change, as the service does it. */
   private Watch watch(KeyRange range) {
     Watches watches = new Watches(node.machine);
-    node.requests().onChange(() -> {
- watches.match(Long.MAX_VALUE);
- return false; });
+    node.requests()
+        .onChange(
+            () -> {
+              watches.match(Long.MAX_VALUE);
+              return false;
+            });
     return watches.open(Selection.of(range), node.machine.appliedIndex() + 1, () -> {});
   }
 

@@ -45,6 +45,17 @@ public record KvCapture(
   }
 
   @Override
+  public long currentValueBytes() {
+    long[] bytes = {0};
+    entries.scan(
+        entry -> {
+          bytes[0] += entry.handle() == null ? 0 : entry.valueLength();
+          return true;
+        });
+    return bytes[0];
+  }
+
+  @Override
   public ValueIndex valueIndex() {
     return new LargeEntries(entries, Check.present(model, "the state has a history").history());
   }

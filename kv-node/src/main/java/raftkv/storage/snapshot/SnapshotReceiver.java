@@ -8,6 +8,7 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.Shortage;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
+import raftkv.ports.DiskBudget;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Incoming;
 import raftkv.ports.SnapshotStore.Received;
@@ -60,9 +61,13 @@ final class SnapshotReceiver implements Incoming {
 
   /** Called on the worker, before the first piece. */
   void begin(StateReader checker, @Nullable StateCapture present) {
-    long reusable = present == null ? 0 : files.totalBytes();
-    if (disk.freeSpaceBytes() < offered.sizeBytes() - reusable) {
-      refuseForSpace(offered.sizeBytes() - reusable - disk.freeSpaceBytes());
+    DiskBudget budget = files.space().measure();
+    long missing = budget.missingForSnapshot(offered.sizeBytes(), 0);
+    if (missing > 0 && present != null) {
+      missing = budget.missingForSnapshot(offered.sizeBytes(), present.currentValueBytes());
+    }
+    if (missing > 0) {
+      refuseForSpace(missing);
       return;
     }
     try {

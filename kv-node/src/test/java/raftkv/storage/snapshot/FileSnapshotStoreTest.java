@@ -55,6 +55,11 @@ final class FileSnapshotStoreTest {
     public ValueIndex valueIndex() {
       return capture.valueIndex();
     }
+
+    @Override
+    public long currentValueBytes() {
+      return capture.currentValueBytes();
+    }
   }
 
   @Test
