@@ -9,7 +9,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -124,12 +123,7 @@ record RestoreRequest(
   }
 
   static String optionsHelp() {
-    CommandLine.Help help =
-        new CommandLine(new Options())
-            .setSeparator(" ")
-            .setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF))
-            .getHelp();
-    return System.lineSeparator() + help.parameterList() + help.optionList();
+    return ToolArguments.help(new Options());
   }
 
   /** Parses the arguments after the tool's name. */

@@ -19,16 +19,29 @@ final class ToolArguments {
   /**
    * Takes each word literally: a path may begin with a dash or an @, and a value with two dashes.
    */
+  private static CommandLine commandLine(Object options) {
+    return new CommandLine(options)
+        .setExpandAtFiles(false)
+        .setTrimQuotes(false)
+        .setInterpolateVariables(false)
+        .setPosixClusteredShortOptionsAllowed(false)
+        .setUnmatchedOptionsArePositionalParams(true)
+        .setAllowOptionsAsOptionParameters(true);
+  }
+
+  /** Describes the parameters and options, after an empty line. */
+  static String help(Object options) {
+    CommandLine.Help help =
+        commandLine(options)
+            .setSeparator(" ")
+            .setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF))
+            .getHelp();
+    return System.lineSeparator() + help.parameterList() + help.optionList();
+  }
+
   static <T> T parse(T options, List<String> words) throws Wrong {
     try {
-      new CommandLine(options)
-          .setExpandAtFiles(false)
-          .setTrimQuotes(false)
-          .setInterpolateVariables(false)
-          .setPosixClusteredShortOptionsAllowed(false)
-          .setUnmatchedOptionsArePositionalParams(true)
-          .setAllowOptionsAsOptionParameters(true)
-          .parseArgs(words.toArray(String[]::new));
+      commandLine(options).parseArgs(words.toArray(String[]::new));
       return options;
     } catch (CommandLine.OverwrittenOptionException twice) {
       throw new Wrong(nameOf(twice.getOverwritten()) + " is given twice");

@@ -6,6 +6,7 @@ import static raftkv.node.ValueCluster.key;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -17,6 +18,7 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 import raftkv.state.model.RequestIdentity;
 import raftkv.storage.DataDirectory;
+import raftkv.storage.MemoryDisk;
 
 /** What a salvage restores and reports after each kind of damage. */
 final class SalvageTest extends SalvagedNode {
@@ -58,6 +60,32 @@ final class SalvageTest extends SalvagedNode {
             line -> assertThat(line).isEqualTo("uncertain key: follower"),
             line -> assertThat(line).isEqualTo("uncertain key: hit"),
             line -> assertThat(line).contains("mod index below " + index + " may be stale"));
+  }
+
+  @Test
+  void theFirstEntriesCanBeLostToo() throws IOException {
+    write(node, new Put(null, key("first"), KvValue.text("")));
+    written.put("first", Bytes.EMPTY);
+    store("k", LARGE);
+    swap("k", "transaction");
+    stop();
+    MemoryDisk intact = node.disk;
+    String segment = node.files(".wal").get(0);
+    byte[] contents = intact.contents(segment);
+    int firstPut = new String(contents, StandardCharsets.ISO_8859_1).indexOf("first");
+
+    // Each sector alone: the cluster's settings, the first term, and the rise of the level.
+    for (int at = 0; at + 512 < firstPut; at += 512) {
+      if (contents[at] != 0) {
+        node.disk = intact.afterKill();
+        byte[] damaged = contents.clone();
+        Arrays.fill(damaged, at, at + 512, (byte) 0);
+        node.disk.damage(segment, damaged);
+
+        assertThat(salvage(true)).as("%d %s", at, notes).isEqualTo(written);
+        node.kill();
+      }
+    }
   }
 
   @Test

@@ -166,6 +166,7 @@ final class ExamplesIT extends ExamplesFixture {
         block("recovery#a-majority-lost-its-disks")
             .with("DIR", "data/node1")
             .with("WORD", "third"));
+    shell.run(block("recovery#salvage").with("DIR", "data/node1").with("data/new1", "salvaged"));
 
     shell.run("mkdir pod && mv backups/* pod/backup");
     shell.export("KV_ID", "1");
