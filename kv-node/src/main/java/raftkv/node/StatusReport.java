@@ -14,6 +14,7 @@ import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.DiskWatch;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.TextFormat;
 import raftkv.node.turn.TurnClock;
 import raftkv.node.values.Values;
 import raftkv.ports.Fence;
@@ -111,6 +112,11 @@ final class StatusReport {
     }
     if (context.applyStalls()) {
       return new Condition(Kind.WAITING_FOR_VALUE);
+    }
+    if (snapshots.missingBytes() > 0 && !context.isShort()) {
+      String missing = TextFormat.bytes(snapshots.missingBytes());
+      return new Condition(
+          Kind.RECOVERING, "no disk space for a snapshot, " + missing + " missing");
     }
     if (ports.machine().appliedIndex() < context.replayTarget()) {
       return new Condition(Kind.RECOVERING);
