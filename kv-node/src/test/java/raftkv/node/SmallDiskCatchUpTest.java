@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.node.turn.LogPolicy;
@@ -69,6 +70,10 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     third.kill();
     third.wipe();
     third.disk.capacity(DISK_BYTES);
+    dropLogs();
+  }
+
+  private void dropLogs() {
     leader.checkpoint();
     second.checkpoint();
     pass(200);
@@ -137,8 +142,37 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     assertThat(network.snapshotBytes).isZero();
     assertThat(oldestRevision()).isEqualTo(oldest);
     assertThat(leader.probe.taken).isEqualTo(1);
+    assertThat(third.status().condition().text())
+        .startsWith("recovering: no disk space for a snapshot, ");
 
     third.disk.capacity(8 * DISK_BYTES);
+    assertRecovers();
+  }
+
+  @Test
+  void aFollowerWhoseOldHistoryLeavesNoRoomRefusesAtOnceAndRecoversWhenStartedEmpty() {
+    retainedLogBytes = 0;
+    start("hot");
+    overwrite(false);
+    third.checkpoint();
+    pass(200);
+    long capacity = third.disk.usedBytes() + DISK_BYTES / 2;
+    third.disk.capacity(capacity);
+    third.kill();
+    Arrays.stream(keys(WRITES / 2)).forEach(name -> write(put(name)));
+    compact();
+    dropLogs();
+
+    third.start();
+    pass(10_000);
+
+    assertThat(network.snapshotBytes).isZero();
+    assertThat(third.status().condition().isHealthy()).isFalse();
+
+    third.kill();
+    third.wipe();
+    third.disk.capacity(capacity);
+    third.start();
     assertRecovers();
   }
 
@@ -179,9 +213,7 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     stopThird();
     third.corruptEntry(lost);
     touch("hot");
-    leader.checkpoint();
-    second.checkpoint();
-    pass(200);
+    dropLogs();
 
     third.start();
     assertThat(third.isRepairingLog()).isTrue();

@@ -10,6 +10,7 @@ import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
+import raftkv.node.limits.Retention;
 import raftkv.node.requests.WriteRouter;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
@@ -256,10 +257,8 @@ public final class SnapshotSending {
     }
     // The other half is for the writes until the snapshot, and for the peer's log after it.
     long kept = historyBytes / 2;
-    long oldest =
-        book.newestBytes() > Math.max(kept, book.floorBytes())
-            ? book.newestRevision() + 1
-            : book.oldestWithin(kept, Long.MAX_VALUE);
+    long undroppable = Math.min(book.newestBytes(), book.floorBytes());
+    long oldest = Retention.byDisk(book, Math.max(kept, undroppable));
     if (mayTrim && oldest > book.oldestRevision()) {
       writes.begin(
           new WriteRequest(
