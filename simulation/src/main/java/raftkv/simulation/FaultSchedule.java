@@ -358,7 +358,7 @@ final class FaultSchedule {
     if (room % 2 == 0) {
       node.disk().faults().denyResources(nanos); // as on a file system that copies on write
     }
-    timeline.after(nanos, () -> node.disk().capacity(Long.MAX_VALUE));
+    timeline.after(nanos, () -> node.disk().returnSpace());
   }
 
   // The whole cluster.

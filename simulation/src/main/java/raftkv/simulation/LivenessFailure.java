@@ -2,6 +2,7 @@ package raftkv.simulation;
 
 import java.util.Locale;
 import java.util.TreeMap;
+import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.Requests;
 import raftkv.raft.NodeId;
@@ -18,18 +19,32 @@ final class LivenessFailure {
 
   /** Records and throws the violation. */
   static Violation violated(SimWorld world, String what) {
+    return violated(world, "liveness", what);
+  }
+
+  static Violation violated(SimWorld world, String checker, String what) {
     TreeMap<NodeId, String> waiting = new TreeMap<>();
     for (SimNode node : world.nodes()) {
       Requests requests = node.requests();
-      waiting.put(node.id(), node.isUp() ? "does not answer" : "is down");
+      NodeFailure exit = node.exit();
+      String down = exit == null ? "is down" : "has exited: " + exit.sentence();
+      waiting.put(node.id(), node.isUp() ? "does not answer" : down);
       if (requests != null) {
-        requests.status(status -> waiting.put(node.id(), sentence(status)));
+        requests.status(status -> waiting.put(node.id(), sentence(status) + diskUse(node)));
       }
     }
     world.runFor(ANSWER_NANOS);
     StringBuilder text = new StringBuilder(what + "; " + world.checker().configuration());
     waiting.forEach((node, words) -> text.append("; node ").append(node).append(' ').append(words));
-    return world.violations().violated("liveness", text.toString());
+    return world.violations().violated(checker, text.toString());
+  }
+
+  private static String diskUse(SimNode node) {
+    return ", disk "
+        + (node.disk().usedBytes() >> 10)
+        + " of "
+        + (node.disk().capacityBytes() >> 10)
+        + " KiB";
   }
 
   private static String sentence(NodeStatus status) {

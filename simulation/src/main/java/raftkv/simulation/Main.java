@@ -36,13 +36,13 @@ public final class Main {
 
   /** Runs what the options say. */
   public static void main(String[] words) throws InterruptedException {
-    Configurator.setRootLevel(Level.OFF);
     Options options = Options.parse(words);
     if (options == null) {
       System.err.println(Options.USAGE);
       System.exit(2);
       return;
     }
+    Configurator.setRootLevel(options.logs() ? Level.INFO : Level.OFF);
     System.exit(new Main(options).run() ? 0 : 1);
   }
 

@@ -11,64 +11,72 @@ import raftkv.state.model.RaiseLevel;
  *
  * @param scenario the newest level without membership changes by default
  * @param jobs seeds at a time
- * @param traced whether each line of the trace is shown
- * @param shrinks whether a failing seed is made smaller
- * @param keepsGoing whether the other seeds are run although one has failed
+ * @param flags the options without a value
  * @param limits what is left out of the seeds
  */
 record Options(
-    long fromSeed,
-    long toSeed,
-    Scenario scenario,
-    int jobs,
-    boolean traced,
-    boolean shrinks,
-    boolean keepsGoing,
-    RunLimits limits) {
+    long fromSeed, long toSeed, Scenario scenario, int jobs, List<String> flags, RunLimits limits) {
   static final String USAGE =
-      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N | --members] [--users]\n"
-          + "       [--jobs N] [--shrink] [--keep-going] [--faults N] [--clients N] [--without KIND,KIND...]";
+      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N | --members | --recovery] [--users]\n"
+          + "       [--log] [--jobs N] [--shrink] [--keep-going] [--faults N] [--clients N] [--without KIND,KIND...]";
+
+  private static final List<String> FLAGS =
+      List.of("--members", "--users", "--recovery", "--trace", "--log", "--shrink", "--keep-going");
 
   /** Reads the command line; null if it cannot be understood. */
   static @Nullable Options parse(String[] words) {
     String seeds = "";
     int level = RaiseLevel.NEWEST;
-    boolean members = false;
-    boolean users = false;
     int jobs = 1;
-    boolean traced = false;
-    boolean shrinks = false;
-    boolean keepsGoing = false;
+    List<String> flags = new ArrayList<>();
     RunLimits limits = RunLimits.NONE;
     try {
       for (int i = 0; i < words.length; i++) {
         switch (words[i]) {
           case "--seed", "--seeds" -> seeds = words[++i];
           case "--level" -> level = Integer.parseInt(words[++i]);
-          case "--members" -> members = true;
-          case "--users" -> users = true;
           case "--jobs" -> jobs = Integer.parseInt(words[++i]);
-          case "--trace" -> traced = true;
-          case "--shrink" -> shrinks = true;
-          case "--keep-going" -> keepsGoing = true;
           case "--faults" -> limits = limits.withFaults(Long.parseLong(words[++i]));
           case "--clients" -> limits = limits.withClients(Integer.parseInt(words[++i]));
           case "--without" -> limits = without(limits, words[++i]);
-          default -> {
-            return null;
-          }
+          default -> flags.add(words[i]);
         }
       }
       String[] ends = seeds.split("\\.\\.", 2);
       long from = Long.parseLong(ends[0]);
       long to = Long.parseLong(ends[ends.length - 1]);
-      Scenario scenario = new Scenario(level, members, users);
-      return jobs < 1
+      Scenario scenario =
+          new Scenario(
+              level,
+              flags.contains("--members"),
+              flags.contains("--users"),
+              flags.contains("--recovery"));
+      return jobs < 1 || !FLAGS.containsAll(flags)
           ? null
-          : new Options(from, to, scenario, jobs, traced, shrinks, keepsGoing, limits);
+          : new Options(from, to, scenario, jobs, List.copyOf(flags), limits);
     } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException unreadable) {
       return null;
     }
+  }
+
+  /** Whether each line of the trace is shown. */
+  boolean traced() {
+    return flags.contains("--trace");
+  }
+
+  /** Whether the logs of the nodes and the notes of the run are shown. */
+  boolean logs() {
+    return flags.contains("--log");
+  }
+
+  /** Whether a failing seed is made smaller. */
+  boolean shrinks() {
+    return flags.contains("--shrink");
+  }
+
+  /** Whether the other seeds are run although one has failed. */
+  boolean keepsGoing() {
+    return flags.contains("--keep-going");
   }
 
   private static RunLimits without(RunLimits limits, String kinds) {

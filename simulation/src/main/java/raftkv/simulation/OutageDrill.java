@@ -105,7 +105,7 @@ final class OutageDrill {
       node.disk().faults().hang();
       return;
     }
-    node.disk().capacity(0);
+    node.disk().takeAllSpace();
     node.disk().faults().denyResources(3_600 * Timeline.SECOND);
     await(
         "node " + node.id() + " does not notice its full disk",
@@ -194,7 +194,7 @@ final class OutageDrill {
         world.end(node, SimNode.End.KILLED);
       }
       node.disk().faults().recover();
-      node.disk().capacity(Long.MAX_VALUE);
+      node.disk().returnSpace();
       world.start(node);
     }
     broken.clear();

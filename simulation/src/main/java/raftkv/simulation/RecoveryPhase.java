@@ -96,7 +96,7 @@ final class RecoveryPhase {
       world.end(node, SimNode.End.KILLED);
     }
     node.disk().faults().recover();
-    node.disk().capacity(Long.MAX_VALUE);
+    node.disk().returnSpace();
     healed.add(node);
     if (Xoshiro256.between(random, 0, 1) == 0) {
       world.loseVolume(node);
@@ -163,7 +163,7 @@ final class RecoveryPhase {
   private void heal(SimNode node) {
     boolean stuck = !node.isServing() || node.isHung();
     node.disk().faults().recover();
-    node.disk().capacity(Long.MAX_VALUE);
+    node.disk().returnSpace();
     if (stuck || Xoshiro256.between(random, 0, 1) == 0) {
       if (node.isUp()) {
         world.end(node, SimNode.End.KILLED);

@@ -8,8 +8,13 @@ import raftkv.state.model.RaiseLevel;
  * @param level the level to which the state is raised; clients use what it adds
  * @param changesMembers whether operators add, remove and replace members during the faults
  * @param hasUsers whether authentication is on, and rights change during the faults
+ * @param drillsRecovery whether {@link RecoveryEpisodes} take the place of the random faults
  */
-public record Scenario(int level, boolean changesMembers, boolean hasUsers) {
+public record Scenario(
+    int level, boolean changesMembers, boolean hasUsers, boolean drillsRecovery) {
+  /** Small disks and damaged files, with an operator who follows the runbook. */
+  public static final Scenario RECOVERY = new Scenario(RaiseLevel.NEWEST, false, false, true);
+
   /** The newest level, with membership changes. */
   public static final Scenario MEMBERS = new Scenario(RaiseLevel.NEWEST, true, false);
 
@@ -18,11 +23,19 @@ public record Scenario(int level, boolean changesMembers, boolean hasUsers) {
 
   /** Rejects unknown levels, and membership changes or users below the newest level. */
   public Scenario {
+    if (drillsRecovery && (changesMembers || hasUsers || level != RaiseLevel.NEWEST)) {
+      throw new IllegalArgumentException("the recovery scenario has no variants");
+    }
     if (level < 1
         || level > RaiseLevel.NEWEST
         || ((changesMembers || hasUsers) && level != RaiseLevel.NEWEST)) {
       throw new IllegalArgumentException("no such scenario at level " + level);
     }
+  }
+
+  /** A scenario with random faults. */
+  public Scenario(int level, boolean changesMembers, boolean hasUsers) {
+    this(level, changesMembers, hasUsers, false);
   }
 
   /** A cluster without users, whose members never change. */
@@ -33,6 +46,9 @@ public record Scenario(int level, boolean changesMembers, boolean hasUsers) {
   /** As options of the command line. */
   @Override
   public String toString() {
+    if (drillsRecovery) {
+      return "--recovery";
+    }
     return (changesMembers ? "--members" : "--level " + level) + (hasUsers ? " --users" : "");
   }
 }

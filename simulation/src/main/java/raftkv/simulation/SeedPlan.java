@@ -12,7 +12,7 @@ import raftkv.values.ValueHandle;
 /**
  * The parameters of a seed, drawn once at its start. Seeds differ in how many faults they have.
  *
- * @param nodes 3 or 5
+ * @param nodes the number of founders
  * @param clients at the same time
  * @param faultGapNanos about how long between two faults
  * @param severity from 0 (short, gentle) to 3 (long, all at once)
@@ -38,6 +38,9 @@ record SeedPlan(
 
   /** Whether nodes may be so far apart that catching up takes longer than an election timeout. */
   static final boolean DISTANCE = true;
+
+  /** The size of the WAL segments and value files in {@link #scaledDown}. */
+  static final int SCALED_FILE_BYTES = 64 << 10;
 
   static SeedPlan draw(RandomGenerator random, Pressure pressure) {
     int severity = (int) Xoshiro256.between(random, 0, 3);
@@ -76,7 +79,35 @@ record SeedPlan(
         Xoshiro256.between(random, 1, 4) * 32,
         fewSessions ? limits.withMaxSessions(6).withMaxStoredAnswerBytes(1_000) : limits,
         learns,
-        pressure);
+        pressure,
+        Long.MAX_VALUE);
+  }
+
+  /** The plan of {@link RecoveryEpisodes}: the default settings, with sizes divided by 256. */
+  static SeedPlan scaledDown(RandomGenerator random) {
+    int[] nodes = {1, 1, 1, 2, 3, 3, 3, 3, 4, 5};
+    int segment = SCALED_FILE_BYTES;
+    Pressure none = Pressure.NONE;
+    return new SeedPlan(
+        nodes[(int) Xoshiro256.between(random, 0, nodes.length - 1L)],
+        0,
+        Timeline.SECOND,
+        0,
+        0,
+        Xoshiro256.between(random, 200, 3_000) * Timeline.MICRO,
+        new NodeTuning(
+            segment,
+            4 << 10,
+            1_024,
+            false,
+            2L * segment,
+            8L * segment,
+            1_024,
+            KvLimits.DEFAULTS,
+            false,
+            new Pressure(
+                segment / 4, none.uncommittedEntries(), none.outbound(), none.readWork(), segment),
+            128L * segment));
   }
 
   /**

@@ -7,6 +7,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.node.contract.NodeFailure;
@@ -32,6 +34,7 @@ import raftkv.simulation.net.Launch;
 import raftkv.simulation.net.NetworkFaults;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.NodeEnvironment;
+import raftkv.simulation.node.NodeTuning;
 import raftkv.simulation.node.Pressure;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
@@ -56,11 +59,18 @@ public final class SimWorld {
   private static final int SHOWN_LINES = 60;
   private static final int COPIED_WRITES = 200;
 
+  /** The exits that are left to the {@link Operator}. */
+  private static final List<ExitCode> OPERATOR_EXITS =
+      List.of(ExitCode.UNAVAILABLE, ExitCode.IDENTITY, ExitCode.DAMAGED);
+
   /** How many of 100 requests need level 2 in its seeds. */
   private static final int TRANSACTION_RATE = 50;
 
+  private static final Logger LOG = LogManager.getLogger("raftkv.simulation");
+
   private final long seed;
-  private final int level;
+  private final Scenario scenario;
+  private final List<String> notes = new ArrayList<>();
   private final RunLimits limits;
   private final Timeline timeline = new Timeline();
   private final Trace trace;
@@ -112,7 +122,7 @@ public final class SimWorld {
   public SimWorld(
       long seed, Scenario scenario, RunLimits limits, @Nullable Consumer<String> lines) {
     this.seed = seed;
-    this.level = scenario.level();
+    this.scenario = scenario;
     this.limits = limits;
     Xoshiro256 seeds = new Xoshiro256(seed);
     RandomGenerator networkRandom = new Xoshiro256(seeds.nextLong());
@@ -121,9 +131,9 @@ public final class SimWorld {
     RandomGenerator clientRandom = new Xoshiro256(seeds.nextLong());
     long nodeSeeds = seeds.nextLong();
     this.endingRandom = new Xoshiro256(seeds.nextLong());
-    this.plan = SeedPlan.draw(faultRandom, pressure(seed, level));
+    this.plan = drawPlan();
     this.valueRandom = new Xoshiro256(~nodeSeeds);
-    this.valuePlan = ValuePlan.draw(valueRandom, level);
+    this.valuePlan = drawValuePlan();
     this.recoveryPlan = RecoveryPlan.draw(endingRandom);
     this.trace = new Trace(timeline, lines);
     RandomGenerator memberRandom = new Xoshiro256(nodeSeeds + 1);
@@ -143,26 +153,41 @@ public final class SimWorld {
     SimClient.Dependencies shared =
         new SimClient.Dependencies(
             timeline, clientRandom, clientNetwork, answers, eventCounts, trace);
-    buildClients(shared, level == 1 ? 0 : TRANSACTION_RATE);
+    buildClients(shared, scenario.level() == 1 ? 0 : TRANSACTION_RATE);
     this.levelTwo =
-        level == 1 ? null : new LevelTwo(this, shared, new Xoshiro256(seeds.nextLong()));
+        scenario.level() == 1 ? null : new LevelTwo(this, shared, new Xoshiro256(seeds.nextLong()));
     this.memberChanges =
         scenario.changesMembers() ? new MemberChanges(this, faults, memberRandom) : null;
     this.users = scenario.hasUsers() ? new Users(shared, machines, checker.committed()) : null;
   }
 
+  private SeedPlan drawPlan() {
+    return scenario.drillsRecovery()
+        ? SeedPlan.scaledDown(faultRandom)
+        : SeedPlan.draw(faultRandom, pressure());
+  }
+
+  private ValuePlan drawValuePlan() {
+    int fileBytes = SeedPlan.SCALED_FILE_BYTES;
+    return scenario.drillsRecovery()
+        ? new ValuePlan(
+            0, valueRandom.nextBoolean() ? 0 : fileBytes / 2, fileBytes, 16, scenario.level())
+        : ValuePlan.draw(valueRandom, scenario.level());
+  }
+
   /** Levels 1 and 2 keep the production limits, so their recorded seeds stay valid. */
-  private static Pressure pressure(long seed, int level) {
-    return level <= 2 ? Pressure.NONE : Pressure.draw(new Xoshiro256(~seed));
+  private Pressure pressure() {
+    return scenario.level() <= 2 ? Pressure.NONE : Pressure.draw(new Xoshiro256(~seed));
   }
 
   private void buildMachines(MemberPlan members, long nodeSeeds) {
     // Leases rely on clocks that run about equally fast.
-    int maxDrift = level == 1 ? 51 : 10;
+    int maxDrift = scenario.level() == 1 ? 51 : 10;
     for (int number = 1; number <= members.machines(); number++) {
       NodeId id = new NodeId(number);
       DiskFaults diskFaults = new DiskFaults(timeline, diskRandom, plan.forceNanos());
-      SimDisk disk = new SimDisk(timeline, diskFaults, diskRandom, "disk-" + id);
+      SimDisk disk =
+          new SimDisk(timeline, diskFaults, diskRandom, "disk-" + id, tuning().diskBytes());
       NodeEnvironment environment =
           new NodeEnvironment(
               id,
@@ -174,11 +199,11 @@ public final class SimWorld {
               checker,
               valuePlan,
               checkValues(id, disk),
-              warning -> {});
+              warning -> LOG.warn("{} node={}", warning, id));
       int drift = (int) Xoshiro256.between(faultRandom, -maxDrift, maxDrift);
       SimNode node =
           new SimNode(environment, nodeSeeds + number * 1_000_003L, drift, this::onFailure);
-      node.installProgram(number <= members.founders() ? valuePlan.firstLevel() : level);
+      node.installProgram(number <= members.founders() ? valuePlan.firstLevel() : scenario.level());
       machines.add(node);
       if (number > members.founders()) {
         unused.add(id);
@@ -211,8 +236,13 @@ public final class SimWorld {
   public RunResult run() {
     String failure = null;
     try {
-      play();
-      answers.check();
+      checker.committed().reference().limitHistoryFloor(tuning().historyFloorBytes());
+      if (scenario.drillsRecovery()) {
+        new RecoveryEpisodes(this, faultRandom).run();
+      } else {
+        play();
+        answers.check();
+      }
     } catch (Violation violation) {
       failure = violation.checker() + ": " + violation.getMessage();
     } catch (RuntimeException thrown) {
@@ -226,7 +256,7 @@ public final class SimWorld {
     return new RunResult(
         seed,
         failure,
-        failure == null ? List.of() : trace.lastLines(SHOWN_LINES),
+        failure == null ? List.of() : lastLines(),
         trace.hash(),
         timeline.baseNanos(),
         answers.completed(),
@@ -234,6 +264,18 @@ public final class SimWorld {
         faults.faults(),
         trace.events(),
         eventCounts);
+  }
+
+  private List<String> lastLines() {
+    List<String> lines = new ArrayList<>(trace.lastLines(SHOWN_LINES));
+    lines.addAll(notes);
+    return lines;
+  }
+
+  /** Records a step of a script. A failing seed prints all of them. */
+  void note(String what) {
+    notes.add(timeline.baseNanos() / Timeline.MILLI + " ms: " + what);
+    LOG.info("{}", notes.get(notes.size() - 1));
   }
 
   private void play() {
@@ -279,6 +321,7 @@ public final class SimWorld {
       levelThree.finish();
       new OutageDrill(this, endingRandom).run(memberChanges != null);
     }
+    new RecoveryPromise(this, endingRandom).check();
   }
 
   private void runUntilStandard() {
@@ -304,11 +347,11 @@ public final class SimWorld {
     if (levelTwo != null && valuePlan.firstLevel() > 1) {
       levelTwo.start(valuePlan.firstLevel());
     }
-    if (levelTwo == null || level < ValueHandle.FIRST_LEVEL) {
+    if (levelTwo == null || scenario.level() < ValueHandle.FIRST_LEVEL) {
       return null;
     }
     LevelThree levelThree = new LevelThree(this, valuePlan, faults, valueRandom);
-    levelThree.start(level, levelTwo);
+    levelThree.start(scenario.level(), levelTwo);
     return levelThree;
   }
 
@@ -411,6 +454,11 @@ public final class SimWorld {
   /** Handles a process that exited or could not start. Only expected failures are allowed. */
   private void onFailure(SimNode node, NodeFailure failure) {
     trace.add(TraceEvent.FAILED, node.id().value(), failure.exitCode().code(), 0, 0);
+    if (scenario.drillsRecovery() && OPERATOR_EXITS.contains(failure.exitCode())) {
+      note("node " + node.id() + " exits with " + failure.exitCode() + ": " + failure.sentence());
+      end(node, SimNode.End.KILLED);
+      return;
+    }
     if (failure.exitCode() == ExitCode.DAMAGED && budget.isInDoubt(node)) {
       replaceVolume(node);
       return;
@@ -508,6 +556,14 @@ public final class SimWorld {
 
   Timeline timeline() {
     return timeline;
+  }
+
+  NodeTuning tuning() {
+    return plan.tuning();
+  }
+
+  ValuePlan valuePlan() {
+    return valuePlan;
   }
 
   Trace trace() {

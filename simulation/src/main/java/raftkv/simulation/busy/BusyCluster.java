@@ -66,7 +66,11 @@ public final class BusyCluster {
     for (NodeId id : members) {
       SimDisk disk =
           new SimDisk(
-              timeline, new DiskFaults(timeline, random, FORCE_NANOS), random, "disk-" + id);
+              timeline,
+              new DiskFaults(timeline, random, FORCE_NANOS),
+              random,
+              "disk-" + id,
+              tuning(learns).diskBytes());
       NodeEnvironment environment =
           new NodeEnvironment(
               id,
@@ -111,7 +115,8 @@ public final class BusyCluster {
         1_024,
         KvLimits.DEFAULTS,
         learns,
-        Pressure.NONE);
+        Pressure.NONE,
+        Long.MAX_VALUE);
   }
 
   /** Kills the process of a node. */

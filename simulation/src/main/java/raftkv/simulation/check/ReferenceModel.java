@@ -18,6 +18,7 @@ import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
+import raftkv.state.model.KvValue;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RangeResult;
 import raftkv.state.model.Rejection;
@@ -58,6 +59,28 @@ public final class ReferenceModel {
 
   public AccessChecker access() {
     return access;
+  }
+
+  /** Sets the size above which a trim may drop the newest revision. */
+  public void limitHistoryFloor(long bytes) {
+    state.historyFloorBytes = bytes;
+  }
+
+  /** All entries of the state after an index, in key order. */
+  public List<KvEntry> entriesAt(long index) {
+    return state.range(RangeQuery.all(KeyRange.ALL), index).entries();
+  }
+
+  /** Whether the key has had that value at any time. */
+  public boolean hasEverHeld(Bytes key, KvValue value) {
+    return state.changes(KeyRange.only(key), 1, Long.MAX_VALUE).stream()
+        .map(History.Change::after)
+        .anyMatch(entry -> entry != null && entry.value().equals(value));
+  }
+
+  /** The index of the newest change. */
+  public long newestChange() {
+    return state.newest();
   }
 
   /** A CONFIG entry lists these members. */

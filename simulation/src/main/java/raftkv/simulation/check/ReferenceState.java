@@ -84,7 +84,12 @@ final class ReferenceState {
   /** The members that the last CONFIG entry lists; empty before the first. */
   private Set<NodeId> members = Collections.emptySet();
 
+  /** A trim drops the newest revision only if it is larger than this. */
+  long historyFloorBytes = Long.MAX_VALUE;
+
+  /** The index at which the history began, or began again. */
   private long raisedAt;
+
   private long oldest;
   private long compacted;
 
@@ -575,6 +580,11 @@ final class ReferenceState {
     while (first < changes.size() && changes.get(first).index() < Math.min(wanted, newest())) {
       forgetOldest();
     }
+    if (wanted > newest() && historyBytes > historyFloorBytes) {
+      oldest = newest() + 1;
+      forgetBefore(oldest);
+      raisedAt = oldest;
+    }
     return new TrimHistory.Done(index, false);
   }
 
@@ -592,7 +602,7 @@ final class ReferenceState {
   }
 
   /** The index of the newest change, or of the raise of the level if there is none since. */
-  private long newest() {
+  long newest() {
     long last = changes.isEmpty() ? 0 : changes.get(changes.size() - 1).index();
     return Math.max(last, raisedAt);
   }

@@ -10,7 +10,7 @@ import raftkv.state.model.Put;
 /** Sends the same write to one node until it is applied. */
 public final class WriteProbe {
   /** What a probe puts. It may do so more than once. */
-  static final String VALUE = "served";
+  public static final String VALUE = "served";
 
   private static final long TIMEOUT_NANOS = 2 * Timeline.SECOND;
   private static final long PAUSE_NANOS = 50 * Timeline.MILLI;

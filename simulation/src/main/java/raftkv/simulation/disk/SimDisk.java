@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.random.RandomGenerator;
@@ -37,7 +38,10 @@ public final class SimDisk implements Disk {
   /** Names that were created since the last force of the directory. */
   private final TreeSet<String> unforcedNames = new TreeSet<>();
 
-  private long capacityBytes = 1L << 40;
+  /** The size of the volume, and the part of it that a fault leaves to the node. */
+  private long capacityBytes;
+
+  private long usableBytes;
   private DiskObserver observer = new DiskObserver() {};
   private boolean locked;
   private @Nullable FaultyWrite faultyWrite;
@@ -53,11 +57,28 @@ public final class SimDisk implements Disk {
   private record FaultyWrite(String file, long offset) {}
 
   /** An empty disk. */
-  public SimDisk(Timeline timeline, DiskFaults faults, RandomGenerator random, String name) {
+  public SimDisk(
+      Timeline timeline,
+      DiskFaults faults,
+      RandomGenerator random,
+      String name,
+      long capacityBytes) {
+    this.capacityBytes = capacityBytes;
+    this.usableBytes = capacityBytes;
     this.timeline = timeline;
     this.faults = faults;
     this.random = random;
     this.name = name;
+  }
+
+  /** A large, healthy disk on which these files are durable. */
+  public static SimDisk holding(Timeline timeline, SortedMap<String, byte[]> files) {
+    RandomGenerator random = new Xoshiro256(1);
+    DiskFaults faults = new DiskFaults(timeline, random, Timeline.MILLI);
+    SimDisk disk = new SimDisk(timeline, faults, random, "copy", 1L << 40);
+    files.forEach((fileName, bytes) -> disk.visibleFiles.put(fileName, SimFile.holding(bytes)));
+    disk.entries.durable().putAll(disk.visibleFiles);
+    return disk;
   }
 
   /** The faults of this disk. */
@@ -86,14 +107,34 @@ public final class SimDisk implements Disk {
     visibleFiles.remove(fileName);
   }
 
-  /** Sets the size of the disk. */
-  public void capacity(long bytes) {
-    capacityBytes = bytes;
+  public long capacityBytes() {
+    return capacityBytes;
   }
 
-  /** Sets the size of the disk so that the given number of bytes is free. */
+  /** Sets the size of the volume. */
+  public void resize(long bytes) {
+    capacityBytes = bytes;
+    usableBytes = bytes;
+  }
+
+  /** Lets another program fill the volume, so that the given number of bytes is free. */
   public void limitFreeSpace(long bytes) {
-    capacityBytes = usedBytes() + bytes;
+    usableBytes = Math.min(capacityBytes, usedBytes() + bytes);
+  }
+
+  /** Lets another program take all space, including what the node frees later. */
+  public void takeAllSpace() {
+    usableBytes = 0;
+  }
+
+  /** Removes the other program's files. */
+  public void returnSpace() {
+    usableBytes = capacityBytes;
+  }
+
+  /** Whether the simulator has damaged one of the files. */
+  public boolean hasDamagedFile() {
+    return visibleFiles.values().stream().anyMatch(SimFile::isDamaged);
   }
 
   /** Whether a file with such a name has writes that were not forced. */
@@ -352,10 +393,11 @@ public final class SimDisk implements Disk {
   @Override
   public long freeSpaceBytes() {
     call();
-    return Math.max(0, capacityBytes - usedBytes());
+    return Math.max(0, usableBytes - usedBytes());
   }
 
-  private long usedBytes() {
+  /** The total size of the files. Takes no time. */
+  public long usedBytes() {
     long used = 0;
     for (SimFile file : visibleFiles.values()) {
       used += file.sizeBytes();

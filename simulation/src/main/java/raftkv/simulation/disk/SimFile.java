@@ -47,6 +47,15 @@ public final class SimFile {
 
   SimFile() {}
 
+  /** A file with these durable contents. */
+  static SimFile holding(byte[] bytes) {
+    SimFile file = new SimFile();
+    file.durable = bytes;
+    file.durableSize = bytes.length;
+    file.seeWhatIsDurable();
+    return file;
+  }
+
   /** A file with the durable contents of this one. */
   SimFile durableCopy() {
     SimFile copy = new SimFile();

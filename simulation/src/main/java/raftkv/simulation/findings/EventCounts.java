@@ -66,6 +66,10 @@ public final class EventCounts {
     CALLER_UNKNOWN,
     READ_DENIED,
     WATCH_REVOKED,
+    STARTED_EMPTY,
+    DISK_ENLARGED,
+    LOST_KEY_REPLACED,
+    SALVAGED,
     KILL,
     POWER_CUT,
     GRACEFUL_STOP,
@@ -94,7 +98,11 @@ public final class EventCounts {
     LOST_VALUE_FILE,
     CHECKPOINT_ROT,
     LOST_CHECKPOINT,
-    DEAF_OR_MUTE;
+    DEAF_OR_MUTE,
+    FILLED,
+    LAGGED,
+    IDENTITY_ROT,
+    FENCE_ROT;
 
     /** Whether the simulator injects this event; the others are its consequences. */
     public boolean isFault() {

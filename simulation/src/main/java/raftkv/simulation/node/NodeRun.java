@@ -145,7 +145,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
 
   @Override
   public KvStateMachine newMachine() {
-    return new KvStateMachine();
+    return new KvStateMachine(1, 0, environment.tuning().historyFloorBytes());
   }
 
   /** Each phase gets new links, and keeps the threads. */

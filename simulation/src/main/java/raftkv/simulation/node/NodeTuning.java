@@ -25,6 +25,7 @@ import raftkv.storage.wal.WalConfig;
  * @param limits the limits that the cluster adopts when it forms
  * @param learns whether election timeouts grow while event loops run late (ADR 43)
  * @param pressure the limits that are lower than in production
+ * @param heapBytes the heap that the nodes report; {@link Long#MAX_VALUE} if they report none
  */
 public record NodeTuning(
     int segmentBytes,
@@ -36,10 +37,21 @@ public record NodeTuning(
     long snapshotInterval,
     KvLimits limits,
     boolean learns,
-    Pressure pressure) {
+    Pressure pressure,
+    long heapBytes) {
   private static final long OVERLOAD_BYTES = 512L << 20;
   private static final long MIN_SEGMENTS = 16;
   private static final int BATCH_BYTES = 8 << 10;
+
+  /** The history that a full disk keeps: two segments, as in production. */
+  public long historyFloorBytes() {
+    return 2L * segmentBytes;
+  }
+
+  /** A disk that the usual load of a seed does not fill: what 4 GiB is in production, or more. */
+  public long diskBytes() {
+    return 256L * segmentBytes + 8 * snapshotLogBytes;
+  }
 
   WalConfig wal() {
     WalConfig defaults = WalConfig.DEFAULT;
@@ -88,7 +100,7 @@ public record NodeTuning(
                 2 * snapshotLogBytes,
                 OVERLOAD_BYTES,
                 MIN_SEGMENTS * segmentBytes,
-                Long.MAX_VALUE,
+                heapBytes,
                 snapshotInterval,
                 SnapshotPolicy.DEFAULT.confirmNanos(),
                 SnapshotPolicy.DEFAULT.retryNanos(),

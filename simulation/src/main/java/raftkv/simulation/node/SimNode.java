@@ -41,6 +41,8 @@ public final class SimNode {
   private @Nullable KvService service;
   private @Nullable OutboundBudget budget;
   private KvService.@Nullable Reads reads;
+  private @Nullable NodeFailure exit;
+  private boolean served;
   private int starts;
   private int newestLevel = 1;
 
@@ -92,6 +94,16 @@ public final class SimNode {
     return process != null && process.isHung();
   }
 
+  /** Why the last process has exited; null if it runs or was ended from outside. */
+  public @Nullable NodeFailure exit() {
+    return exit;
+  }
+
+  /** Whether the last process has finished its start. */
+  public boolean hasServed() {
+    return served;
+  }
+
   /** How many processes were started on this machine. */
   public int starts() {
     return starts;
@@ -120,6 +132,8 @@ public final class SimNode {
   /** Starts a process; none may be running. */
   public void start() {
     starts++;
+    exit = null;
+    served = false;
     ProcessLifetime begun = new ProcessLifetime(environment.timeline());
     lifetime = begun;
     SimEventLoop begunLoop = new SimEventLoop(environment.timeline(), begun, drift);
@@ -139,6 +153,7 @@ public final class SimNode {
     @Override
     public void runs(NodeRun run) {
       process = run;
+      served = true;
     }
 
     @Override
@@ -165,6 +180,7 @@ public final class SimNode {
             0,
             () -> {
               if (of.isRunning()) {
+                exit = failure;
                 failures.accept(this, failure);
               }
             });

@@ -19,6 +19,7 @@ final class BugParser {
   private int level = 1;
   private boolean members;
   private boolean users;
+  private boolean recovery;
   private Bug.Seeds seeds = new Bug.Seeds(1, 0);
   private final StringBuilder words = new StringBuilder();
   private Path file = Path.of("");
@@ -42,7 +43,7 @@ final class BugParser {
         breaks,
         rule,
         checkers,
-        new Scenario(level, members, users),
+        new Scenario(level, members, users, recovery),
         seeds,
         words.toString(),
         open,
@@ -65,6 +66,7 @@ final class BugParser {
       case "level" -> level = Integer.parseInt(value);
       case "members" -> members = Boolean.parseBoolean(value);
       case "users" -> users = Boolean.parseBoolean(value);
+      case "recovery" -> recovery = Boolean.parseBoolean(value);
       case "seeds" -> seeds = Bug.Seeds.parse(value);
       case "file" -> file = Path.of(value);
       default -> words.append(words.isEmpty() || line.isBlank() ? "" : " ").append(line.strip());

@@ -99,7 +99,8 @@ final class BuggyProduct implements AutoCloseable {
           loader,
           loader
               .loadClass(SeedRun.class.getName())
-              .getMethod("run", int.class, boolean.class, boolean.class, long.class));
+              .getMethod(
+                  "run", int.class, boolean.class, boolean.class, boolean.class, long.class));
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("could not load the changed product", e);
     }
@@ -130,7 +131,12 @@ final class BuggyProduct implements AutoCloseable {
     try {
       return (String)
           trial.invoke(
-              null, scenario.level(), scenario.changesMembers(), scenario.hasUsers(), seed);
+              null,
+              scenario.level(),
+              scenario.changesMembers(),
+              scenario.hasUsers(),
+              scenario.drillsRecovery(),
+              seed);
     } catch (InvocationTargetException e) {
       return "exception: " + e.getCause();
     } catch (IllegalAccessException e) {

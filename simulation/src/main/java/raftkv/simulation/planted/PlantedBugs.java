@@ -126,7 +126,12 @@ public final class PlantedBugs {
     }
     Scenario scenario = bug.scenario();
     String failure =
-        SeedRun.run(scenario.level(), scenario.changesMembers(), scenario.hasUsers(), seed);
+        SeedRun.run(
+            scenario.level(),
+            scenario.changesMembers(),
+            scenario.hasUsers(),
+            scenario.drillsRecovery(),
+            seed);
     if (failure != null) {
       throw new IllegalStateException(
           "seed " + seed + " fails without " + bug.name() + ": " + failure);

@@ -18,10 +18,9 @@ public final class SeedRun {
 
   /** Returns the failure that the checkers found, or null. */
   public static @Nullable String run(
-      int level, boolean changesMembers, boolean hasUsers, long seed) {
-    RunResult result =
-        new SimWorld(seed, new Scenario(level, changesMembers, hasUsers), RunLimits.NONE, null)
-            .run();
+      int level, boolean changesMembers, boolean hasUsers, boolean drillsRecovery, long seed) {
+    Scenario scenario = new Scenario(level, changesMembers, hasUsers, drillsRecovery);
+    RunResult result = new SimWorld(seed, scenario, RunLimits.NONE, null).run();
     if (!result.isGood() || level > 1) {
       return result.failure();
     }

@@ -78,7 +78,7 @@ public final class DiskValues {
   }
 
   /** The handles that point to a missing file or to other bytes than their value. */
-  List<ValueHandle> broken(List<ValueHandle> handles) {
+  public List<ValueHandle> broken(List<ValueHandle> handles) {
     Map<Long, String> names = names();
     return handles.stream()
         .filter(handle -> fileOf(handle) > 0 && !isIntact(handle, names.get(fileOf(handle))))

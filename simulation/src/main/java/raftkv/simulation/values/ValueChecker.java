@@ -162,6 +162,13 @@ public final class ValueChecker implements DiskObserver {
     return !checkIntact(needed);
   }
 
+  /** Whether a checkpoint on this disk refers to a value with that checksum. */
+  public boolean isInCheckpoint(int checksum) {
+    return files.checkpoints().stream()
+        .flatMap(name -> files.handlesIn(name).stream())
+        .anyMatch(handle -> handle.checksum() == checksum);
+  }
+
   /** Whether the value files hold at most twice the live data, plus the given slack. */
   public boolean isGarbageWithin(long slackBytes) {
     return files.valueFileBytes()

@@ -61,7 +61,7 @@ class PlantedBugsTest {
     try (BuggyProduct planted = BuggyProduct.of(bug, ROOT, scratch)) {
       assertThat(planted.run(Scenario.ofLevel(1), 1)).startsWith("durable before it is said");
     }
-    assertThat(SeedRun.run(1, false, false, 1)).isNull();
+    assertThat(SeedRun.run(1, false, false, false, 1)).isNull();
   }
 
   @Test

@@ -1,0 +1,368 @@
+package raftkv.simulation;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+import raftkv.errors.ExitCode;
+import raftkv.node.contract.Condition;
+import raftkv.node.contract.NodeFailure;
+import raftkv.node.contract.NodeStatus;
+import raftkv.simulation.check.ReferenceModel;
+import raftkv.simulation.client.BackupDownload;
+import raftkv.simulation.client.DirectClient;
+import raftkv.simulation.findings.EventCounts;
+import raftkv.simulation.node.SimNode;
+import raftkv.simulation.time.Timeline;
+import raftkv.state.model.Compact;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvCommand;
+import raftkv.state.model.KvEntry;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.TxnStep;
+import raftkv.storage.FileFenceStore;
+
+/**
+ * Follows docs/recovery.md until the cluster is healthy. Acts only on what a real operator sees:
+ * exit codes, {@code kv-cli status} and {@code limits}, the keys, the sizes of the disks and the
+ * offline tools. Steps that would hide a dead end, such as a larger disk or a restore, are taken
+ * only where the manual says that nothing else helps.
+ */
+final class Operator {
+  /** The keys that may be deleted are below {@code PREFIXES} prefixes. */
+  static final int PREFIXES = 100;
+
+  private static final long LIMIT_SECONDS = 240;
+
+  /** "Writes resume ten seconds after space is available." */
+  private static final long DISK_FULL_SECONDS = 15;
+
+  /** "Repair is retried at least every 30 s." */
+  private static final long DAMAGED_SECONDS = 35;
+
+  private static final long STUCK_SECONDS = 60;
+
+  /** "Delete at least 100 MB of keys", in segments of 16 MiB. */
+  private static final long DELETED_SEGMENTS = 6;
+
+  /** The disk that a node needs beside its data, in segments. */
+  private static final long WORKING_SEGMENTS = 12;
+
+  private final SimWorld world;
+  private final Load load;
+  private final OfflineTools tools;
+  private @Nullable BackupDownload backup;
+  private boolean restored;
+
+  // These belong to one incident.
+  private Harm harm = Harm.NONE;
+  private boolean deleted;
+
+  /** Since when each symptom has lasted, in seconds. */
+  private final TreeMap<String, Long> since = new TreeMap<>();
+
+  Operator(SimWorld world, Load load) {
+    this.world = world;
+    this.load = load;
+    this.tools = new OfflineTools(world);
+  }
+
+  static String prefix(int number) {
+    return "data/" + number % PREFIXES + "/";
+  }
+
+  /** Whether the cluster was replaced by a restored one, which ends the seed. */
+  boolean hasRestored() {
+    return restored;
+  }
+
+  /** Takes a backup from a node, and keeps it if it is complete. */
+  void backUp(SimNode node) {
+    BackupDownload download = node.isServing() ? load.backup(node) : null;
+    backup = download != null && download.isComplete() ? download : backup;
+  }
+
+  void recover(Harm done) {
+    harm = done;
+    since.clear();
+    long limit = seconds() + LIMIT_SECONDS;
+    while (!restored && !step()) {
+      if (seconds() > limit) {
+        throw RecoveryPromise.violated(world, "the runbook does not make the cluster healthy");
+      }
+      world.runFor(Timeline.SECOND);
+    }
+    deleted = false;
+  }
+
+  /** Returns whether the cluster is healthy. */
+  private boolean step() {
+    boolean healthy = true;
+    boolean anyFull = false;
+    for (SimNode node : world.nodes()) {
+      if (!node.isUp()) {
+        restart(node);
+      }
+      NodeStatus status = restored ? null : load.status(node);
+      Condition.Kind condition =
+          status == null ? Condition.Kind.UNKNOWN : status.condition().kind();
+      boolean full = condition == Condition.Kind.DISK_FULL;
+      boolean behind = status == null || !status.raft().counts() || isLagging(status);
+      if (lasts("disk full " + node.id(), full, DISK_FULL_SECONDS)) {
+        freeSpace(node);
+      }
+      if (lasts("no room " + node.id(), full || behind, 2 * DISK_FULL_SECONDS)) {
+        makeDataFit(node, behind);
+      }
+      boolean damaged = condition == Condition.Kind.VALUES_DAMAGED;
+      if (lasts("damaged " + node.id(), damaged, DAMAGED_SECONDS)) {
+        replaceLostValues(node);
+      }
+      healthy &= condition == Condition.Kind.HEALTHY && !behind;
+      anyFull |= full;
+    }
+    boolean writes = !restored && world.nodes().stream().anyMatch(this::acceptsWrite);
+    if (lasts("stuck", !restored && !writes && !anyFull, STUCK_SECONDS)) {
+      restore();
+    }
+    return healthy && writes && (harm.lostKeys().isEmpty() || canBackUp());
+  }
+
+  /** Whether a symptom has lasted that long. Its time then starts again. */
+  private boolean lasts(String symptom, boolean present, long seconds) {
+    boolean lasts =
+        present && seconds() - since.computeIfAbsent(symptom, s -> seconds()) >= seconds;
+    if (lasts || !present) {
+      since.remove(symptom);
+    }
+    return lasts;
+  }
+
+  private long seconds() {
+    return world.timeline().baseNanos() / Timeline.SECOND;
+  }
+
+  private boolean isLagging(NodeStatus status) {
+    long commit = world.checker().committed().lastIndex();
+    return status.raft().appliedIndex() < commit - 1;
+  }
+
+  private boolean acceptsWrite(SimNode node) {
+    return load.writeAt(node, load.put("probe-0", 8)).failure() == null;
+  }
+
+  /** A backup reads every value, so it reveals the damage that nothing has noticed yet. */
+  private boolean canBackUp() {
+    return world.nodes().stream()
+        .allMatch(node -> node.isServing() && load.backup(node).isComplete());
+  }
+
+  // A node is down.
+
+  private void restart(SimNode node) {
+    NodeFailure exit = node.exit();
+    if (exit == null || (exit.exitCode() == ExitCode.DAMAGED && node.hasServed())) {
+      world.note("operator: restarts node " + node.id());
+    } else if (exit.exitCode() == ExitCode.UNAVAILABLE && node.disk().hasDamagedFile()) {
+      // "WAL repair needs space for a copy of the WAL since the newest checkpoint."
+      enlarge(node, 2 * node.disk().capacityBytes());
+    } else if (world.machines().size() == 1) {
+      restore();
+      return;
+    } else if (exit.exitCode() == ExitCode.IDENTITY
+        || exit.sentence().contains(FileFenceStore.NAME)) {
+      startEmpty(node);
+    } else {
+      throw RecoveryPromise.violated(world, "node " + node.id() + " cannot start");
+    }
+    world.start(node);
+  }
+
+  private void startEmpty(SimNode node) {
+    world.note("operator: starts node " + node.id() + " with an empty directory");
+    world.eventCounts().count(EventCounts.Kind.STARTED_EMPTY);
+    if (node.isUp()) {
+      world.end(node, SimNode.End.KILLED);
+    }
+    node.wipe();
+  }
+
+  // The disk is full.
+
+  private void freeSpace(SimNode node) {
+    node.disk().names().stream()
+        .filter(name -> name.startsWith("damaged-"))
+        .toList()
+        .forEach(node.disk()::lose);
+    if (!deleted) {
+      deleteSomeKeys();
+    }
+  }
+
+  /** Deletes no more than the manual asks for. */
+  void deleteSomeKeys() {
+    long wanted = DELETED_SEGMENTS * world.tuning().segmentBytes();
+    List<KvEntry> entries = currentEntries();
+    List<String> prefixes = new ArrayList<>();
+    for (int number = 0; number < PREFIXES && wanted > 0; number++) {
+      String prefix = prefix(number);
+      long bytes =
+          entries.stream()
+              .filter(entry -> entry.keyText().startsWith(prefix))
+              .mapToLong(KvEntry::sizeBytes)
+              .sum();
+      if (bytes > 0) {
+        prefixes.add(prefix);
+      }
+      wanted -= bytes;
+    }
+    deleteKeys(prefixes);
+  }
+
+  void deleteKeys(List<String> prefixes) {
+    world.note(
+        "operator: deletes " + (prefixes.size() == 1 ? prefixes : prefixes.size() + " prefixes"));
+    deleted = true;
+    IntFunction<KvCommand> delete =
+        number ->
+            Load.txn(new TxnStep.Remove(KeyRange.prefix(Load.key(prefixes.get(number))), false));
+    if (!load.write(prefixes.size(), 0, delete)) {
+      throw RecoveryPromise.violated(world, "a delete fails with " + load.lastFailure());
+    }
+  }
+
+  /** No delete helps a member whose disk is too small for the data that the others hold. */
+  private void makeDataFit(SimNode node, boolean behind) {
+    List<SimNode> serving = world.nodes().stream().filter(SimNode::isServing).toList();
+    if (!serving.contains(node)) {
+      return;
+    }
+    SimNode newest =
+        Collections.max(serving, Comparator.comparingLong(each -> each.machine().appliedIndex()));
+    long capacity = node.disk().capacityBytes();
+    long needed = diskBytes(newest) + WORKING_SEGMENTS * world.tuning().segmentBytes();
+    long largest =
+        serving.stream().mapToLong(each -> each.disk().capacityBytes()).max().orElseThrow();
+    if (needed > capacity && capacity < largest) {
+      enlarge(node, largest);
+    } else if (behind && needed + diskBytes(node) > capacity && holdsData(node)) {
+      // "A follower that installs a snapshot also keeps its old state."
+      if (serving.size() >= 3 && serving.stream().anyMatch(this::acceptsWrite)) {
+        startEmpty(node);
+        world.start(node);
+      }
+    }
+  }
+
+  private boolean holdsData(SimNode node) {
+    return node.machine().liveBytes() > world.tuning().segmentBytes();
+  }
+
+  /** The live data, and two more copies of the key index for checkpoints. */
+  private static long diskBytes(SimNode node) {
+    return node.machine().liveBytes() + 2 * node.machine().dataBytes();
+  }
+
+  private void enlarge(SimNode node, long bytes) {
+    world.note("operator: enlarges the disk of node " + node.id() + " to " + bytes + " bytes");
+    world.eventCounts().count(EventCounts.Kind.DISK_ENLARGED);
+    node.disk().resize(bytes);
+  }
+
+  // Damaged values.
+
+  private void replaceLostValues(SimNode node) {
+    SortedSet<String> reported = tools.damagedKeys(node);
+    world.note("operator: verify on node " + node.id() + " lists " + reported);
+    if (!harm.lostKeys().containsAll(reported)) {
+      throw RecoveryPromise.violated(
+          world, "verify lists " + reported + ", but only " + harm.lostKeys() + " are lost");
+    }
+    world.eventCounts().count(EventCounts.Kind.LOST_KEY_REPLACED, reported.size());
+    List<String> keys = List.copyOf(reported);
+    load.write(
+        keys.size(),
+        0,
+        number ->
+            number % 2 == 0
+                ? load.put(keys.get(number), 8)
+                : Load.txn(new TxnStep.Remove(KeyRange.only(Load.key(keys.get(number))), false)));
+    DirectClient.Result other = load.writeAt(node, load.put("probe-0", 8));
+    if (other.failure() == null) {
+      load.writeAt(node, new Compact(null, other.index()));
+    }
+  }
+
+  // The last resort.
+
+  private void restore() {
+    if (harm.cost() == Harm.Cost.NO_RESTORE) {
+      throw RecoveryPromise.violated(world, "only a restore would help");
+    }
+    restored = true;
+    world.nodes().stream().filter(SimNode::isUp).forEach(n -> world.end(n, SimNode.End.KILLED));
+    OfflineTools.Restored result = tools.salvage(tools.bestSurvivor());
+    world.note("operator: restores a data directory: " + result.output());
+    world.eventCounts().count(EventCounts.Kind.SALVAGED);
+    List<KvEntry> expected = currentEntries();
+    if (result.entries() == null && harm.cost() == Harm.Cost.WRITES && backup != null) {
+      result = tools.restore(backup);
+      world.note("operator: restores the backup: " + result.output());
+      expected = backup.entries();
+    }
+    judge(result, restorable(expected));
+  }
+
+  /** Every key that the tool does not report has to be current. */
+  private void judge(OfflineTools.Restored result, SortedMap<String, KvValue> expected) {
+    List<KvEntry> entries = result.entries();
+    if (entries == null) {
+      throw RecoveryPromise.violated(world, "nothing can be restored: " + result.output());
+    }
+    boolean reportsMore =
+        !harm.lostKeys().containsAll(result.lostKeys())
+            || !result.uncertainKeys().isEmpty()
+            || result.doubtsAllKeys();
+    if (reportsMore && harm.cost() != Harm.Cost.WRITES) {
+      throw RecoveryPromise.violated(world, "restore gives up intact keys: " + result.output());
+    }
+    SortedMap<String, KvValue> found = restorable(entries);
+    SortedSet<String> keys = new TreeSet<>(found.keySet());
+    keys.addAll(expected.keySet());
+    expected.keySet().removeAll(result.lostKeys());
+    ReferenceModel model = world.checker().committed().reference();
+    for (String key : keys) {
+      KvValue value = found.get(key);
+      boolean mayBeStale = result.doubtsAllKeys() || result.uncertainKeys().contains(key);
+      boolean right =
+          mayBeStale
+              ? value == null || model.hasEverHeld(Load.key(key), value)
+              : Objects.equals(value, expected.get(key));
+      if (!right) {
+        throw RecoveryPromise.violated(world, "restore gets " + key + " wrong: " + result.output());
+      }
+    }
+  }
+
+  /** A restore drops keys with a lease. The last probe may or may not have been committed. */
+  private static SortedMap<String, KvValue> restorable(List<KvEntry> entries) {
+    SortedMap<String, KvValue> values = new TreeMap<>();
+    for (KvEntry entry : entries) {
+      if (entry.lease() == KvEntry.NO_LEASE && !entry.keyText().startsWith("probe-")) {
+        values.put(entry.keyText(), entry.value());
+      }
+    }
+    return values;
+  }
+
+  private List<KvEntry> currentEntries() {
+    return world.checker().committed().reference().entriesAt(Long.MAX_VALUE);
+  }
+}
