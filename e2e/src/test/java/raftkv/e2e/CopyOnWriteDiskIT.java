@@ -99,7 +99,7 @@ class CopyOnWriteDiskIT {
               assertThat(status).isNotNull();
               assertThat(status.getCondition()).isEqualTo("disk full");
             });
-    assertThat(node.console()).anyMatch(line -> line.contains("No space left on device"));
+    node.awaitLine("No space left on device");
   }
 
   /**

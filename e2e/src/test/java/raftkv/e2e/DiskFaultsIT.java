@@ -96,7 +96,7 @@ class DiskFaultsIT {
     putUntil(() -> condition(old).equals("disk full"));
     NodeProcess leader = cluster.awaitLeaderOtherThan(old);
     client.put("second", "2");
-    assertThat(old.log()).anyMatch(line -> line.contains("disk is full"));
+    old.awaitLog("disk is full");
 
     cluster.without(old).forEach(node -> disk(node).fillTo(NEARLY_FULL_MEGABYTES));
     KvException refused = putUntilRefused();
@@ -138,7 +138,7 @@ class DiskFaultsIT {
     client.put("c", "3");
     disk(old).thaw();
     eventually("the old leader has recovered").until(() -> condition(old).isEmpty());
-    assertThat(old.log()).anyMatch(line -> line.contains("disk hangs"));
+    old.awaitLog("disk hangs");
     assertThat(leader.isRunning()).isTrue();
     printLogs("a disk that hangs (fsfreeze)", began);
   }

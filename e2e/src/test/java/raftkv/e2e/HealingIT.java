@@ -53,7 +53,7 @@ class HealingIT {
       String hash = cluster.hashAt(cluster.node(1), index);
       for (NodeProcess node : cluster.nodes()) {
         assertThat(cluster.hashAt(node, index)).isEqualTo(hash);
-        assertThat(node.log()).anyMatch(line -> line.contains("the log is whole again"));
+        node.awaitLog("the log is whole again");
         assertThat(node.log()).noneMatch(line -> line.contains("recovering: recovering"));
         assertThat(node.dataDirectory()).isDirectoryContaining("glob:**damaged-segment-*");
       }
@@ -92,10 +92,9 @@ class HealingIT {
       for (int i : List.of(1, 20, 60, 61, 100, 101)) {
         assertThat(String.valueOf(client.get("key" + i).entry())).contains("value" + i);
       }
-      assertThat(cluster.node(3).log())
-          .anyMatch(line -> line.contains("stored a snapshot with the lost entries"))
-          .anyMatch(line -> line.contains("the log is whole again"))
-          .noneMatch(line -> line.contains("begins anew"));
+      cluster.node(3).awaitLog("stored a snapshot with the lost entries");
+      cluster.node(3).awaitLog("the log is whole again");
+      assertThat(cluster.node(3).log()).noneMatch(line -> line.contains("begins anew"));
       cluster.startAll();
       cluster.awaitHealthy();
     }

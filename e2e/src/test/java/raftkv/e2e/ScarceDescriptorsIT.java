@@ -68,9 +68,12 @@ class ScarceDescriptorsIT {
             () ->
                 assertThat(cluster.nodes())
                     .anyMatch(node -> condition(node).equals("too many open files")));
-    assertThat(cluster.nodes())
-        .anyMatch(
-            node -> node.log().stream().anyMatch(line -> line.contains("too many open files")));
+    eventually("the log names the cause")
+        .until(
+            () ->
+                cluster.nodes().stream()
+                    .flatMap(node -> node.log().stream())
+                    .anyMatch(line -> line.contains("too many open files")));
 
     cluster.nodes().forEach(node -> limitDescriptors(node, "1024"));
     eventually("service without a restart")

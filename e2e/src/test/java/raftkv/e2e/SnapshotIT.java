@@ -75,8 +75,8 @@ class SnapshotIT {
 
     NodeProcess leader = cluster.awaitHealthy();
     assertThat(cluster.hashAt(follower, index)).isEqualTo(cluster.hashAt(leader, index));
-    assertThat(follower.log()).anyMatch(line -> line.contains("a snapshot arrives from"));
-    assertThat(follower.log()).anyMatch(line -> line.contains("state restored from a snapshot"));
+    follower.awaitLog("a snapshot arrives from");
+    follower.awaitLog("state restored from a snapshot");
     assertThat(status(follower).getStanding()).isEqualTo("member");
     assertThat(status(follower).getSnapshotIndex()).isGreaterThan(1_000);
     cluster.makeLeader(follower);
@@ -121,7 +121,7 @@ class SnapshotIT {
 
     assertThat(client.get("k5").found()).isTrue();
     for (NodeProcess node : cluster.nodes()) {
-      assertThat(node.log()).anyMatch(line -> line.contains("snapshot restored: last="));
+      node.awaitLog("snapshot restored: last=");
     }
     long after = client.put("after", "restart").modIndex();
     assertThat(cluster.hashAt(leader, after))

@@ -52,8 +52,7 @@ class StopIT {
       NodeProcess successor = cluster.awaitLeaderOtherThan(leader);
       assertThat(String.join("\n", leader.log())).contains("handed over to " + successor.id());
       // The new leader took over on request, not after a timeout or a lost connection.
-      assertThat(String.join("\n", successor.log()))
-          .contains("handed over leadership: became candidate");
+      successor.awaitLog("handed over leadership: became candidate");
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.bench.machine.Launcher;
@@ -179,7 +180,11 @@ public final class NodeProcess {
    */
   public void pause() {
     signal("STOP");
-    await(this + " stopped").atMost(Duration.ofSeconds(END_SECONDS)).until(this::isStopped);
+    await(this + " stopped")
+        .atMost(Waiting.PATIENCE)
+        // A thread can exit while its state is read.
+        .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+        .until(this::isStopped);
   }
 
   private boolean isStopped() throws IOException {
@@ -235,12 +240,21 @@ public final class NodeProcess {
 
   /** Waits for a line of the last run's console output that contains all texts, and returns it. */
   public String awaitLine(String... texts) {
+    return awaitLine(this::console, texts);
+  }
+
+  private String awaitLine(Supplier<List<String>> lines, String... texts) {
     Predicate<String> matches = line -> Stream.of(texts).allMatch(line::contains);
     return await(this + " logs " + List.of(texts))
         .atMost(Waiting.PATIENCE)
         .pollInterval(Duration.ofMillis(10))
-        .until(() -> console().stream().filter(matches).findFirst(), Optional::isPresent)
+        .until(() -> lines.get().stream().filter(matches).findFirst(), Optional::isPresent)
         .orElseThrow();
+  }
+
+  /** Waits for a line of {@link #log} that contains all texts. A node logs asynchronously. */
+  public void awaitLog(String... texts) {
+    awaitLine(this::log, texts);
   }
 
   /** Whether the latest change of role in the node's log made it leader. */
