@@ -59,11 +59,16 @@ final class LocalCluster implements AutoCloseable {
     for (int id = 1; id <= ports.size(); id++) {
       start(id);
     }
+    awaitServing();
+    return this;
+  }
+
+  /** Waits until each running node serves. */
+  void awaitServing() {
     Awaitility.await("all nodes serve")
         .pollInterval(Duration.ofMillis(10))
         .atMost(Duration.ofSeconds(60))
         .until(() -> running.keySet().stream().allMatch(this::isServing));
-    return this;
   }
 
   /** Starts one node, in its own directory. */

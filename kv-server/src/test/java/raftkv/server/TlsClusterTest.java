@@ -65,7 +65,7 @@ class TlsClusterTest {
     for (int id = 1; id <= 3; id++) {
       cluster.start(id, options(id));
     }
-    awaitLeader();
+    cluster.awaitServing();
   }
 
   @AfterAll
@@ -104,6 +104,8 @@ class TlsClusterTest {
       assertThat(client.get("before").entry().value().toText()).isEqualTo("1");
       assertThat(client.get("after").entry().value().toText()).isEqualTo("2");
       cluster.start(first, options(first));
+      // The other tests share this cluster.
+      cluster.awaitServing();
     }
   }
 
