@@ -8,6 +8,7 @@ import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.WriteRequest.Routing;
+import raftkv.node.turn.LegacySchedule;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.SnapshotFile;
@@ -50,10 +51,10 @@ class SnapshotTest {
             1,
             new SnapshotPolicy.Checkpoints(800, 2));
 
-    assertThat(policy.dueBytes(0, 0, 0)).isEqualTo(800);
-    assertThat(policy.dueBytes(0, 2, 0)).isEqualTo(1_000);
-    assertThat(policy.dueBytes(4_000, 0, 0)).isEqualTo(2_000);
-    assertThat(policy.dueBytes(1 << 20, 1, 0)).isEqualTo(4_500);
+    assertThat(new LegacySchedule(policy, 0, 0, 0).dueBytes()).isEqualTo(800);
+    assertThat(new LegacySchedule(policy, 0, 2, 0).dueBytes()).isEqualTo(1_000);
+    assertThat(new LegacySchedule(policy, 4_000, 0, 0).dueBytes()).isEqualTo(2_000);
+    assertThat(new LegacySchedule(policy, 1 << 20, 1, 0).dueBytes()).isEqualTo(4_500);
     FixedCluster cluster =
         SnapshotFixture.formed(
             202,

@@ -11,6 +11,7 @@ import raftkv.errors.Refusal;
 import raftkv.errors.Shortage;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.integrity.ReplicaCheck;
+import raftkv.node.turn.LegacySchedule;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
@@ -130,7 +131,7 @@ public final class Snapshotter {
   /** The used fraction of the heap that the next snapshot will release. */
   private double heapPressure() {
     if (!writesCheckpoints()) {
-      return (double) logBytes() / policy().overloadBytes(stateBytes());
+      return (double) logBytes() / legacy().overloadBytes();
     }
     Captured captured = saving == null ? unconfirmed : saving;
     long pinned = captured == null ? 0 : Math.min(replacedBytes, captured.heapBytes());
@@ -216,11 +217,7 @@ public final class Snapshotter {
   }
 
   private boolean isDue() {
-    if (writesCheckpoints()) {
-      return growth() >= 1;
-    }
-    return logBytes() >= policy().dueBytes(newestBytes(), rank(), stateBytes())
-        || fileBytes() >= policy().dueFileBytes(newestBytes(), rank(), stateBytes());
+    return writesCheckpoints() ? growth() >= 1 : legacy().isDue(logBytes(), fileBytes());
   }
 
   /**
@@ -229,11 +226,7 @@ public final class Snapshotter {
    * this node.
    */
   private boolean isLate() {
-    if (writesCheckpoints()) {
-      return growth() >= 1.25;
-    }
-    return logBytes() >= policy().lateBytes(newestBytes(), rank(), stateBytes())
-        || fileBytes() >= policy().dueFileBytes(newestBytes(), rank(), stateBytes()) / 4 * 5;
+    return writesCheckpoints() ? growth() >= 1.25 : legacy().isLate(logBytes(), fileBytes());
   }
 
   /** The size of the log's files after the last snapshot. */
@@ -257,6 +250,10 @@ public final class Snapshotter {
       ports.snapshots().hurry();
     }
     retention.watch();
+  }
+
+  private LegacySchedule legacy() {
+    return new LegacySchedule(policy(), newestBytes(), rank(), stateBytes());
   }
 
   private SnapshotPolicy policy() {

@@ -4,10 +4,10 @@ import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 
 /**
- * Decides when a node writes a snapshot, and when it refuses writes until there is one. Below level
- * 3 both depend on the heap (ADR 37, 38); from then on, {@code checkpoints} replaces the three log
- * sizes (ADR 61). Sizes are in bytes, times in nanoseconds. Log bytes are the size of the entries;
- * the log's files are larger and have their own limits.
+ * Decides when a node writes a snapshot, and when it refuses writes until there is one. The three
+ * log sizes are for the {@link LegacySchedule}; from level 3 on, {@code checkpoints} replaces them
+ * (ADR 61). Sizes are in bytes, times in nanoseconds. Log bytes are the size of the entries; the
+ * log's files are larger and have their own limits.
  *
  * @param minLogBytes a snapshot is due when the log after the last one is half as large as that
  *     snapshot, but at least this large
@@ -46,7 +46,7 @@ public record SnapshotPolicy(
    * the limit does not slow writes down. It is much lower than with rare writes, which have an idle
    * marker each.
    */
-  private static final long FILE_FACTOR = 4;
+  static final long FILE_FACTOR = 4;
 
   /** The documented defaults. */
   public static final SnapshotPolicy DEFAULT =
@@ -102,37 +102,6 @@ public record SnapshotPolicy(
   }
 
   /**
-   * The log size at which a snapshot is due.
-   *
-   * @param lastBytes the size of the last snapshot; 0 if there is none
-   * @param rank members with a higher rank wait for more log, so that not all write snapshots at
-   *     the same time
-   * @param stateBytes the heap size of the state
-   */
-  public long dueBytes(long lastBytes, int rank, long stateBytes) {
-    long wanted = Math.max(minLogBytes, Math.min(lastBytes / 2, maxLogBytes));
-    long bytes = Math.min(wanted, overloadBytes(stateBytes) / 2);
-    return bytes + rank * (bytes / 8);
-  }
-
-  /**
-   * The log size at which a snapshot is due at any index, not only at a multiple of the interval.
-   * Never higher than the size at which writes are refused.
-   */
-  public long lateBytes(long lastBytes, int rank, long stateBytes) {
-    return Math.min(dueBytes(lastBytes, rank, stateBytes) / 4 * 5, overloadBytes(stateBytes));
-  }
-
-  /**
-   * The size of the log's files at which a snapshot is due. The parameters are those of {@link
-   * #dueBytes}.
-   */
-  public long dueFileBytes(long lastBytes, int rank, long stateBytes) {
-    long bytes = Math.max(minFileBytes, FILE_FACTOR * dueBytes(lastBytes, 0, stateBytes));
-    return bytes + rank * (bytes / 8);
-  }
-
-  /**
    * The size of the log's files that are kept from before a snapshot, if entries of the given size
    * are.
    */
@@ -141,17 +110,11 @@ public record SnapshotPolicy(
   }
 
   /**
-   * The log size above which writes are refused until a snapshot is written. While a snapshot is
-   * written, replaced entries of the state stay on the heap too. They take at most as much as the
-   * log.
-   */
-  public long overloadBytes(long stateBytes) {
-    long room = (MemoryPlan.stateWhileSnapshotting(heapBytes) - stateBytes) / 2;
-    return Math.min(overloadLogBytes, Math.max(room, leastLogBytes()));
-  }
-
-  /**
-   * The growth of the log at which a checkpoint is due. See {@link #dueBytes} for the parameters.
+   * The growth of the log at which a checkpoint is due.
+   *
+   * @param lastBytes the size of the last checkpoint; 0 if there is none
+   * @param rank members with a higher rank wait for more log, so that not all write at the same
+   *     time
    */
   public long checkpointBytes(long lastBytes, int rank) {
     long bytes = Math.max(checkpoints.minBytes(), checkpoints.growth() * lastBytes);
@@ -165,10 +128,8 @@ public record SnapshotPolicy(
 
   /** The heap for replaced entries that a capture still refers to. */
   public long captureBytes(long stateBytes) {
-    return Math.max(MemoryPlan.stateWhileSnapshotting(heapBytes) - stateBytes, leastLogBytes());
-  }
-
-  private long leastLogBytes() {
-    return MemoryPlan.minSnapshotBacklog(heapBytes);
+    return Math.max(
+        MemoryPlan.stateWhileSnapshotting(heapBytes) - stateBytes,
+        MemoryPlan.minSnapshotBacklog(heapBytes));
   }
 }

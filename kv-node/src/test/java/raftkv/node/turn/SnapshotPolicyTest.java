@@ -19,11 +19,11 @@ class SnapshotPolicyTest {
       long state = heapMib * MIB / 100 * percent;
       for (int rank = 0; rank < 7; rank++) {
         for (long last : new long[] {0, 100 * MIB, 10_000 * MIB}) {
-          assertThat(policy.dueBytes(last, rank, state))
+          assertThat(new LegacySchedule(policy, last, rank, state).dueBytes())
               .isPositive()
-              .isLessThan(policy.overloadBytes(state));
-          assertThat(policy.lateBytes(last, rank, state))
-              .isLessThanOrEqualTo(policy.overloadBytes(state));
+              .isLessThan(new LegacySchedule(policy, 0, 0, state).overloadBytes());
+          assertThat(new LegacySchedule(policy, last, rank, state).lateBytes())
+              .isLessThanOrEqualTo(new LegacySchedule(policy, 0, 0, state).overloadBytes());
         }
       }
     }
@@ -43,11 +43,12 @@ class SnapshotPolicyTest {
       boolean full = state > MemoryPlan.index(heapMib * MIB);
       assertThat(full).as("%d %%", percent).isEqualTo(percent >= 63);
       if (!full) {
-        assertThat(state + 2 * policy.overloadBytes(state))
+        assertThat(state + 2 * new LegacySchedule(policy, 0, 0, state).overloadBytes())
             .isLessThanOrEqualTo(heapMib * MIB / 4 * 3);
       }
     }
-    assertThat(policy.overloadBytes(0)).isLessThanOrEqualTo(Math.min(512, heapMib / 4) * MIB);
+    assertThat(new LegacySchedule(policy, 0, 0, 0).overloadBytes())
+        .isLessThanOrEqualTo(Math.min(512, heapMib / 4) * MIB);
   }
 
   /**
@@ -60,13 +61,14 @@ class SnapshotPolicyTest {
     SnapshotPolicy policy = SnapshotPolicy.DEFAULT.withinHeap(heapMib * MIB);
 
     for (long last : new long[] {0, 100 * MIB, 10_000 * MIB}) {
-      long first = policy.dueFileBytes(last, 0, 0);
+      long first = new LegacySchedule(policy, last, 0, 0).dueFileBytes();
       assertThat(first)
           .isGreaterThanOrEqualTo(512 * MIB)
-          .isGreaterThanOrEqualTo(4 * policy.dueBytes(last, 0, 0))
+          .isGreaterThanOrEqualTo(4 * new LegacySchedule(policy, last, 0, 0).dueBytes())
           .isLessThanOrEqualTo(1_024 * MIB);
       for (int rank = 1; rank < 7; rank++) {
-        assertThat(policy.dueFileBytes(last, rank, 0)).isEqualTo(first + rank * (first / 8));
+        assertThat(new LegacySchedule(policy, last, rank, 0).dueFileBytes())
+            .isEqualTo(first + rank * (first / 8));
       }
     }
     assertThat(SnapshotPolicy.keptFileBytes(32 * MIB)).isEqualTo(128 * MIB);
@@ -78,8 +80,8 @@ class SnapshotPolicyTest {
   void emptyStoreOnALargeHeapHasTheDefaults(long heapMib) {
     SnapshotPolicy policy = SnapshotPolicy.DEFAULT.withinHeap(heapMib * MIB);
 
-    assertThat(policy.overloadBytes(0)).isEqualTo(512 * MIB);
-    assertThat(policy.dueBytes(0, 0, 0)).isEqualTo(64 * MIB);
-    assertThat(policy.dueBytes(10_000 * MIB, 0, 0)).isEqualTo(256 * MIB);
+    assertThat(new LegacySchedule(policy, 0, 0, 0).overloadBytes()).isEqualTo(512 * MIB);
+    assertThat(new LegacySchedule(policy, 0, 0, 0).dueBytes()).isEqualTo(64 * MIB);
+    assertThat(new LegacySchedule(policy, 10_000 * MIB, 0, 0).dueBytes()).isEqualTo(256 * MIB);
   }
 }
