@@ -233,7 +233,10 @@ final class SmallDiskCatchUpTest extends ValueCluster {
         (from, message) ->
             message instanceof PeerMessage.Core core && core.envelope().to().equals(third.id);
     writeSmallValuesUntil(interval + 4_500);
-    pass(20 * configOf(third.id).digestNanos() / VirtualTime.MILLI);
+    for (int newerHashes = 0; newerHashes < 20; newerHashes++) {
+      write(put("hot"));
+      pass(configOf(third.id).digestNanos() / VirtualTime.MILLI);
+    }
 
     third.checkpoint();
 
