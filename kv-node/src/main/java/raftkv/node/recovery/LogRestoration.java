@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.StorageFailure;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.Requests;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.EventLoop;
@@ -315,13 +316,14 @@ public final class LogRestoration {
   }
 
   /** "recovering: entries 2-4 are lost: node 2 lacks them too, node 3 no link". */
-  private String condition() {
+  private Condition condition() {
     if (repair.isWhole()) {
-      return "recovering";
+      return new Condition(Condition.Kind.RECOVERING);
     }
     List<String> answers = new ArrayList<>();
     peers.forEach((node, peer) -> answers.add("node " + node + " " + words(peer.said)));
-    return "recovering: entries " + repair.missing() + " are lost: " + String.join(", ", answers);
+    String detail = "entries " + repair.missing() + " are lost: " + String.join(", ", answers);
+    return new Condition(Condition.Kind.RECOVERING, detail);
   }
 
   private String words(@Nullable LogPage said) {

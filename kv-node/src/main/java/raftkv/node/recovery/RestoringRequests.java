@@ -46,7 +46,7 @@ final class RestoringRequests implements Requests {
   private final Transport transport;
   private final LogFragments found;
   private final Configuration configuration;
-  private final Supplier<String> condition;
+  private final Supplier<Condition> condition;
   private final long startedNanos;
 
   RestoringRequests(
@@ -55,7 +55,7 @@ final class RestoringRequests implements Requests {
       Transport transport,
       LogFragments found,
       Configuration configuration,
-      Supplier<String> condition) {
+      Supplier<Condition> condition) {
     this.config = config;
     this.loop = loop;
     this.transport = transport;
@@ -138,7 +138,7 @@ final class RestoringRequests implements Requests {
         view(),
         StateHash.EMPTY,
         "",
-        Condition.parse(condition.get()),
+        condition.get(),
         null,
         -1,
         NodeStatus.LeaderStatus.NONE,
