@@ -11,7 +11,7 @@ import io.grpc.Status;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
-import raftkv.net.AbortableCall;
+import raftkv.net.inbound.AbortableCall;
 import raftkv.ports.EventLoop;
 import raftkv.ports.StreamControl;
 import raftkv.ports.Worker;

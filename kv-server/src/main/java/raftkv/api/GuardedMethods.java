@@ -16,7 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import raftkv.net.AbortableCall;
+import raftkv.net.inbound.AbortableCall;
 import raftkv.service.OutboundBudget;
 
 /**

@@ -10,7 +10,7 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.identity.CallerIdentity;
 import raftkv.identity.Identity;
-import raftkv.net.AbortableCall;
+import raftkv.net.inbound.AbortableCall;
 import raftkv.raft.NodeId;
 
 /**

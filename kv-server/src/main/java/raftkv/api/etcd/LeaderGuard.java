@@ -9,7 +9,7 @@ import io.grpc.ServerInterceptor;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import raftkv.net.AbortableCall;
+import raftkv.net.inbound.AbortableCall;
 import raftkv.ports.EventLoop;
 import raftkv.proto.etcd.election.ElectionGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;

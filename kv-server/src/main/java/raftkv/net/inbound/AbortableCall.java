@@ -1,4 +1,4 @@
-package raftkv.net;
+package raftkv.net.inbound;
 
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;

@@ -1,4 +1,4 @@
-package raftkv.net;
+package raftkv.net.inbound;
 
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
