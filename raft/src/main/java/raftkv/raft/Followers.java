@@ -218,8 +218,9 @@ final class Followers {
   }
 
   /**
-   * Whether enough voters have free disk space for a majority. A member that does not count is no
-   * help. If no disk is full, the answer is yes: then disk space is not what is missing.
+   * Whether enough voters have free disk space for a majority. A member that does not count, is
+   * silent or waits for a snapshot is no help: writes would use up the reserve of a full one. If no
+   * disk is full, the answer is yes: then disk space is not what is missing.
    */
   boolean hasSpaceOnMajority() {
     int able = node.abilities().mayAppend() ? 1 : 0;
@@ -227,7 +228,11 @@ final class Followers {
     for (Progress progress : voters) {
       boolean hasRoom = progress.abilities().mayAppend();
       full += hasRoom ? 0 : 1;
-      able += hasRoom && (progress.identity() == null || counts(progress)) ? 1 : 0;
+      boolean helps =
+          (progress.identity() == null || counts(progress))
+              && progress.silenceNanos(node.now()) < node.longestTimeoutNanos()
+              && progress.state() != Progress.State.SNAPSHOT;
+      able += hasRoom && helps ? 1 : 0;
     }
     return full == 0 || able >= Quorum.majorityOf(values.length);
   }
