@@ -78,15 +78,16 @@ class CopyOnWriteDiskIT {
   private static void assertThatWritesAreRefused(Cluster cluster, KvClient client) {
     NodeProcess node = cluster.node(1);
     // The file system allocates space in larger pieces, so the first writes may still succeed.
+    // Deletes reach the disk even if the node has already measured that it is full.
     KvException undecided =
         catchThrowableOfType(
             KvException.class,
             () -> {
               for (int i = 0; i < 1_000; i++) {
-                client.put("second", "2".repeat(4_000));
+                client.delete("2".repeat(4_000));
               }
             });
-    assertThat(undecided).as("the node only notices the full disk when it writes").isNotNull();
+    assertThat(undecided).as("a write into the preallocated segment fails").isNotNull();
     KvException refused = catchThrowableOfType(KvException.class, () -> client.put("third", "3"));
     assertThat(refused.reason()).isEqualTo("DISK_FULL");
     assertThat(refused.outcome().toString()).isEqualTo("NOT_APPLIED");
