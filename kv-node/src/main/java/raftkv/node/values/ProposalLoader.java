@@ -1,6 +1,5 @@
 package raftkv.node.values;
 
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -94,7 +93,7 @@ final class ProposalLoader {
 
   /** Runs on the worker. */
   private static Read readAll(Set<ValueHandle> handles) {
-    Read read = new Read(new LinkedHashMap<>(), new HashMap<>());
+    Read read = new Read(new LinkedHashMap<>(), new LinkedHashMap<>());
     long bytes = 0;
     for (ValueHandle handle : handles) {
       try {

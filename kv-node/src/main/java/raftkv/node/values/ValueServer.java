@@ -1,7 +1,7 @@
 package raftkv.node.values;
 
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -91,7 +91,7 @@ final class ValueServer {
 
   /** Runs on the worker. */
   private static Response respond(ValueIndex index, Search earlier, List<ValueVersion> versions) {
-    Map<ValueVersion, ValueHandle> found = new HashMap<>(index.find(versions));
+    Map<ValueVersion, ValueHandle> found = new LinkedHashMap<>(index.find(versions));
     List<ValueVersion> dropped = versions.stream().filter(one -> !found.containsKey(one)).toList();
     earlier.found.forEach((version, value) -> found.putIfAbsent(version, value.handle()));
     return new Response(read(found, versions), dropped);
@@ -121,8 +121,8 @@ final class ValueServer {
 
   /** A search for the versions of one request. Filled by the snapshot worker, then only read. */
   private static final class Search {
-    private final Map<Bytes, List<ValueVersion>> wantedByKey = new HashMap<>();
-    private final Map<ValueVersion, StoredValue> found = new HashMap<>();
+    private final Map<Bytes, List<ValueVersion>> wantedByKey = new LinkedHashMap<>();
+    private final Map<ValueVersion, StoredValue> found = new LinkedHashMap<>();
     private long keptUntilNanos;
 
     Search(List<ValueVersion> versions) {
