@@ -16,9 +16,6 @@ import raftkv.values.ValuesNotLoaded;
  * and hash on every node. All methods are called on the loop unless they say otherwise.
  */
 public interface StateMachine {
-  /** The level that the state needs before the first CONFIG entry (safety rule 13.14). */
-  int CONFIG_LEVEL = 3;
-
   /**
    * What the node has to know about a command before it proposes it.
    *

@@ -1,3 +1,4 @@
+// One thing: the steps that both APIs share around a request.
 package raftkv.service;
 
 import java.util.function.Consumer;
@@ -11,6 +12,7 @@ import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
@@ -26,16 +28,9 @@ import raftkv.state.model.Principal;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
-import raftkv.values.ValueHandle;
 
 /** Serves writes, reads and lease requests for one caller at a time. Called on the loop. */
 public final class KvService {
-  /** The level that every state has. */
-  public static final int ANY_LEVEL = 1;
-
-  /** The level of history, transactions, leases and watches. */
-  public static final int HISTORY_LEVEL = 2;
-
   /** The units of {@link ReadView} work per turn in production: a millisecond or two. */
   public static final long READ_WORK_PER_TURN = 4_096;
 
@@ -158,7 +153,7 @@ public final class KvService {
 
   /** The node's id sets a ticket apart from those of its peers, and the clock from earlier runs. */
   private long ticketFor(TxnBranches branches) {
-    if (machine.level() < ValueHandle.FIRST_LEVEL || !branches.readsValues()) {
+    if (!FormatLevel.of(machine.level()).storesValuesOnDisk() || !branches.readsValues()) {
       return Txn.NO_TICKET;
     }
     lastTicket = Math.max(lastTicket + 1, requests.nowNanos());
@@ -193,9 +188,9 @@ public final class KvService {
   }
 
   private Principal principalOf(Exchange<?> exchange) {
-    return machine.level() < CommandCodec.CALLER_LEVEL
-        ? Principal.ANONYMOUS
-        : exchange.responder.credentials().principal(machine);
+    return FormatLevel.of(machine.level()).hasUsers()
+        ? exchange.responder.credentials().principal(machine)
+        : Principal.ANONYMOUS;
   }
 
   /**
@@ -244,12 +239,20 @@ public final class KvService {
    * all reads, it checks the permit in the state that answers.
    */
   public <A> void read(
-      ReadRequest request, int level, Permit permit, Responder<A> responder, Lookup<A> lookup) {
+      ReadRequest request,
+      FormatLevel level,
+      Permit permit,
+      Responder<A> responder,
+      Lookup<A> lookup) {
     read(request, level, permit, exchange(responder), lookup);
   }
 
   private <A> void read(
-      ReadRequest request, int level, Permit permit, Exchange<A> exchange, Lookup<A> lookup) {
+      ReadRequest request,
+      FormatLevel level,
+      Permit permit,
+      Exchange<A> exchange,
+      Lookup<A> lookup) {
     whenReadable(
         request,
         level,
@@ -276,7 +279,7 @@ public final class KvService {
    */
   public <H, A> void scan(
       ReadRequest request,
-      int level,
+      FormatLevel level,
       Permit permit,
       Responder<A> responder,
       Supplier<H> header,
@@ -287,7 +290,7 @@ public final class KvService {
   /** As {@link #scan}, for a response that contains values. */
   public <H, A> void fetch(
       ReadRequest request,
-      int level,
+      FormatLevel level,
       Permit permit,
       Responder<A> responder,
       Supplier<H> header,
@@ -300,19 +303,20 @@ public final class KvService {
 
   /** Runs the action once the state may be read. The responder gets only a refusal or failure. */
   public void whenReadable(
-      ReadRequest request, int level, Responder<?> responder, Runnable action) {
+      ReadRequest request, FormatLevel level, Responder<?> responder, Runnable action) {
     whenReadable(request, level, exchange(responder), action::run);
   }
 
   private void whenReadable(
-      ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step) {
+      ReadRequest request, FormatLevel level, Exchange<?> exchange, Exchange.Step step) {
     requests.read(
         request,
         outcome -> exchange.proceed(outcome, () -> onReadable(request, level, exchange, step)));
   }
 
   /** A restarted node has replayed its log by now, so it needs no quorum for a stale read. */
-  private void onReadable(ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step)
+  private void onReadable(
+      ReadRequest request, FormatLevel level, Exchange<?> exchange, Exchange.Step step)
       throws Rejection {
     if (request.consistency() instanceof Stale
         && exchange.responder.credentials().needNewerState(machine)) {
@@ -328,9 +332,10 @@ public final class KvService {
    * cluster is about to raise it, the read waits for the next entry (safety rule 5.9).
    */
   private void requireLevel(
-      ReadRequest request, int level, Exchange<?> exchange, Exchange.Step step) throws Rejection {
+      ReadRequest request, FormatLevel level, Exchange<?> exchange, Exchange.Step step)
+      throws Rejection {
     long nextCheck = requests.nowNanos() + LEVEL_CHECK_NANOS;
-    if (machine.level() >= level) {
+    if (FormatLevel.of(machine.level()).includes(level)) {
       step.run();
     } else if (!(request.consistency() instanceof ReadRequest.Linearizable)) {
       whenReadable(linearizable(request.deadlineNanos()), level, exchange, step);
@@ -367,8 +372,9 @@ public final class KvService {
         outcome -> {
           Runnable finish = () -> exchange.proceed(outcome, () -> action.accept(outcome.get()));
           if (outcome.isRefusedFor(Refusal.Reason.LEASE_NOT_FOUND)
-              && machine.level() < HISTORY_LEVEL) {
-            whenReadable(linearizable(request.deadlineNanos()), HISTORY_LEVEL, responder, finish);
+              && !FormatLevel.of(machine.level()).hasHistory()) {
+            whenReadable(
+                linearizable(request.deadlineNanos()), FormatLevel.HISTORY, responder, finish);
           } else {
             finish.run();
           }

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.service.auth.AuditLog;
 import raftkv.service.auth.AuthRefusals;
@@ -50,7 +51,7 @@ public final class UserService {
         proceed(responder, token -> responder.succeed(response.apply(token)));
     service.whenReadable(
         KvService.linearizable(deadlineNanos),
-        KvService.ANY_LEVEL,
+        FormatLevel.BASIC,
         responder,
         () -> authenticator.logIn(name, password, responder.credentials(), deadlineNanos, respond));
   }

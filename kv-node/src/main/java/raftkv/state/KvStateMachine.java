@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.errors.Refusal;
 import raftkv.errors.StorageFailure;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LimitBook;
 import raftkv.ports.StateCapture;
@@ -115,8 +116,8 @@ public final class KvStateMachine implements StateMachine {
   public Examined examine(Bytes command) {
     try {
       KvCommand decoded = CommandCodec.decode(command);
-      if (level() < CommandCodec.CALLER_LEVEL && !CommandCodec.callerOf(command).isAnonymous()) {
-        return new Examined(null, false, 0, CommandCodec.CALLER_LEVEL);
+      if (!FormatLevel.of(level()).hasUsers() && !CommandCodec.callerOf(command).isAnonymous()) {
+        return new Examined(null, false, 0, FormatLevel.ON_DISK.number());
       }
       if (!(decoded instanceof KvCommand.Operation operation)) {
         return new Examined(null, false, sessions.storedBytes(decoded.identity()));
@@ -345,13 +346,17 @@ public final class KvStateMachine implements StateMachine {
   @Override
   public long checkpointBytes() {
     History.View history = history();
-    long changes = history == null || level() < 3 ? 0 : history.end - history.first;
+    long changes =
+        history == null || !FormatLevel.of(level()).hasOnlineLimits()
+            ? 0
+            : history.end - history.first;
     return StateFormat.estimateBytes(heapBytes(), operations.store.count(), changes);
   }
 
   /** The size of the present keys, values and leases, in memory and on disk. */
   public long liveBytes() {
-    return operations.dataBytes() + (level() >= 3 ? operations.store.storedBytes() : 0);
+    return operations.dataBytes()
+        + (FormatLevel.of(level()).storesValuesOnDisk() ? operations.store.storedBytes() : 0);
   }
 
   /** The size of the history, in memory and on disk. */
@@ -363,7 +368,7 @@ public final class KvStateMachine implements StateMachine {
   @Override
   public @Nullable LimitBook limitBook() {
     History history = operations.history();
-    return history == null || level() < 3
+    return history == null || !FormatLevel.of(level()).hasOnlineLimits()
         ? null
         : new LimitCommands(
             onlineLimits(), history, liveBytes(), sessions.heapBytes(), historyFloorBytes);
@@ -522,8 +527,9 @@ public final class KvStateMachine implements StateMachine {
    * not have learned its cluster's level yet.
    */
   public KvLimits requestLimits() {
-    int expectedLevel = level() == 1 && keyCount() == 0 ? newestLevel : level();
-    return expectedLevel >= 3 ? operations.widestLimits() : limits();
+    int expectedLevel =
+        !FormatLevel.of(level()).hasHistory() && keyCount() == 0 ? newestLevel : level();
+    return FormatLevel.of(expectedLevel).hasOnlineLimits() ? operations.widestLimits() : limits();
   }
 
   /** The cluster's id, or null until SETTINGS is applied. */
@@ -652,7 +658,9 @@ public final class KvStateMachine implements StateMachine {
   }
 
   private Bytes applyConfig(Roster roster, long index) {
-    Check.that(level() >= CONFIG_LEVEL, "the leader waits for the level that CONFIG needs");
+    Check.that(
+        FormatLevel.of(level()).changesMembers(),
+        "the leader waits for the level that CONFIG needs");
     Check.that(roster.index() == index, "a CONFIG entry names its own index");
     Membership after = formedMembership().with(roster);
     operations.keepHeapsOf(after.allMembers());

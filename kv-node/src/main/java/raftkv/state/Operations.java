@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.LogEntry;
@@ -134,7 +135,7 @@ final class Operations implements Entries {
 
   /** The approximate heap that entries, leases, users and roles take. */
   long dataBytes() {
-    return (level >= 3 ? store.indexBytes() : store.residentBytes())
+    return (FormatLevel.of(level).storesValuesOnDisk() ? store.indexBytes() : store.residentBytes())
         + leases.heapBytes()
         + auth.state().heapBytes();
   }
@@ -144,7 +145,7 @@ final class Operations implements Entries {
     if (history == null) {
       return 0;
     }
-    return level >= 3 ? history.heapBytes() : history.sizeBytes();
+    return FormatLevel.of(level).storesValuesOnDisk() ? history.heapBytes() : history.sizeBytes();
   }
 
   long storedValueBytes() {
@@ -182,12 +183,13 @@ final class Operations implements Entries {
 
   /** Returns the refusal of an operation whatever the entries are, or null. */
   KvAnswer.@Nullable Refused refusalOf(KvCommand.Operation operation) {
-    return operation.refusalOf(level >= 3 && operation.freesSpace() ? widestLimits : limits);
+    return operation.refusalOf(
+        FormatLevel.of(level).hasOnlineLimits() && operation.freesSpace() ? widestLimits : limits);
   }
 
   /** Prepares for the operation of a log entry. Throws {@link ValuesNotLoaded} if it must wait. */
   void prepare(KvCommand.Operation operation, LogEntry entry, ValueCache cache) {
-    if (level >= ValueHandle.FIRST_LEVEL) {
+    if (FormatLevel.of(level).storesValuesOnDisk()) {
       index = entry.index();
       newValues =
           (handle, source) ->
@@ -265,7 +267,7 @@ final class Operations implements Entries {
   /** Stores an entry whose value is a copy of {@code source}, or is kept if that is empty. */
   void replace(@Nullable KvEntry current, KvEntry entry, Bytes source) {
     ValueHandle handle = entry.handle();
-    if (handle != null && source.length() > 0 && level >= ValueHandle.FIRST_LEVEL) {
+    if (handle != null && source.length() > 0 && FormatLevel.of(level).storesValuesOnDisk()) {
       newValues.accept(handle, source);
     }
     store.put(entry);
@@ -293,7 +295,7 @@ final class Operations implements Entries {
     long old = before == null ? KvEntry.NO_LEASE : before.lease();
     long now = after == null ? KvEntry.NO_LEASE : after.lease();
     if (old == now) {
-      if (level >= 3 && after != null && leases.owns(after)) {
+      if (FormatLevel.of(level).hasCorrectedResults() && after != null && leases.owns(after)) {
         // The key may have outlived an earlier lease with this id.
         leases.attach(after);
       }

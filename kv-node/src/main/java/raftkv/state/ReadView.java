@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.state.model.Compare;
@@ -54,7 +55,7 @@ public final class ReadView {
   private final long maxWork;
 
   /** A read is not replicated, so the limit applies at every level. */
-  private final TxnWork sorted = new TxnWork(TxnWork.FIRST_LEVEL);
+  private final TxnWork sorted = new TxnWork(FormatLevel.NEWEST);
 
   private long work;
   private boolean hasRolledBack;

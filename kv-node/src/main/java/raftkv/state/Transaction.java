@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.state.lease.Lease;
@@ -22,7 +23,6 @@ import raftkv.state.store.EntrySource;
 import raftkv.state.store.History;
 import raftkv.state.store.KvView;
 import raftkv.state.store.Overlay;
-import raftkv.values.ValueHandle;
 
 /** The changes of one transaction while it is applied. They stay apart until the end. */
 final class Transaction implements TxnEntries {
@@ -53,7 +53,7 @@ final class Transaction implements TxnEntries {
     this.limits = limits;
     this.before = entries.store.current();
     this.now = new Overlay(before);
-    this.work = new TxnWork(entries.level());
+    this.work = new TxnWork(FormatLevel.of(entries.level()));
   }
 
   @Override
@@ -69,7 +69,7 @@ final class Transaction implements TxnEntries {
 
   @Override
   public void requireValues(List<KvEntry> read) throws Rejection {
-    if (!read.isEmpty() && entries.level() >= ValueHandle.FIRST_LEVEL) {
+    if (!read.isEmpty() && FormatLevel.of(entries.level()).storesValuesOnDisk()) {
       if (values == null) {
         values = new TxnValues();
       }
@@ -87,7 +87,9 @@ final class Transaction implements TxnEntries {
     EntrySource source = atIndex == 0 ? now : entriesAt(atIndex, query.range());
 
     touch(query.visitedKeys(source.count(query.range())));
-    if (entries.level() < 3 && query.limit() == Long.MAX_VALUE && query.order().by() == By.KEY) {
+    if (!FormatLevel.of(entries.level()).hasCorrectedResults()
+        && query.limit() == Long.MAX_VALUE
+        && query.order().by() == By.KEY) {
       return firstKeyOnly(source, query);
     }
     skipDeleted(query.range());
@@ -146,7 +148,8 @@ final class Transaction implements TxnEntries {
 
   private void attach(long lease, @Nullable KvEntry current) throws Rejection {
     if (ownLeases.stream().anyMatch(own -> own.id() == lease)) {
-      if (attached.merge(lease, 1, Integer::sum) > 1 && entries.level() >= 3) {
+      if (attached.merge(lease, 1, Integer::sum) > 1
+          && FormatLevel.of(entries.level()).hasCorrectedResults()) {
         throw new Rejection(Rejection.Reason.LEASE_FULL, 1);
       }
       return;

@@ -1,6 +1,7 @@
 package raftkv.state;
 
 import java.util.LongSummaryStatistics;
+import raftkv.ports.FormatLevel;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.Rejection;
 import raftkv.state.store.EntrySource;
@@ -14,14 +15,13 @@ final class TxnWork {
   /** Tens of milliseconds. */
   static final long MAX_BYTES = 256L << 20;
 
-  static final int FIRST_LEVEL = 3;
   private static final long SKIPPED_KEY_BYTES = 1 << 10;
 
   private final boolean limited;
   private long bytes;
 
-  TxnWork(int level) {
-    this.limited = level >= FIRST_LEVEL;
+  TxnWork(FormatLevel level) {
+    this.limited = level.limitsTxnWork();
   }
 
   /** Counts bytes that are about to be compared or hashed. */

@@ -21,9 +21,6 @@ public final class ValueHandle {
   /** Smaller values stay in the index. Part of level 3, whose limits count values by this size. */
   public static final int MIN_BYTES = 512;
 
-  /** Below this level all values stay in memory, because released versions must read the files. */
-  public static final int FIRST_LEVEL = 3;
-
   private final int length;
   private final int checksum;
   private volatile long location;

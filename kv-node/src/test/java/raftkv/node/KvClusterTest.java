@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
@@ -28,7 +29,7 @@ class KvClusterTest {
 
   KvClusterTest() {
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();
@@ -114,7 +115,8 @@ class KvClusterTest {
   @ParameterizedTest
   @ValueSource(longs = {100_000, 300_000, 500_000, 750_000, 1_000_000, 1_300_000, 2_000_000})
   void aWriteWithoutAnIdSurvivesItsLeaderAndIsAppliedOnce(long nanos) {
-    RaiseLevel raise = new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 20));
+    RaiseLevel raise =
+        new RaiseLevel(FormatLevel.NEWEST.number(), ModelLimits.withHistory(1 << 20));
     cluster.await(cluster.leaderNow().command(CommandCodec.encode(raise)));
     cluster.pass(200);
     KvNode old = cluster.leaderNow();

@@ -11,6 +11,7 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;
@@ -33,7 +34,7 @@ class LeaseClockTest {
 
   LeaseClockTest(int level) {
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();

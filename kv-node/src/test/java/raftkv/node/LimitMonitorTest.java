@@ -10,6 +10,7 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateReader;
 import raftkv.ports.Written;
 import raftkv.state.KvStateMachine;
@@ -20,7 +21,6 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.Limit;
 import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.Put;
-import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.SetLimits;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
@@ -39,7 +39,7 @@ class LimitMonitorTest {
   LimitMonitorTest() {
     cluster.tuning = config -> config.withSnapshots(SnapshotPolicy.DEFAULT.withinHeap(heap));
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).historyBytes = 1_000;
     }
     cluster.segmentsOf(128 << 10);

@@ -17,6 +17,7 @@ import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.contract.Requests;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.RaftMessage;
 import raftkv.state.model.CommandCodec;
@@ -42,7 +43,7 @@ class ManyLeasesTest {
   ManyLeasesTest(int level) {
     this.level = level;
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();

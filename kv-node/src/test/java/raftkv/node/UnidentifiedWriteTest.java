@@ -9,6 +9,7 @@ import raftkv.boot.Platform.Job;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.state.lease.Lease;
@@ -36,7 +37,7 @@ class UnidentifiedWriteTest {
 
   UnidentifiedWriteTest() {
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = RaiseLevel.NEWEST;
+      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();

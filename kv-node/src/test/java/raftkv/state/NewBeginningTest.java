@@ -6,6 +6,7 @@ import static raftkv.state.TestLog.bytes;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.EntryCodec;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.ClusterId;
 import raftkv.raft.EntryKind;
 import raftkv.raft.Incarnation;
@@ -26,7 +27,6 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.OutcomeQuery;
 import raftkv.state.model.Put;
-import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.RequestOutcome;
 import raftkv.state.model.Txn;
@@ -72,7 +72,7 @@ final class NewBeginningTest {
     assertThat(machine.appliedIndex()).isEqualTo(INDEX);
     assertThat(machine.history().oldest).isEqualTo(INDEX);
     assertThat(machine.membership()).isEqualTo(MEMBERS);
-    assertThat(machine.level()).isEqualTo(RaiseLevel.NEWEST);
+    assertThat(machine.level()).isEqualTo(FormatLevel.NEWEST.number());
   }
 
   /**

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EntryCodec;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateReader;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
@@ -56,7 +57,7 @@ final class TestLog {
 
   /** Raises the state to the newest level. */
   TestLog raised(ModelLimits limits) {
-    return raised(RaiseLevel.NEWEST, limits);
+    return raised(FormatLevel.NEWEST.number(), limits);
   }
 
   TestLog raised(int level, ModelLimits limits) {

@@ -1,12 +1,12 @@
 package raftkv.admin;
 
 import java.util.function.Consumer;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateReader;
 import raftkv.state.image.NewBeginning;
 import raftkv.state.model.KvEntry;
 import raftkv.state.store.HashSum;
-import raftkv.values.ValueHandle;
 
 /**
  * Sees each entry of the source once: decides whether it is restored, and reports those that are
@@ -52,7 +52,7 @@ final class RestoreSelection {
   /** Counts the space for an entry that is restored into a state of that level. */
   void keep(KvEntry entry, int level) {
     diskBytes += ITEM_BYTES + entry.sizeBytes();
-    if (entry.handle() != null && level >= ValueHandle.FIRST_LEVEL) {
+    if (entry.handle() != null && FormatLevel.of(level).storesValuesOnDisk()) {
       valueBytes += entry.valueLength();
       diskBytes += StateReader.HANDLE_BYTES;
     }

@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.boot.DirectoryRecovery;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.LogFragments;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
@@ -247,9 +248,9 @@ final class Salvage {
     for (long index = lastIndex() + 1; index <= through; index++) {
       guessKeys(index);
       LogPosition position = new LogPosition(index, term);
-      if (machine.level() < RaiseLevel.NEWEST) {
+      if (machine.level() < FormatLevel.NEWEST.number()) {
         // A lost entry may have raised the level, and later commands would depend on that.
-        KvCommand raise = new RaiseLevel(RaiseLevel.NEWEST, NewBeginning.IMPORT_LIMITS);
+        KvCommand raise = new RaiseLevel(FormatLevel.NEWEST.number(), NewBeginning.IMPORT_LIMITS);
         replay.skip(position, EntryKind.COMMAND, CommandCodec.encode(raise));
       } else {
         replay.skip(position, EntryKind.NOOP, Bytes.EMPTY);

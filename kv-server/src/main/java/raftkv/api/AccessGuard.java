@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
 import raftkv.node.contract.ReadRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Check;
 import raftkv.service.Callbacks;
-import raftkv.service.KvService;
 import raftkv.service.auth.Authenticator;
 import raftkv.service.auth.Credentials;
 import raftkv.service.auth.RebuildMonitor;
@@ -137,7 +137,7 @@ final class AccessGuard implements GuardedMethods.Guard {
           .service()
           .whenReadable(
               new ReadRequest(consistency, Call.answerBy(node.requests().nowNanos())),
-              KvService.ANY_LEVEL,
+              FormatLevel.BASIC,
               new Callbacks<>(
                   credentials,
                   none -> {},

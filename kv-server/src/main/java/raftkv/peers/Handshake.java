@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.StateMachine;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.raft.v1.Hello;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
@@ -137,7 +137,7 @@ final class Handshake {
     List<Integer> own = memberIds();
     // A node that is repairing its log may know a CONFIG entry but not its level.
     boolean mayHaveChanged =
-        Math.max(level, hello.getMinProtocol()) >= StateMachine.CONFIG_LEVEL
+        FormatLevel.of(Math.max(level, hello.getMinProtocol())).changesMembers()
             || members.configurationIndex() > 0
             || hello.getConfigurationIndex() > 0;
     if (mayHaveChanged || own.isEmpty()) {

@@ -17,12 +17,12 @@ import raftkv.node.turn.SnapshotPolicy;
 import raftkv.peers.PeerSecurity;
 import raftkv.peers.PeerSettings;
 import raftkv.ports.EntryCodec;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
 import raftkv.server.runtime.MachineRandom;
 import raftkv.state.KvStateMachine;
-import raftkv.state.model.RaiseLevel;
 import raftkv.tls.ClusterSecret;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TlsFault;
@@ -171,7 +171,7 @@ final class NodeSettings {
   /** Creates the state machine, whose history takes a sixteenth of the heap at level 2. */
   static KvStateMachine machine(ServerConfig config) {
     long historyBytes = MemoryPlan.minHistory(Runtime.getRuntime().maxMemory());
-    return new KvStateMachine(RaiseLevel.NEWEST, historyBytes);
+    return new KvStateMachine(FormatLevel.NEWEST.number(), historyBytes);
   }
 
   static long valueCacheBytes() {

@@ -15,6 +15,7 @@ import raftkv.errors.Refusal;
 import raftkv.node.NoValues;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.service.Allowance;
 import raftkv.service.KvService;
@@ -63,7 +64,7 @@ class KvServiceTest {
     }
 
     Client scan(KvService.Scan<String, Long> scan) {
-      service.scan(READ, KvService.HISTORY_LEVEL, Permit.PUBLIC, this, () -> "header", scan);
+      service.scan(READ, FormatLevel.HISTORY, Permit.PUBLIC, this, () -> "header", scan);
       return this;
     }
 
@@ -121,7 +122,8 @@ class KvServiceTest {
   @BeforeEach
   void fill() {
     requests.log = new AppliedLog(machine);
-    requests.log.apply(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 20)));
+    requests.log.apply(
+        new RaiseLevel(FormatLevel.NEWEST.number(), ModelLimits.withHistory(1 << 20)));
     for (int i = 0; i < KEYS; i++) {
       put("small/" + i, 1);
     }

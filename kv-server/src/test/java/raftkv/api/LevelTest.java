@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.etcd.RangeResponse;
@@ -115,7 +116,7 @@ class LevelTest {
     }
 
     Objects.requireNonNull(service.requests.log)
-        .apply(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 20)));
+        .apply(new RaiseLevel(FormatLevel.NEWEST.number(), ModelLimits.withHistory(1 << 20)));
     while (!held.isEmpty()) {
       held.remove().run();
     }
@@ -135,7 +136,7 @@ class LevelTest {
         .put(PutRequest.newBuilder().setBytesKey(ByteString.fromHex("ff")).build(), put);
 
     Objects.requireNonNull(service.requests.log)
-        .apply(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 20)));
+        .apply(new RaiseLevel(FormatLevel.NEWEST.number(), ModelLimits.withHistory(1 << 20)));
     while (!held.isEmpty()) {
       held.remove().run();
     }
@@ -148,7 +149,7 @@ class LevelTest {
     StreamRecorder<RangeResponse> range = startRangeInANewCluster();
 
     Objects.requireNonNull(service.requests.log)
-        .apply(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 20)));
+        .apply(new RaiseLevel(FormatLevel.NEWEST.number(), ModelLimits.withHistory(1 << 20)));
     answerReads();
 
     assertThat(range.getError()).isNull();

@@ -30,6 +30,7 @@ import raftkv.identity.CallerIdentity;
 import raftkv.monitoring.health.HealthMonitor;
 import raftkv.monitoring.health.LocalFacts;
 import raftkv.node.NoValues;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.ports.Written;
@@ -164,7 +165,7 @@ final class ServiceFixture implements AutoCloseable {
   /** The same with other limits. */
   ServiceFixture atLevel2(ModelLimits limits) {
     atLevel1();
-    requests.log.apply(new RaiseLevel(RaiseLevel.NEWEST, limits));
+    requests.log.apply(new RaiseLevel(FormatLevel.NEWEST.number(), limits));
     return this;
   }
 

@@ -20,6 +20,7 @@ import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.Written;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvCommand;
@@ -98,7 +99,7 @@ final class LocalCluster implements AutoCloseable {
 
   /** Raises the state to level 2, as a leader does once all members know it. */
   void raise() {
-    assertThat(write(new RaiseLevel(RaiseLevel.NEWEST, ModelLimits.withHistory(1 << 24))))
+    assertThat(write(new RaiseLevel(FormatLevel.NEWEST.number(), ModelLimits.withHistory(1 << 24))))
         .matches(Outcome::isDone);
   }
 

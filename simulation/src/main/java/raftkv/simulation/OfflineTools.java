@@ -23,6 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.admin.Tools;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.client.BackupDownload;
@@ -38,7 +39,6 @@ import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.values.ValueChecker;
 import raftkv.state.model.KvEntry;
-import raftkv.state.model.RaiseLevel;
 
 /** Runs the real {@code kv-server verify} and {@code restore} on copies of simulated disks. */
 final class OfflineTools {
@@ -147,7 +147,7 @@ final class OfflineTools {
     }
     SimDisk disk = SimDisk.holding(world.timeline(), files);
     SimNode node = new SimNode(environment(disk), 1, 0, (failed, failure) -> {});
-    node.installProgram(RaiseLevel.NEWEST);
+    node.installProgram(FormatLevel.NEWEST.number());
     node.start();
     ClientNetwork clients = new ClientNetwork(world.timeline(), new Xoshiro256(1), List.of(node));
     WriteProbe probe = new WriteProbe(clients, world.timeline(), 1);
@@ -175,7 +175,10 @@ final class OfflineTools {
             id,
             disk,
             new ValueChecker.Dependencies(
-                timeline, world.violations(), world.eventCounts(), () -> RaiseLevel.NEWEST)),
+                timeline,
+                world.violations(),
+                world.eventCounts(),
+                () -> FormatLevel.NEWEST.number())),
         warning -> {});
   }
 

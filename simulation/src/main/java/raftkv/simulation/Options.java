@@ -3,8 +3,8 @@ package raftkv.simulation;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.simulation.findings.EventCounts;
-import raftkv.state.model.RaiseLevel;
 
 /**
  * What the seed runner is asked for.
@@ -26,7 +26,7 @@ record Options(
   /** Reads the command line; null if it cannot be understood. */
   static @Nullable Options parse(String[] words) {
     String seeds = "";
-    int level = RaiseLevel.NEWEST;
+    int level = FormatLevel.NEWEST.number();
     int jobs = 1;
     List<String> flags = new ArrayList<>();
     RunLimits limits = RunLimits.NONE;

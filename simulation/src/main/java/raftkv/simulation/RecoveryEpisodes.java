@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.client.BackupDownload;
 import raftkv.simulation.client.Watcher;
@@ -15,7 +16,6 @@ import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
-import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.TxnStep;
 
 /**
@@ -59,7 +59,7 @@ final class RecoveryEpisodes {
         world,
         20 * Timeline.SECOND,
         "the cluster does not reach the newest level",
-        () -> world.nodes().stream().allMatch(node -> node.level() == RaiseLevel.NEWEST));
+        () -> world.nodes().stream().allMatch(node -> node.level() == FormatLevel.NEWEST.number()));
     startWatchers();
     for (int left = draw(1, 3); left > 0; left--) {
       useLeasesAndBackups();

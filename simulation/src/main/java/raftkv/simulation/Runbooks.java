@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import raftkv.node.contract.MemberRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.check.MemberRequestChecker;
 import raftkv.simulation.check.ObservedConfiguration;
@@ -12,7 +13,6 @@ import raftkv.simulation.net.Launch;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
-import raftkv.state.model.RaiseLevel;
 
 /** The procedures by which operators change the members, each with random variations. */
 final class Runbooks {
@@ -135,7 +135,7 @@ final class Runbooks {
   /** Whether a member may be dead until an operator has dealt with it (safety rule 13.14). */
   boolean mayTakeAway(SimNode node) {
     return world.budget().mayDoubt(node)
-        && world.checker().committed().reference().level() == RaiseLevel.NEWEST;
+        && world.checker().committed().reference().level() == FormatLevel.NEWEST.number();
   }
 
   /** Gives a member's id to a machine at a new address, with or without the old disk. */

@@ -1,6 +1,6 @@
 package raftkv.simulation;
 
-import raftkv.state.model.RaiseLevel;
+import raftkv.ports.FormatLevel;
 
 /**
  * The kind of run that a seed is used for.
@@ -13,22 +13,23 @@ import raftkv.state.model.RaiseLevel;
 public record Scenario(
     int level, boolean changesMembers, boolean hasUsers, boolean drillsRecovery) {
   /** Small disks and damaged files, with an operator who follows the runbook. */
-  public static final Scenario RECOVERY = new Scenario(RaiseLevel.NEWEST, false, false, true);
+  public static final Scenario RECOVERY =
+      new Scenario(FormatLevel.NEWEST.number(), false, false, true);
 
   /** The newest level, with membership changes. */
-  public static final Scenario MEMBERS = new Scenario(RaiseLevel.NEWEST, true, false);
+  public static final Scenario MEMBERS = new Scenario(FormatLevel.NEWEST.number(), true, false);
 
   /** The newest level, with users. */
-  public static final Scenario USERS = new Scenario(RaiseLevel.NEWEST, false, true);
+  public static final Scenario USERS = new Scenario(FormatLevel.NEWEST.number(), false, true);
 
   /** Rejects unknown levels, and membership changes or users below the newest level. */
   public Scenario {
-    if (drillsRecovery && (changesMembers || hasUsers || level != RaiseLevel.NEWEST)) {
+    if (drillsRecovery && (changesMembers || hasUsers || level != FormatLevel.NEWEST.number())) {
       throw new IllegalArgumentException("the recovery scenario has no variants");
     }
     if (level < 1
-        || level > RaiseLevel.NEWEST
-        || ((changesMembers || hasUsers) && level != RaiseLevel.NEWEST)) {
+        || level > FormatLevel.NEWEST.number()
+        || ((changesMembers || hasUsers) && level != FormatLevel.NEWEST.number())) {
       throw new IllegalArgumentException("no such scenario at level " + level);
     }
   }

@@ -14,6 +14,7 @@ import raftkv.errors.ExitCode;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.SnapshotRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.check.ClusterChecker;
@@ -42,9 +43,7 @@ import raftkv.simulation.trace.Trace;
 import raftkv.simulation.trace.TraceEvent;
 import raftkv.simulation.values.ValueChecker;
 import raftkv.simulation.values.ValuePlan;
-import raftkv.state.model.RaiseLevel;
 import raftkv.storage.wal.RecoveredLog;
-import raftkv.values.ValueHandle;
 
 /** One run of one seed. */
 public final class SimWorld {
@@ -115,7 +114,7 @@ public final class SimWorld {
    * @param lines receives each line of the trace; null if it is not printed
    */
   public SimWorld(long seed, @Nullable Consumer<String> lines) {
-    this(seed, Scenario.ofLevel(RaiseLevel.NEWEST), RunLimits.NONE, lines);
+    this(seed, Scenario.ofLevel(FormatLevel.NEWEST.number()), RunLimits.NONE, lines);
   }
 
   /** A run of that scenario, without the faults and clients that the limits exclude. */
@@ -347,7 +346,7 @@ public final class SimWorld {
     if (levelTwo != null && valuePlan.firstLevel() > 1) {
       levelTwo.start(valuePlan.firstLevel());
     }
-    if (levelTwo == null || scenario.level() < ValueHandle.FIRST_LEVEL) {
+    if (levelTwo == null || !FormatLevel.of(scenario.level()).storesValuesOnDisk()) {
       return null;
     }
     LevelThree levelThree = new LevelThree(this, valuePlan, faults, valueRandom);

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.ports.FormatLevel;
 import raftkv.simulation.findings.EventCounts;
-import raftkv.state.model.RaiseLevel;
 
 class OptionsTest {
   private static Options parsed(String line) {
@@ -21,7 +21,7 @@ class OptionsTest {
 
     assertThat(options.fromSeed()).isEqualTo(7);
     assertThat(options.toSeed()).isEqualTo(19);
-    assertThat(options.scenario()).isEqualTo(Scenario.ofLevel(RaiseLevel.NEWEST));
+    assertThat(options.scenario()).isEqualTo(Scenario.ofLevel(FormatLevel.NEWEST.number()));
     assertThat(parsed("--seed 7 --level 1").scenario()).isEqualTo(Scenario.ofLevel(1));
     assertThat(parsed("--seed 7 " + Scenario.MEMBERS).scenario()).isEqualTo(Scenario.MEMBERS);
     assertThat(parsed("--seed 7 " + Scenario.USERS).scenario()).isEqualTo(Scenario.USERS);

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.ports.FormatLevel;
 import raftkv.simulation.findings.EventCounts;
-import raftkv.state.model.RaiseLevel;
 
 /**
  * Runs a range of standard seeds, and all seeds that once found a bug. {@code -Dsim.seed=N} sets
@@ -34,7 +34,7 @@ class SeedsTest {
 
   @Test
   void standardSeedsPass() throws Exception {
-    run(Scenario.ofLevel(RaiseLevel.NEWEST), Long.getLong("sim.seeds", 1));
+    run(Scenario.ofLevel(FormatLevel.NEWEST.number()), Long.getLong("sim.seeds", 1));
   }
 
   /** Each of these seeds fails unless it commits at least five CONFIG entries amid its faults. */
@@ -65,7 +65,7 @@ class SeedsTest {
   @Tag("long")
   @Test
   void hundredsOfSeedsPassAndCoverAllEvents() throws Exception {
-    EventCounts total = run(Scenario.ofLevel(RaiseLevel.NEWEST), EXHAUSTIVE ? 210 : 80);
+    EventCounts total = run(Scenario.ofLevel(FormatLevel.NEWEST.number()), EXHAUSTIVE ? 210 : 80);
     total.add(run(Scenario.MEMBERS, EXHAUSTIVE ? 60 : 30));
     total.add(run(Scenario.USERS, 15));
     total.add(run(Scenario.ofLevel(2), 50));
@@ -168,7 +168,7 @@ class SeedsTest {
   @Tag("long")
   @Test
   void aJoinerThatAllVotersHaveMovedAwayFromGetsNewAddresses() {
-    Scenario scenario = new Scenario(RaiseLevel.NEWEST, true, true);
+    Scenario scenario = new Scenario(FormatLevel.NEWEST.number(), true, true);
 
     assertThat(new SimWorld(2_026_123_043, scenario, RunLimits.NONE, null).run().failure())
         .isNull();

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.TlsConfig;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusResponse;
-import raftkv.state.model.RaiseLevel;
 
 /** The nodes of one cluster, with a client that asks them for their status. Owned by one thread. */
 public final class Cluster implements AutoCloseable {
@@ -262,7 +262,9 @@ public final class Cluster implements AutoCloseable {
   public void awaitNewestLevel() {
     NodeProcess leader = awaitHealthy();
     eventually("the newest level")
-        .until(() -> status(leader), now -> now != null && now.getLevel() == RaiseLevel.NEWEST);
+        .until(
+            () -> status(leader),
+            now -> now != null && now.getLevel() == FormatLevel.NEWEST.number());
   }
 
   /**

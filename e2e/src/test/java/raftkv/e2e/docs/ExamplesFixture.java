@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
-import raftkv.state.model.RaiseLevel;
+import raftkv.ports.FormatLevel;
 
 /**
  * Gives each test a shell of its own, and checks that it runs the blocks that are listed for it.
@@ -87,7 +87,7 @@ abstract class ExamplesFixture {
           .ignoreExceptions()
           .until(
               () -> client().cluster().status(node, Job.PATIENCE).join().getLevel(),
-              level -> level == RaiseLevel.NEWEST);
+              level -> level == FormatLevel.NEWEST.number());
     }
   }
 

@@ -25,8 +25,8 @@ import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.Program;
 import raftkv.e2e.cluster.Waiting;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.StatusResponse;
-import raftkv.state.model.RaiseLevel;
 
 /**
  * Goal: a cluster can be upgraded from an earlier release node by node while clients write and
@@ -193,12 +193,12 @@ class UpgradeRun {
       replace(cluster, load, node, null);
       killLeader(cluster, load);
     }
-    awaitLevel(cluster, RaiseLevel.NEWEST);
+    awaitLevel(cluster, FormatLevel.NEWEST.number());
     assertThat(leaseRefusal(cluster)).isEmpty();
   }
 
   private void afterUpgrade(Cluster cluster, Load load, int level) {
-    if (level < RaiseLevel.NEWEST) {
+    if (level < FormatLevel.NEWEST.number()) {
       assertEarlierNodeIsRefused(cluster, load, cluster.node(2));
     }
     grow(cluster, load);
@@ -206,7 +206,7 @@ class UpgradeRun {
       loseDisk(cluster, load, cluster.node(1));
       assertClientsAreSentToAdvertisedAddress(cluster);
     }
-    if (level == RaiseLevel.NEWEST) {
+    if (level == FormatLevel.NEWEST.number()) {
       replace(cluster, load, cluster.node(2), released);
       replace(cluster, load, cluster.node(2), null);
     }
@@ -376,7 +376,7 @@ class UpgradeRun {
         (System.nanoTime() - start) / 1_000_000_000,
         String.join(", ", versions),
         level,
-        RaiseLevel.NEWEST,
+        FormatLevel.NEWEST.number(),
         features,
         stored.keys());
   }

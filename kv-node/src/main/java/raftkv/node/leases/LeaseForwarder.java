@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.NodeId;
 
@@ -85,7 +86,7 @@ final class LeaseForwarder {
   }
 
   private int window() {
-    return ports.machine().level() >= 3 ? WINDOW : LEVEL_2_WINDOW;
+    return FormatLevel.of(ports.machine().level()).hasLeaseTicks() ? WINDOW : LEVEL_2_WINDOW;
   }
 
   /** A request keeps its number, because the response may merely be slow. */

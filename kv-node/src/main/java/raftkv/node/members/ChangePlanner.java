@@ -10,6 +10,7 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.Probe;
 import raftkv.ports.StateMachine;
 import raftkv.ports.Transport;
@@ -54,7 +55,7 @@ final class ChangePlanner {
 
   /** Why this leader would not accept a change now; empty if it would. */
   String blocker(NodeView view) {
-    if (machine.level() < StateMachine.CONFIG_LEVEL) {
+    if (!FormatLevel.of(machine.level()).changesMembers()) {
       return levelTooLow().sentence();
     }
     return view.changeInProgress() ? "the previous change is not committed yet" : "";
@@ -128,9 +129,9 @@ final class ChangePlanner {
   }
 
   private Step submit(MemberCall call, MemberChange change, OptionalLong expected, boolean probe) {
-    if (machine.level() < StateMachine.CONFIG_LEVEL) {
+    if (!FormatLevel.of(machine.level()).changesMembers()) {
       boolean risesSoon =
-          machine.newestLevel() >= StateMachine.CONFIG_LEVEL
+          FormatLevel.of(machine.newestLevel()).changesMembers()
               && (context.doesLevelRise() || levelHeldBack.get().isEmpty());
       return risesSoon ? new Step.Wait(levelTooLow()) : new Step.Refused(levelTooLow());
     }

@@ -6,7 +6,7 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Reason;
 import raftkv.node.turn.TextFormat;
-import raftkv.ports.StateMachine;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.ChangeResult;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
@@ -167,13 +167,13 @@ final class MemberRefusals {
     if (lowestLevel == 0) {
       nextStep =
           "restart the silent member; if it is lost, start a blank, upgraded node under its id";
-    } else if (lowestLevel < StateMachine.CONFIG_LEVEL) {
+    } else if (!FormatLevel.of(lowestLevel).changesMembers()) {
       nextStep = "upgrade all members first";
     }
     return refusal(
         Reason.LEVEL_TOO_LOW,
         "membership changes need format level "
-            + StateMachine.CONFIG_LEVEL
+            + FormatLevel.ON_DISK.number()
             + (heldBack.isEmpty() ? "" : " (" + heldBack + ")")
             + ": "
             + nextStep);

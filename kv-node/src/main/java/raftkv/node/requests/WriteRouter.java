@@ -21,6 +21,7 @@ import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Budget;
 import raftkv.ports.Fence;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StateMachine.Mark;
 import raftkv.ports.Transport.ForwardRequest;
@@ -45,9 +46,6 @@ public final class WriteRouter {
       Refusal.overloaded("writes in flight to the leader");
 
   private static final String VALUE_BACKLOG = "writes waiting for values";
-
-  /** From this level on, every member recognizes a marked write that it has proposed already. */
-  private static final int RESEND_LEVEL = 3;
 
   private static final long RESEND_NANOS = 100_000_000;
 
@@ -408,7 +406,7 @@ public final class WriteRouter {
    */
   private void watch(WriteCall call) {
     call.becomes(State.WATCHED);
-    if (ports.machine().level() >= RESEND_LEVEL) {
+    if (FormatLevel.of(ports.machine().level()).resendsWrites()) {
       context.deadlines.at(context.now() + RESEND_NANOS, () -> resend(call));
     }
   }
@@ -477,7 +475,7 @@ public final class WriteRouter {
     return !call.request.identified()
         && call.request.routing() == WriteRequest.Routing.ANY
         && context.mayGiveResults()
-        && ports.machine().level() >= 2;
+        && FormatLevel.of(ports.machine().level()).marksWrites();
   }
 
   /** Routes a write again that was certainly not applied. */

@@ -2,9 +2,9 @@ package raftkv.node.snapshots;
 
 import java.util.Map;
 import java.util.TreeMap;
-import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
 
@@ -55,7 +55,7 @@ final class CatchUps {
   }
 
   void onSending(NodeId member, long snapshotIndex) {
-    if (!LogPolicy.mayExceedHeap(ports.machine().level())) {
+    if (!FormatLevel.of(ports.machine().level()).keepsLogOnDisk()) {
       return;
     }
     pins.put(member, new Pin(snapshotIndex));

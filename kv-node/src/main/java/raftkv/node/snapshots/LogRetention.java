@@ -4,10 +4,10 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.StorageFailure;
-import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.SnapshotFile;
 import raftkv.raft.SnapshotMeta;
 
@@ -79,7 +79,7 @@ final class LogRetention {
     if (hasDamage()) {
       return snapshotIndex;
     }
-    boolean isLong = LogPolicy.mayExceedHeap(ports.machine().level());
+    boolean isLong = FormatLevel.of(ports.machine().level()).keepsLogOnDisk();
     long bytes = context.config.log().retainedBytes();
     if (!isLong) {
       bytes = Math.min(bytes, context.config.snapshots().heapBytes() / RETAINED_PART);

@@ -12,7 +12,6 @@ import raftkv.errors.Shortage;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.turn.LegacySchedule;
-import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.PendingRequest;
@@ -20,6 +19,7 @@ import raftkv.node.turn.PendingRequests;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Fence;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.LogStore;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Saved;
@@ -139,7 +139,7 @@ public final class Snapshotter {
   }
 
   private boolean writesCheckpoints() {
-    return LogPolicy.mayExceedHeap(ports.machine().level());
+    return FormatLevel.of(ports.machine().level()).keepsLogOnDisk();
   }
 
   boolean isSaving() {

@@ -14,16 +14,8 @@ public record LogPolicy(long retainedBytes, long pinnedBytes) {
   /** The documented defaults. */
   public static final LogPolicy DEFAULT = new LogPolicy(32L << 20, 4L << 30);
 
-  /** Releases that know only lower levels load the whole log into memory when they start. */
-  private static final int LONG_LOG_LEVEL = 3;
-
   public LogPolicy {
     Check.that(retainedBytes >= 0 && pinnedBytes >= 0, "log sizes are not negative");
-  }
-
-  /** Whether the log may be larger than the heap at that level of the state. */
-  public static boolean mayExceedHeap(int level) {
-    return level >= LONG_LOG_LEVEL;
   }
 
   public LogPolicy withRetainedBytes(long bytes) {

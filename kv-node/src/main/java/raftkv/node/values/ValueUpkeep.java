@@ -4,6 +4,7 @@ import raftkv.node.snapshots.Snapshotter;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.DiskBudget;
+import raftkv.ports.FormatLevel;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
 
@@ -44,7 +45,7 @@ final class ValueUpkeep {
     ValueCache cache = ports.machine().valueCache();
     cache.place(ports.log()::locate);
     cache.trim(ports.valueCacheBytes());
-    if (ports.machine().level() >= ValueHandle.FIRST_LEVEL) {
+    if (FormatLevel.of(ports.machine().level()).storesValuesOnDisk()) {
       ports.values().enable();
     }
     if (isReplayed()) {

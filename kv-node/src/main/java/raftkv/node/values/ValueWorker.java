@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.ValueIndex;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValueUnavailable;
@@ -39,7 +40,7 @@ final class ValueWorker {
 
   /** Whether {@link #withIndex} may be called. */
   boolean hasIndex() {
-    return ports.machine().level() >= ValueHandle.FIRST_LEVEL && !context.loadsState();
+    return FormatLevel.of(ports.machine().level()).storesValuesOnDisk() && !context.loadsState();
   }
 
   /** Runs the task on a capture of the state, which is held only for that long. */

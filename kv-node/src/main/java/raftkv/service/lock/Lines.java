@@ -11,6 +11,7 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.EventLoop;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
@@ -140,7 +141,7 @@ final class Lines {
   /** Runs the action when {@link #machine} may be read, or else the retry after a pause. */
   void read(Task task, ReadRequest.Consistency consistency, Runnable action, Runnable retry) {
     service.whenReadable(
-        request(consistency), KvService.HISTORY_LEVEL, retrying(task, none -> {}, retry), action);
+        request(consistency), FormatLevel.HISTORY, retrying(task, none -> {}, retry), action);
   }
 
   ReadRequest request(ReadRequest.Consistency consistency) {

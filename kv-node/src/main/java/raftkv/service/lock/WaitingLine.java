@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
-import raftkv.service.KvService;
 import raftkv.service.auth.Permit;
 import raftkv.service.lock.Lines.Task;
 import raftkv.service.watch.ChangeFeed;
@@ -135,7 +135,7 @@ final class WaitingLine implements Task, ChangeFeed.Listener {
       needsLoad = false;
       lines.service.scan(
           lines.request(new ReadRequest.Stale(index, 0)),
-          KvService.HISTORY_LEVEL,
+          FormatLevel.HISTORY,
           Permit.PUBLIC,
           lines.retrying(this, this::onLoaded, this::reload),
           lines.machine::appliedIndex,

@@ -14,8 +14,8 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.ports.EventLoop;
+import raftkv.ports.FormatLevel;
 import raftkv.service.Allowance;
-import raftkv.service.KvService;
 import raftkv.service.LoadedValues;
 import raftkv.service.Responder;
 import raftkv.service.ValueLoader;
@@ -152,7 +152,7 @@ public final class Subscription extends Subscriber {
     private void attempt(long deadlineNanos) {
       covered = waiting.size();
       ReadRequest read = new ReadRequest(consistency, deadlineNanos);
-      registry.service.read(read, KvService.HISTORY_LEVEL, Permit.PUBLIC, this, machine -> true);
+      registry.service.read(read, FormatLevel.HISTORY, Permit.PUBLIC, this, machine -> true);
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
 import raftkv.ports.ValueIndex;
@@ -39,7 +40,7 @@ public record KvCapture(
 
   @Override
   public Iterator<List<ValueHandle>> valueHandles() {
-    return model == null || model.level() < ValueHandle.FIRST_LEVEL
+    return model == null || !FormatLevel.of(model.level()).storesValuesOnDisk()
         ? Collections.emptyIterator()
         : new LargeEntries(entries, model.history()).handles();
   }

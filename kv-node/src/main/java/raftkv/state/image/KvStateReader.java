@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.CheckpointSink;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateCapture;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
@@ -171,7 +172,7 @@ public final class KvStateReader implements StateReader {
   }
 
   private boolean storesValues() {
-    return head().model() != null && model().level() >= ValueHandle.FIRST_LEVEL;
+    return head().model() != null && FormatLevel.of(model().level()).storesValuesOnDisk();
   }
 
   private void takeStored(ByteReader reader) {

@@ -1,5 +1,6 @@
 package raftkv.state.image;
 
+import raftkv.ports.FormatLevel;
 import raftkv.state.model.ByteReader;
 import raftkv.state.model.MalformedInput;
 import raftkv.state.model.ModelLimits;
@@ -30,10 +31,10 @@ record ModelHead(
             reader.eightBytes(),
             reader.eightBytes(),
             reader.eightBytes(),
-            level >= 3 ? reader.eightBytes() : 0,
+            FormatLevel.of(level).hasLeaseTicks() ? reader.eightBytes() : 0,
             AuthHead.read(reader, level, index));
     MalformedInput.unless(head.leases >= 0 && head.changes >= 0, "counts are negative");
-    long maxCompacted = level >= 3 ? index : head.start;
+    long maxCompacted = FormatLevel.of(level).hasCorrectedResults() ? index : head.start;
     MalformedInput.unless(head.tickedMillis >= 0, "the sum of the lease ticks is negative");
     boolean before = head.start >= 1 && head.start <= index && head.compacted <= maxCompacted;
     MalformedInput.unless(before && head.compacted >= 0, "the bounds of the history do not fit");

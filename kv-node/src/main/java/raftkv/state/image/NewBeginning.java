@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Membership;
 import raftkv.state.auth.AuthState;
 import raftkv.state.lease.Lease;
@@ -28,7 +29,7 @@ import raftkv.state.store.KvStore;
  */
 public final class NewBeginning {
   /** Fixed, so that members that import with different versions get the same state. */
-  public static final int IMPORT_LEVEL = 3;
+  public static final int IMPORT_LEVEL = FormatLevel.ON_DISK.number();
 
   /** The defaults. The size of the history applies only until a member has reported its heap. */
   public static final ModelLimits IMPORT_LIMITS =

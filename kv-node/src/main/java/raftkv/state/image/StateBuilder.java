@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.state.auth.AuthState;
@@ -61,7 +62,7 @@ final class StateBuilder {
     head = first;
     sum = allItems;
     ModelHead model = first.model();
-    dropsValues = indexOnly && model != null && model.level() >= ValueHandle.FIRST_LEVEL;
+    dropsValues = indexOnly && model != null && FormatLevel.of(model.level()).storesValuesOnDisk();
     leases = new LeaseTable(allItems, model == null ? 0 : model.tickedMillis());
   }
 

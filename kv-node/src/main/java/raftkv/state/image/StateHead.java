@@ -3,7 +3,7 @@ package raftkv.state.image;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.StateMachine;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
 import raftkv.raft.MalformedBody;
@@ -13,7 +13,6 @@ import raftkv.raft.Roster;
 import raftkv.state.model.ByteReader;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.MalformedInput;
-import raftkv.state.model.RaiseLevel;
 
 /**
  * The first item of a captured state ({@link StateFormat}).
@@ -32,7 +31,9 @@ public record StateHead(
   /** Reads the fields after the kind. */
   static StateHead read(ByteReader reader) {
     StateHead head = readBeforeRoster(reader);
-    if (head.model == null || head.model.level() < StateMachine.CONFIG_LEVEL || reader.isAtEnd()) {
+    if (head.model == null
+        || !FormatLevel.of(head.model.level()).changesMembers()
+        || reader.isAtEnd()) {
       return head;
     }
     List<Membership.Named> voters = head.membership.members();
@@ -50,7 +51,7 @@ public record StateHead(
 
   /** Reads the fields up to the roster, which alone can make the head longer than a piece. */
   static StateHead readBeforeRoster(ByteReader reader) {
-    int level = reader.formatUpTo(RaiseLevel.NEWEST, "format of states");
+    int level = reader.formatUpTo(FormatLevel.NEWEST.number(), "format of states");
     long index = reader.eightBytes();
     long evictedThrough = reader.eightBytes();
     long entries = reader.eightBytes();
@@ -62,7 +63,8 @@ public record StateHead(
     boolean evictedBefore = evictedThrough >= 0 && evictedThrough < index;
     MalformedInput.unless(evictedBefore, "sessions were evicted that were not opened yet");
     MalformedInput.unless(entries >= 0 && sessions >= 0, "counts are negative");
-    ModelHead model = level == 1 ? null : ModelHead.read(reader, level, index);
+    ModelHead model =
+        FormatLevel.of(level).hasHistory() ? ModelHead.read(reader, level, index) : null;
     Membership membership = new Membership(cluster, voters, null);
     return new StateHead(index, evictedThrough, entries, sessions, limits, membership, model);
   }

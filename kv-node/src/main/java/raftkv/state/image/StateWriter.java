@@ -9,6 +9,7 @@ import java.util.NoSuchElementException;
 import java.util.Queue;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateReader;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
@@ -202,7 +203,7 @@ final class StateWriter implements Iterator<Bytes> {
 
   /** The size of a sum of lease ticks, which the format has from level 3 on. */
   private int tickBytes() {
-    return model != null && model.level() >= 3 ? Long.BYTES : 0;
+    return model != null && FormatLevel.of(model.level()).hasLeaseTicks() ? Long.BYTES : 0;
   }
 
   private void putTicks(long millis) {

@@ -1,5 +1,6 @@
 package raftkv.state.lease;
 
+import raftkv.ports.FormatLevel;
 import raftkv.ports.LeaseBook;
 import raftkv.state.model.ByteReader;
 import raftkv.state.model.GrantLease;
@@ -48,7 +49,7 @@ public record Lease(
         reader.eightBytes(),
         reader.eightBytes(),
         reader.eightBytes(),
-        level >= 3 ? reader.eightBytes() : 0,
+        FormatLevel.of(level).hasLeaseTicks() ? reader.eightBytes() : 0,
         reader.flag("of one key"));
   }
 

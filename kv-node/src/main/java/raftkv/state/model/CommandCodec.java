@@ -1,6 +1,7 @@
 package raftkv.state.model;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateMachine.Mark;
 import raftkv.raft.Bytes;
 
@@ -29,9 +30,6 @@ public final class CommandCodec {
   /** The format that this version writes, and the newest that it reads. */
   public static final int FORMAT = 1;
 
-  /** The level from which a command may name its caller. */
-  public static final int CALLER_LEVEL = 3;
-
   private static final int HAS_IDENTITY = 1;
   private static final int HAS_ACK = 2;
 
@@ -50,7 +48,9 @@ public final class CommandCodec {
     return encode(command, Principal.ANONYMOUS);
   }
 
-  /** Encodes a command. A caller other than the anonymous one needs {@link #CALLER_LEVEL}. */
+  /**
+   * Encodes a command. A caller other than the anonymous one needs {@link FormatLevel#hasUsers}.
+   */
   public static Bytes encode(KvCommand command, Principal caller) {
     RequestIdentity identity = command.identity();
     int identityBytes = identity == null ? 0 : identityBytes(identity);

@@ -2,6 +2,7 @@ package raftkv.state.model;
 
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 
 /**
  * All kinds of commands, each with its code and the level that introduced it. The code is stored in
@@ -9,21 +10,22 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ImmutableEnumChecker") // the functions are method references without state
 public enum CommandKind {
-  PUT(1, 1, "put", Put::read, Put.Done::read),
-  DELETE(2, 1, "delete", Delete::read, Delete.Done::read),
-  COMPARE_AND_SET(3, 1, "compare-and-set", CompareAndSet::read, CompareAndSet.Done::read),
-  CANCEL(4, 1, "cancel", Cancel::read, Cancel.Done::read),
-  TRANSACTION(5, 2, "transaction", Txn::read, Txn.Done::read),
-  GRANT_LEASE(6, 2, "grant lease", GrantLease::read, GrantLease.Done::read),
-  REVOKE_LEASE(7, 2, "revoke lease", RevokeLease::read, RevokeLease.Done::read),
-  END_LEASES(8, 2, "end leases", EndLeases::read, EndLeases.Done::read),
-  LEASE_TIMES(9, 2, "times of leases", LeaseTimes::read, LeaseTimes.Done::read),
-  COMPACT(10, 2, "compact", Compact::read, Compact.Done::read),
-  RAISE_LEVEL(11, 1, "raise level", RaiseLevel::read, RaiseLevel.Done::read),
-  LEASE_TICK(12, 3, "lease tick", LeaseTick::read, LeaseTick.Done::read),
-  SET_LIMITS(13, 3, "set limits", SetLimits::read, SetLimits.Done::read),
-  TRIM_HISTORY(14, 3, "trim history", TrimHistory::read, TrimHistory.Done::read),
-  AUTH(15, 3, "auth", AuthCommand::read, AuthCommand.Done::read);
+  PUT(1, FormatLevel.BASIC, "put", Put::read, Put.Done::read),
+  DELETE(2, FormatLevel.BASIC, "delete", Delete::read, Delete.Done::read),
+  COMPARE_AND_SET(
+      3, FormatLevel.BASIC, "compare-and-set", CompareAndSet::read, CompareAndSet.Done::read),
+  CANCEL(4, FormatLevel.BASIC, "cancel", Cancel::read, Cancel.Done::read),
+  TRANSACTION(5, FormatLevel.HISTORY, "transaction", Txn::read, Txn.Done::read),
+  GRANT_LEASE(6, FormatLevel.HISTORY, "grant lease", GrantLease::read, GrantLease.Done::read),
+  REVOKE_LEASE(7, FormatLevel.HISTORY, "revoke lease", RevokeLease::read, RevokeLease.Done::read),
+  END_LEASES(8, FormatLevel.HISTORY, "end leases", EndLeases::read, EndLeases.Done::read),
+  LEASE_TIMES(9, FormatLevel.HISTORY, "times of leases", LeaseTimes::read, LeaseTimes.Done::read),
+  COMPACT(10, FormatLevel.HISTORY, "compact", Compact::read, Compact.Done::read),
+  RAISE_LEVEL(11, FormatLevel.BASIC, "raise level", RaiseLevel::read, RaiseLevel.Done::read),
+  LEASE_TICK(12, FormatLevel.ON_DISK, "lease tick", LeaseTick::read, LeaseTick.Done::read),
+  SET_LIMITS(13, FormatLevel.ON_DISK, "set limits", SetLimits::read, SetLimits.Done::read),
+  TRIM_HISTORY(14, FormatLevel.ON_DISK, "trim history", TrimHistory::read, TrimHistory.Done::read),
+  AUTH(15, FormatLevel.ON_DISK, "auth", AuthCommand::read, AuthCommand.Done::read);
 
   private static final CommandKind[] BY_CODE = values();
 
@@ -35,12 +37,12 @@ public enum CommandKind {
 
   CommandKind(
       int code,
-      int level,
+      FormatLevel level,
       String text,
       CommandReader command,
       Function<AnswerReader, KvAnswer> result) {
     this.code = code;
-    this.level = level;
+    this.level = level.number();
     this.text = text;
     this.command = command;
     this.result = result;

@@ -1,6 +1,7 @@
 package raftkv.state.model;
 
 import java.util.Collection;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 
@@ -89,7 +90,7 @@ public record ModelLimits(
         reader.fourBytes(),
         reader.fourBytes(),
         reader.eightBytes(),
-        level >= 3 ? OnlineLimits.read(reader) : OnlineLimits.NONE);
+        FormatLevel.of(level).hasOnlineLimits() ? OnlineLimits.read(reader) : OnlineLimits.NONE);
   }
 
   void writeTo(ByteWriter writer, int level) {
@@ -99,7 +100,7 @@ public record ModelLimits(
         .fourBytes(maxLeaseKeys)
         .fourBytes(maxTouchedKeys)
         .eightBytes(maxLargeAnswerBytes);
-    if (level >= 3) {
+    if (FormatLevel.of(level).hasOnlineLimits()) {
       online.writeTo(writer);
     }
   }

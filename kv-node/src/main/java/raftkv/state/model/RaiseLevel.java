@@ -1,6 +1,7 @@
 package raftkv.state.model;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 
 /**
@@ -10,22 +11,22 @@ import raftkv.raft.Bytes;
  * @param limits take effect only if the state is still at level 1, except for their online part
  */
 public record RaiseLevel(int level, ModelLimits limits) implements KvCommand.Operation {
-  /** The newest level that this version knows. */
-  public static final int NEWEST = 3;
-
   /** Returns the raise to a level with that level's default limits. */
   public static RaiseLevel withDefaults(int level, long historyBytes) {
     ModelLimits limits = ModelLimits.withHistory(historyBytes);
-    return new RaiseLevel(level, level >= 3 ? limits.with(OnlineLimits.DEFAULTS) : limits);
+    return new RaiseLevel(
+        level,
+        FormatLevel.of(level).hasOnlineLimits() ? limits.with(OnlineLimits.DEFAULTS) : limits);
   }
 
   static RaiseLevel read(@Nullable RequestIdentity identity, int flags, ByteReader reader) {
     MalformedInput.unless(identity == null, "the raise of a level has no client");
     int level = reader.oneByte();
-    if (level > NEWEST) {
-      throw MalformedInput.newer("level of the state", level, NEWEST);
+    if (level > FormatLevel.NEWEST.number()) {
+      throw MalformedInput.newer("level of the state", level, FormatLevel.NEWEST.number());
     }
-    MalformedInput.unless(level > 1, "the state cannot be raised to level " + level);
+    MalformedInput.unless(
+        FormatLevel.of(level).hasHistory(), "the state cannot be raised to level " + level);
     return new RaiseLevel(level, ModelLimits.read(reader, level));
   }
 

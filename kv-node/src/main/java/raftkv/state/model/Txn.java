@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
-import raftkv.values.ValueHandle;
 
 /**
  * A transaction: conditions, and the operations to perform if they hold or do not. It takes effect
@@ -108,7 +108,9 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long
    */
   @Override
   public void requireValues(Entries entries) {
-    if (identity != null && entries.level() >= ValueHandle.FIRST_LEVEL && branches.readsValues()) {
+    if (identity != null
+        && FormatLevel.of(entries.level()).storesValuesOnDisk()
+        && branches.readsValues()) {
       try {
         prepare(entries.begin(), entries.level());
       } catch (Rejection alsoWhenApplied) {
@@ -129,7 +131,7 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long
     TxnResult.Branch result = branches.applyTo(changes);
     List<KvEntry> returned = result.entries();
     long answerBytes = ByteWriter.sizeOf(result::writeFields);
-    boolean singleEntry = level >= 3 && returned.size() == 1;
+    boolean singleEntry = FormatLevel.of(level).hasCorrectedResults() && returned.size() == 1;
     // No gRPC message can exceed 2 GiB.
     long maxBytes = ticket == NO_TICKET ? MAX_ANSWER_BYTES : Integer.MAX_VALUE;
     if (answerBytes > maxBytes && !singleEntry) {
@@ -147,7 +149,9 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long
    */
   private static long reportedSize(long answerBytes, int level) {
     int truncated = (int) answerBytes;
-    return level == 2 && truncated > MAX_ANSWER_BYTES ? truncated : answerBytes;
+    return !FormatLevel.of(level).hasCorrectedResults() && truncated > MAX_ANSWER_BYTES
+        ? truncated
+        : answerBytes;
   }
 
   /** Whether apply reports this result as {@link Withheld}. It does not depend on the cache. */

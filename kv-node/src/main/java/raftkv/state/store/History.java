@@ -1,6 +1,7 @@
 package raftkv.state.store;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 import raftkv.state.model.ItemHash;
@@ -273,7 +274,7 @@ public final class History {
     long before = first;
     forgetBefore(index);
     long exact = first > before ? completeFrom : start;
-    bounds(level >= 3 ? exact : Math.max(start, index), index);
+    bounds(FormatLevel.of(level).hasCorrectedResults() ? exact : Math.max(start, index), index);
   }
 
   private void bounds(long newStart, long newCompacted) {

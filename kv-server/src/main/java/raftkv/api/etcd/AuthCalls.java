@@ -7,6 +7,7 @@ import java.util.function.Function;
 import raftkv.api.Call;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.etcd.AuthDisableRequest;
 import raftkv.proto.etcd.AuthDisableResponse;
 import raftkv.proto.etcd.AuthEnableRequest;
@@ -44,7 +45,6 @@ import raftkv.proto.etcd.AuthenticateRequest;
 import raftkv.proto.etcd.AuthenticateResponse;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.raft.Bytes;
-import raftkv.service.KvService;
 import raftkv.service.UserService;
 import raftkv.service.auth.Permit;
 import raftkv.state.auth.AuthState;
@@ -295,7 +295,7 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
       Permit permit, StreamObserver<A> observer, Function<AuthState, A> response) {
     node.service.read(
         new ReadRequest(new ReadRequest.Linearizable(), deadline()),
-        KvService.ANY_LEVEL,
+        FormatLevel.BASIC,
         permit,
         node.call(observer),
         machine -> response.apply(machine.auth()));

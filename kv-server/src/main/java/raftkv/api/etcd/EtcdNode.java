@@ -12,6 +12,7 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.raft.ClusterId;
 import raftkv.service.Draft;
@@ -92,14 +93,12 @@ final class EtcdNode {
       Permit permit,
       Responder<A> responder,
       KvService.Lookup<A> lookup) {
-    service.read(
-        request(serializable, answerBy), KvService.HISTORY_LEVEL, permit, responder, lookup);
+    service.read(request(serializable, answerBy), FormatLevel.HISTORY, permit, responder, lookup);
   }
 
   /** Runs an action once the state machine may be read. */
   void whenReadable(boolean serializable, long answerBy, Responder<?> responder, Runnable action) {
-    service.whenReadable(
-        request(serializable, answerBy), KvService.HISTORY_LEVEL, responder, action);
+    service.whenReadable(request(serializable, answerBy), FormatLevel.HISTORY, responder, action);
   }
 
   /** Reads any number of keys. */
@@ -111,7 +110,7 @@ final class EtcdNode {
       KvService.Scan<ResponseHeader, Draft<A>> scan) {
     service.fetch(
         request(serializable, answerBy),
-        KvService.HISTORY_LEVEL,
+        FormatLevel.HISTORY,
         permit,
         responder,
         this::header,

@@ -17,6 +17,7 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.contract.ReadRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.etcd.LeaseGrantRequest;
 import raftkv.proto.etcd.LeaseGrantResponse;
 import raftkv.proto.etcd.LeaseGrpc;
@@ -30,7 +31,6 @@ import raftkv.proto.etcd.LeaseStatus;
 import raftkv.proto.etcd.LeaseTimeToLiveRequest;
 import raftkv.proto.etcd.LeaseTimeToLiveResponse;
 import raftkv.proto.etcd.ResponseHeader;
-import raftkv.service.KvService;
 import raftkv.service.auth.Permit;
 import raftkv.state.lease.Lease;
 import raftkv.state.lease.LeaseTable;
@@ -155,7 +155,7 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
     record Captured(LeaseTimeToLiveResponse.Builder response, List<byte[]> keys) {}
     node.service.scan(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
-        KvService.HISTORY_LEVEL,
+        FormatLevel.HISTORY,
         Permit.lease(id, Access.READ),
         call,
         () -> {
@@ -175,7 +175,7 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
     record Captured(ResponseHeader header, CapturedTable.View<Lease> leases) {}
     node.service.scan(
         new ReadRequest(new ReadRequest.Linearizable(), Call.answerBy(node.requests.nowNanos())),
-        KvService.HISTORY_LEVEL,
+        FormatLevel.HISTORY,
         Permit.ROOT,
         node.call(request, observer),
         () -> new Captured(node.header(), node.machine.leases().capture()),

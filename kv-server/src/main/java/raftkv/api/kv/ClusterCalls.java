@@ -20,6 +20,7 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.TransferRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.AddMemberRequest;
 import raftkv.proto.kv.v1.AddMemberResponse;
 import raftkv.proto.kv.v1.BackupRequest;
@@ -53,7 +54,6 @@ import raftkv.proto.kv.v1.TransferLeadershipRequest;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
-import raftkv.service.KvService;
 import raftkv.state.KvStateMachine;
 
 /** The service for operators. */
@@ -191,7 +191,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     data.service()
         .whenReadable(
             new ReadRequest(new ReadRequest.Linearizable(), Call.answerBy(requests.nowNanos())),
-            KvService.ANY_LEVEL,
+            FormatLevel.BASIC,
             call,
             () -> requests.status(status -> call.run(() -> call.succeed(limits(status)))));
   }

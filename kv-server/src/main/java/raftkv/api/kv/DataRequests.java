@@ -14,6 +14,7 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.ReadOptions;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.service.Draft;
@@ -102,8 +103,8 @@ final class DataRequests {
   }
 
   /** Starts a write if the cluster has this level, and otherwise refuses it. */
-  <A> void whenAtLevel(int level, long answerBy, Call<A> call, Runnable write) {
-    if (machine.level() >= level) {
+  <A> void whenAtLevel(FormatLevel level, long answerBy, Call<A> call, Runnable write) {
+    if (FormatLevel.of(machine.level()).includes(level)) {
       write.run();
       return;
     }
@@ -124,7 +125,7 @@ final class DataRequests {
   <A> void read(long answerBy, Call<A> call, KvService.Lookup<A> lookup) {
     service.read(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
-        KvService.ANY_LEVEL,
+        FormatLevel.BASIC,
         Permit.USER,
         call,
         lookup);
@@ -147,19 +148,19 @@ final class DataRequests {
     ReadRequest.Consistency consistency = RequestFields.consistency(options);
     Permit permit = Permit.read(keys);
     if (atIndex == 0) {
-      scan(new ReadRequest(consistency, answerBy), KvService.ANY_LEVEL, permit, call, scan);
+      scan(new ReadRequest(consistency, answerBy), FormatLevel.BASIC, permit, call, scan);
       return;
     }
     ReadRequest.Stale past =
         consistency instanceof ReadRequest.Stale stale
             ? new ReadRequest.Stale(Math.max(atIndex, stale.minIndex()), stale.maxStalenessNanos())
             : new ReadRequest.Stale(atIndex, 0);
-    scan(new ReadRequest(past, answerBy), KvService.HISTORY_LEVEL, permit, call, scan);
+    scan(new ReadRequest(past, answerBy), FormatLevel.HISTORY, permit, call, scan);
   }
 
   <A> void scan(
       ReadRequest request,
-      int level,
+      FormatLevel level,
       Permit permit,
       Call<A> call,
       KvService.Scan<ResponseHeader, Draft<A>> scan) {
@@ -173,7 +174,7 @@ final class DataRequests {
   <A> void scanKeysOf(long lease, long answerBy, Call<A> call, KvService.Scan<LeaseKeys, A> scan) {
     service.scan(
         new ReadRequest(new ReadRequest.Linearizable(), answerBy),
-        KvService.HISTORY_LEVEL,
+        FormatLevel.HISTORY,
         Permit.lease(lease, Access.READ),
         call,
         () -> new LeaseKeys(header(), machine.leases().keysOf(lease)),

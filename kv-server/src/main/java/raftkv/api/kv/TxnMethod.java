@@ -3,6 +3,7 @@ package raftkv.api.kv;
 import raftkv.api.Call;
 import raftkv.api.InvalidRequest;
 import raftkv.node.contract.ReadRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PipelineAnswer;
@@ -12,7 +13,6 @@ import raftkv.proto.kv.v1.Routing;
 import raftkv.proto.kv.v1.TxnRequest;
 import raftkv.proto.kv.v1.TxnResponse;
 import raftkv.service.Draft;
-import raftkv.service.KvService;
 import raftkv.service.auth.Permit;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.Rejection;
@@ -43,7 +43,7 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
     data.fields().checkSize(request);
     data.scan(
         new ReadRequest(RequestFields.consistency(request.getRead()), answerBy),
-        KvService.HISTORY_LEVEL,
+        FormatLevel.HISTORY,
         Permit.read(txn.branches()),
         call,
         (view, header) -> {

@@ -4,11 +4,11 @@ import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import raftkv.api.Call;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.proto.kv.v1.Routing;
-import raftkv.service.KvService;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 
@@ -48,10 +48,7 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
       // Level 1 can have nodes of the first release, which fail to list such a key.
       data.fields().checkSize(request);
       data.whenAtLevel(
-          KvService.HISTORY_LEVEL,
-          answerBy,
-          call,
-          () -> write(command, request, data, answerBy, call));
+          FormatLevel.HISTORY, answerBy, call, () -> write(command, request, data, answerBy, call));
     } else {
       write(command, request, data, answerBy, call);
     }

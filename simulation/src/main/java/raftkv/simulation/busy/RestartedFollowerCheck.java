@@ -4,12 +4,12 @@ import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.simulation.findings.Violation;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;
-import raftkv.state.model.RaiseLevel;
 
 /**
  * Restarts a follower while the leader works on its keep-alive. The late response must not renew
@@ -43,7 +43,7 @@ public final class RestartedFollowerCheck {
     for (int node = 1; node <= 3; node++) {
       restart(node);
     }
-    cluster.runUntil(() -> cluster.level(1) == RaiseLevel.NEWEST);
+    cluster.runUntil(() -> cluster.level(1) == FormatLevel.NEWEST.number());
     Requests requests = cluster.awaitRequests(1);
     Bytes grant = CommandCodec.encode(new GrantLease(null, GRANTED, 60_000));
     long deadline = requests.nowNanos() + TIMEOUT_NANOS;
@@ -75,6 +75,6 @@ public final class RestartedFollowerCheck {
 
   private void restart(int node) {
     cluster.kill(node);
-    cluster.start(node, RaiseLevel.NEWEST);
+    cluster.start(node, FormatLevel.NEWEST.number());
   }
 }

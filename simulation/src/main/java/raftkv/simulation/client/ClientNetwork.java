@@ -17,6 +17,7 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
 import raftkv.service.Allowance;
@@ -157,7 +158,7 @@ public final class ClientNetwork {
             served ->
                 served.service.read(
                     new ReadRequest(consistency, served.answerBy()),
-                    KvService.ANY_LEVEL,
+                    FormatLevel.BASIC,
                     Permit.PUBLIC,
                     served,
                     machine -> served.answered(lookup.read(machine))));
@@ -167,7 +168,7 @@ public final class ClientNetwork {
   <A> void scan(
       int endpoint,
       ReadRequest.Consistency consistency,
-      int level,
+      FormatLevel level,
       KvService.Scan<Integer, Draft<A>> scan,
       long timeoutNanos,
       Consumer<Reply> to) {
@@ -198,7 +199,7 @@ public final class ClientNetwork {
             served ->
                 served.service.scan(
                     new ReadRequest(consistency, served.answerBy()),
-                    KvService.ANY_LEVEL,
+                    FormatLevel.BASIC,
                     Permit.read(range),
                     served,
                     () -> served.answered(0L),

@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.Step;
 import raftkv.node.contract.ReadRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
-import raftkv.service.KvService;
 import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.history.Call;
 import raftkv.simulation.time.Timeline;
@@ -95,7 +95,7 @@ final class ClientReads {
           .scan(
               to,
               consistency(),
-              KvService.ANY_LEVEL,
+              FormatLevel.BASIC,
               (view, leases) -> Serialized.draft(view.range(query, 0)).map(Seen::new),
               timeoutNanos,
               answer -> reply.accept(to, answer));

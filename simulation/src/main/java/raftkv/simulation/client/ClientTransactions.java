@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.Step;
 import raftkv.node.contract.ReadRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.service.Draft;
 import raftkv.service.KvService;
@@ -313,7 +314,7 @@ final class ClientTransactions {
           .scan(
               to,
               question.consistency,
-              KvService.HISTORY_LEVEL,
+              FormatLevel.HISTORY,
               question.view,
               timeoutNanos,
               answer -> reply.accept(to, answer));

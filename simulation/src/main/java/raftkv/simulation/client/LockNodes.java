@@ -5,6 +5,7 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.ReadRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
@@ -85,10 +86,7 @@ public final class LockNodes {
       send(
           () ->
               service.whenReadable(
-                  new ReadRequest(consistency, deadline()),
-                  KvService.HISTORY_LEVEL,
-                  silent,
-                  action));
+                  new ReadRequest(consistency, deadline()), FormatLevel.HISTORY, silent, action));
     }
 
     /** Responses may overtake each other, as those of different streams do. */

@@ -3,6 +3,7 @@ package raftkv.simulation.net;
 import java.util.function.Consumer;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.Probe;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
@@ -10,7 +11,6 @@ import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.Timeline;
-import raftkv.state.model.RaiseLevel;
 
 /** The calls of one process that concern membership: probes, joins and forwarded requests. */
 final class MemberCalls {
@@ -39,7 +39,7 @@ final class MemberCalls {
               OTHER_CLUSTER,
               new Incarnation(7, 7),
               SimTransport.HEAP_BYTES,
-              RaiseLevel.NEWEST));
+              FormatLevel.NEWEST.number()));
     } else if (listener == null) {
       call.end(new Probe.Unanswered("refused"));
     } else {

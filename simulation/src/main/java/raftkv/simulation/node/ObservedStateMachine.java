@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.EntryCodec;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LimitBook;
 import raftkv.ports.StateCapture;
@@ -90,7 +91,7 @@ final class ObservedStateMachine implements StateMachine {
 
   /** A flipped bit in such a value would look like damage to the log's copy. */
   private boolean isKeptInLog(Put put) {
-    return level() >= ValueHandle.FIRST_LEVEL
+    return FormatLevel.of(level()).storesValuesOnDisk()
         && put.value().bytes().length() >= ValueHandle.MIN_BYTES;
   }
 

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.ValueStore;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
@@ -115,7 +116,7 @@ public final class ValueChecker implements DiskObserver {
   /** The handles of the state and its history. */
   public List<ValueHandle> live() {
     List<ValueHandle> handles = new ArrayList<>();
-    if (machine != null && machine.level() >= ValueHandle.FIRST_LEVEL) {
+    if (machine != null && FormatLevel.of(machine.level()).storesValuesOnDisk()) {
       machine.captureState().valueHandles().forEachRemaining(handles::addAll);
     }
     return handles;
@@ -323,7 +324,7 @@ public final class ValueChecker implements DiskObserver {
   }
 
   private void checkLevel(String what) {
-    if (shared.level.getAsInt() < ValueHandle.FIRST_LEVEL) {
+    if (!FormatLevel.of(shared.level.getAsInt()).storesValuesOnDisk()) {
       throw violated("stores " + what + " at a level that released versions must read");
     }
   }

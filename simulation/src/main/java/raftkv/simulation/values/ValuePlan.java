@@ -1,8 +1,8 @@
 package raftkv.simulation.values;
 
 import java.util.random.RandomGenerator;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
-import raftkv.values.ValueHandle;
 
 /**
  * How a seed uses large values.
@@ -22,7 +22,7 @@ public record ValuePlan(
 
   /** Draws the plan of a seed that ends at the given level. */
   public static ValuePlan draw(RandomGenerator random, int level) {
-    return level < ValueHandle.FIRST_LEVEL
+    return !FormatLevel.of(level).storesValuesOnDisk()
         ? inMemory(level)
         : new ValuePlan(
             oneOf(random, 10, 25, 50),

@@ -1,0 +1,95 @@
+package raftkv.ports;
+
+/**
+ * The levels of the replicated state, and what each allows (ADR 46). A level has the capabilities
+ * of all lower ones. Files and messages carry its number.
+ */
+public enum FormatLevel {
+  /** Level 1: keys, values and sessions. */
+  BASIC,
+
+  /** Level 2 adds history, transactions, leases and watches. */
+  HISTORY,
+
+  /** Level 3 keeps the log and large values on disk, and adds users and membership changes. */
+  ON_DISK;
+
+  /** The newest level that this release knows. */
+  public static final FormatLevel NEWEST = ON_DISK;
+
+  /**
+   * The capabilities of a level. A peer may name a newer level than {@link #NEWEST}, which has all
+   * of them, or 0 for an unknown one, which has none. Whoever reads data must therefore check the
+   * number first, and must not store or send the result in its place.
+   */
+  public static FormatLevel of(int number) {
+    return number >= ON_DISK.number() ? ON_DISK : number == HISTORY.number() ? HISTORY : BASIC;
+  }
+
+  @SuppressWarnings("EnumOrdinal") // levels are only ever appended
+  public int number() {
+    return ordinal() + 1;
+  }
+
+  public boolean includes(FormatLevel other) {
+    return compareTo(other) >= 0;
+  }
+
+  /** Whether the state has a history, and with it transactions and leases. */
+  public boolean hasHistory() {
+    return includes(HISTORY);
+  }
+
+  /** Whether a node can mark a write that it forwards, and find it in the log (safety rule 3.5). */
+  public boolean marksWrites() {
+    return includes(HISTORY);
+  }
+
+  /** Whether every member recognizes a marked write that it has already proposed (ADR 54). */
+  public boolean resendsWrites() {
+    return includes(ON_DISK);
+  }
+
+  /** Whether large values leave the heap, so that a snapshot is a checkpoint (ADR 59). */
+  public boolean storesValuesOnDisk() {
+    return includes(ON_DISK);
+  }
+
+  /** Whether the log may exceed the heap. Older releases load all of it at startup (ADR 61). */
+  public boolean keepsLogOnDisk() {
+    return includes(ON_DISK);
+  }
+
+  /** Whether limits can be changed online, and do not apply to deletes (ADR 62). */
+  public boolean hasOnlineLimits() {
+    return includes(ON_DISK);
+  }
+
+  /** Whether leases count down by ticks in the log, and scale to large numbers (ADR 51). */
+  public boolean hasLeaseTicks() {
+    return includes(ON_DISK);
+  }
+
+  /** Whether the log may contain CONFIG entries (safety rule 13.14). */
+  public boolean changesMembers() {
+    return includes(ON_DISK);
+  }
+
+  /** Whether a command may name its caller (ADR 68). */
+  public boolean hasUsers() {
+    return includes(ON_DISK);
+  }
+
+  /** Whether a transaction that reads or sorts too much is rejected. */
+  public boolean limitsTxnWork() {
+    return includes(ON_DISK);
+  }
+
+  /**
+   * Whether commands give the corrected results in a few corner cases of ranges, leases and
+   * compaction. A released level keeps its results, even wrong ones.
+   */
+  public boolean hasCorrectedResults() {
+    return includes(ON_DISK);
+  }
+}
