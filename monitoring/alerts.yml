@@ -138,6 +138,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has repaired damaged values: check its disk"
+      - alert: RaftkvSnapshotDamaged
+        expr: increase(raftkv_snapshots_damaged_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found a damaged snapshot: check its disk"
       - alert: RaftkvCertificateEndsThisWeek
         expr: raftkv_certificate_end_seconds - time() < 7 * 86400
         labels: {severity: critical}

@@ -148,6 +148,7 @@ tests:
     input_series:
       - {series: 'raftkv_values_damaged{instance="kv1:9101",job="raftkv"}', values: '0x4 3x10 0x10'}
       - {series: 'raftkv_values_repaired_total{instance="kv1:9101",job="raftkv"}', values: '0x15 3x80'}
+      - {series: 'raftkv_snapshots_damaged_total{instance="kv1:9101",job="raftkv"}', values: '0x15 1x80'}
     alert_rule_test:
       - {eval_time: 7m, alertname: RaftkvValuesDamaged, exp_alerts: []}
       - eval_time: 12m
@@ -161,6 +162,12 @@ tests:
           - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
             exp_annotations: {summary: "kv1:9101 has repaired damaged values: check its disk"}
       - {eval_time: 90m, alertname: RaftkvValuesRepaired, exp_alerts: []}
+      - eval_time: 20m
+        alertname: RaftkvSnapshotDamaged
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "kv1:9101 has found a damaged snapshot: check its disk"}
+      - {eval_time: 90m, alertname: RaftkvSnapshotDamaged, exp_alerts: []}
   # Node 4 is stuck across an election, 5 is promoted in time, 6 is a replica, and 3 is wiped. Only the
   # outdated view of a follower has node 7.
   - interval: 1m

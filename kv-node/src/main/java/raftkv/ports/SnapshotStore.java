@@ -36,6 +36,9 @@ public interface SnapshotStore {
    */
   void save(StateCapture capture, long term, Consumer<Saved> done);
 
+  /** The number of snapshots that were found damaged or missing since this store was opened. */
+  long damagedCount();
+
   /** Lets the save under way continue without pauses, because writes wait for it. */
   void hurry();
 

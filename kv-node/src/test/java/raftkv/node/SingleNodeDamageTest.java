@@ -179,6 +179,7 @@ final class SingleNodeDamageTest extends MemberCluster {
       corruptSnapshot();
       pass(65_000);
       assertThat(node.probe.taken).isEqualTo(2 + round);
+      assertThat(node.status().snapshots().damaged()).isEqualTo(1 + round);
     }
     restart();
 

@@ -176,6 +176,9 @@ public record Metrics(
         .value(snapshots.lastBytes());
     text.gauge("raftkv_snapshot_index", "Last log index in the latest snapshot.")
         .value(snapshots.lastIndex());
+    text.counter(
+            "raftkv_snapshots_damaged_total", "Snapshots found damaged or missing since the start.")
+        .value(snapshots.damaged());
     text.counter("raftkv_loop_turns_total", "Iterations of the event loop.")
         .value(status.turns().turns());
     text.counter("raftkv_loop_busy_seconds_total", "Time that the event loop was busy.")

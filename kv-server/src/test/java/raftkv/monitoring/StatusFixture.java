@@ -79,7 +79,7 @@ final class StatusFixture {
         0,
         0,
         List.copyOf(members),
-        new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
+        new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0, 0),
         new NodeStatus.TurnStatus(0, 0, 0, 0),
         new NodeStatus.StoreStatus(1_000, false, 0),
         NodeStatus.ValueStatus.UNKNOWN,

@@ -171,6 +171,7 @@ public record NodeStatus(
    * @param storedLogBytes the size of the log's files
    * @param writing whether a snapshot is being written
    * @param arrivingBytes the size of the snapshot that a peer is sending; 0 if there is none
+   * @param damaged the number of snapshots that the running node has found damaged or missing
    */
   public record SnapshotStatus(
       long lastIndex,
@@ -178,7 +179,8 @@ public record NodeStatus(
       long logBytes,
       long storedLogBytes,
       boolean writing,
-      long arrivingBytes) {}
+      long arrivingBytes,
+      long damaged) {}
 
   /**
    * Statistics of the loop's turns since the start.

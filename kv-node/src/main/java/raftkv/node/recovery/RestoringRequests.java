@@ -145,7 +145,7 @@ final class RestoringRequests implements Requests {
         loop.nowNanos() - startedNanos,
         0,
         configuration.members().stream().map(this::member).toList(),
-        new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0),
+        new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0, 0),
         new NodeStatus.TurnStatus(0, 0, 0, 0),
         NodeStatus.StoreStatus.UNKNOWN,
         NodeStatus.ValueStatus.UNKNOWN,

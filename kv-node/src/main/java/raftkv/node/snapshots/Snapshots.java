@@ -117,6 +117,7 @@ public final class Snapshots {
         own.logBytes(),
         ports.log().files().bytes(),
         own.isSaving(),
-        arriving == null ? 0 : arriving.sizeBytes());
+        arriving == null ? 0 : arriving.sizeBytes(),
+        ports.snapshots().damagedCount());
   }
 }

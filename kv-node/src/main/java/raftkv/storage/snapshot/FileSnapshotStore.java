@@ -2,6 +2,7 @@ package raftkv.storage.snapshot;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -43,6 +44,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   private final Readers readers;
   private final Consumer<String> warnings;
   private final StoredSnapshots stored;
+  private final AtomicLong damaged = new AtomicLong();
 
   /** Set on the loop, cleared on the worker; never both at a time. */
   private volatile boolean saving;
@@ -107,6 +109,11 @@ public final class FileSnapshotStore implements SnapshotStore {
     saving = true;
     hurried = false;
     worker.execute(() -> begin(capture, term, done));
+  }
+
+  @Override
+  public long damagedCount() {
+    return damaged.get();
   }
 
   @Override
@@ -321,6 +328,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     if (file == null || !stored.isCurrent(file)) {
       return;
     }
+    damaged.incrementAndGet();
     // Even if the rename fails: a damaged checkpoint is never loaded.
     values.references().release(file.position());
     stored.remove(file.position());

@@ -92,6 +92,11 @@ final class ObservedSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public long damagedCount() {
+    return store.damagedCount();
+  }
+
+  @Override
   public void hurry() {
     store.hurry();
   }
