@@ -61,8 +61,9 @@ final class Operator {
   private @Nullable BackupDownload backup;
   private boolean restored;
 
-  // These belong to one incident.
   private Harm harm = Harm.NONE;
+
+  /** Whether keys were deleted in this incident. Once has to be enough. */
   private boolean deleted;
 
   /** Since when each symptom has lasted, in seconds. */
@@ -89,6 +90,11 @@ final class Operator {
     backup = download != null && download.isComplete() ? download : backup;
   }
 
+  /** Data may be added from now on, so the disks may fill up again. */
+  void beginIncident() {
+    deleted = false;
+  }
+
   void recover(Harm done) {
     harm = done;
     since.clear();
@@ -99,7 +105,6 @@ final class Operator {
       }
       world.runFor(Timeline.SECOND);
     }
-    deleted = false;
   }
 
   /** Returns whether the cluster is healthy. */
@@ -196,7 +201,7 @@ final class Operator {
 
   // The disk is full.
 
-  private void freeSpace(SimNode node) {
+  void freeSpace(SimNode node) {
     node.disk().names().stream()
         .filter(name -> name.startsWith("damaged-"))
         .toList()

@@ -9,14 +9,17 @@ import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.client.BackupDownload;
 import raftkv.simulation.client.Watcher;
+import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
+import raftkv.state.model.Compact;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 import raftkv.state.model.TxnStep;
+import raftkv.storage.values.ValueNames;
 
 /**
  * The scenario {@code --recovery}: a few random episodes, each of which drives the cluster into a
@@ -31,6 +34,9 @@ final class RecoveryEpisodes {
 
   /** More entries than a node would remember state hashes for, if it kept a fixed number. */
   private static final int MANY_ENTRIES = 4_400;
+
+  /** Twice the number at which value files are merged, and some that are about to be deleted. */
+  private static final int MAX_SMALL_FILES = 24;
 
   private static final String HOT_KEY = "hot";
 
@@ -62,6 +68,7 @@ final class RecoveryEpisodes {
         () -> world.nodes().stream().allMatch(node -> node.level() == FormatLevel.NEWEST.number()));
     startWatchers();
     for (int left = draw(1, 3); left > 0; left--) {
+      operator.beginIncident();
       useLeasesAndBackups();
       operator.recover(playEpisode());
       if (operator.hasRestored()) {
@@ -138,7 +145,9 @@ final class RecoveryEpisodes {
     if (kind >= 6) {
       return damage.play();
     }
-    if (kind >= 4 || world.nodes().size() < 3) {
+    if (oneIn(12)) {
+      addColdValues();
+    } else if (kind >= 4 || world.nodes().size() < 3) {
       fillAndDelete();
     } else if (kind >= 2) {
       lagFollower();
@@ -210,6 +219,32 @@ final class RecoveryEpisodes {
     node.wipe();
   }
 
+  /** Each checkpoint moves one cold value out of a segment that a hot key has filled. */
+  private void addColdValues() {
+    episode(EventCounts.Kind.COLD_VALUES, "adds cold values beside a hot key");
+    for (int round = 0; round < 2 * MAX_SMALL_FILES; round++) {
+      load.write(load.put(Operator.prefix(keys) + keys++, 600));
+      if (!load.overwrite(HOT_KEY, segmentBytes / 16, segmentBytes)) {
+        return;
+      }
+      load.write(new Compact(null, world.checker().committed().reference().newestChange()));
+      world.nodes().forEach(world::askForSnapshot);
+      world.runFor(100 * Timeline.MILLI);
+    }
+    for (SimNode node : world.nodes()) {
+      SimDisk disk = node.disk();
+      long small =
+          disk.names().stream()
+              .filter(name -> ValueNames.idOf(name) > 0)
+              .filter(name -> disk.file(name).contents().remaining() < segmentBytes / 4)
+              .count();
+      if (small > MAX_SMALL_FILES) {
+        throw RecoveryPromise.violated(
+            world, "node " + node.id() + " keeps " + small + " small files");
+      }
+    }
+  }
+
   private void crashSomeNodes() {
     for (SimNode node : world.nodes()) {
       if (node.isUp() && !oneIn(3)) {
@@ -229,6 +264,8 @@ final class RecoveryEpisodes {
         left--;
       } else if (++stalls == 4) {
         throw RecoveryPromise.violated(world, "overwrites fail with " + load.lastFailure());
+      } else {
+        world.nodes().forEach(operator::freeSpace);
       }
     }
     operator.recover(Harm.NONE);

@@ -54,6 +54,14 @@ class SeedsTest {
     assertThat(total.of(EventCounts.Kind.WRITE_DENIED)).isPositive();
   }
 
+  @Test
+  void seedsOfTheRecoveryScenarioPass() throws Exception {
+    EventCounts total = run(Scenario.RECOVERY, Long.getLong("sim.seeds", 6));
+
+    assertThat(total.of(EventCounts.Kind.FILLED)).isPositive();
+    assertThat(total.of(EventCounts.Kind.VALUE_ROT)).isPositive();
+  }
+
   /** A cluster stays at an older level until its upgrade is finished. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
@@ -68,6 +76,7 @@ class SeedsTest {
     EventCounts total = run(Scenario.ofLevel(FormatLevel.NEWEST.number()), EXHAUSTIVE ? 210 : 80);
     total.add(run(Scenario.MEMBERS, EXHAUSTIVE ? 60 : 30));
     total.add(run(Scenario.USERS, 15));
+    total.add(run(Scenario.RECOVERY, EXHAUSTIVE ? 300 : 60));
     total.add(run(Scenario.ofLevel(2), 50));
     total.add(run(Scenario.ofLevel(1), EXHAUSTIVE ? 150 : 50));
 

@@ -101,6 +101,7 @@ public final class EventCounts {
     DEAF_OR_MUTE,
     FILLED,
     LAGGED,
+    COLD_VALUES,
     IDENTITY_ROT,
     FENCE_ROT;
 
