@@ -118,6 +118,18 @@ final class FullDiskTest extends SmallDisks {
   }
 
   @Test
+  void aMemberThatIsDownDoesNotCountAsHavingSpace() {
+    start(64, 16, 64);
+    cluster.await(node.transfer(node.id));
+    cluster.node(3).kill();
+    fill(LARGE);
+
+    delete(i -> true);
+
+    assertRecovers();
+  }
+
+  @Test
   void aTrimThatDropsNothingIsNotRepeated() {
     start(16);
     // The newest revision is above two segments, and below the size from which it can be dropped.
