@@ -2,8 +2,8 @@ package raftkv.simulation.client;
 
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +98,8 @@ public final class BackupDownload {
 
   /** Verifies a complete backup, and returns its entries in key order. */
   public List<KvEntry> entries() {
-    SimDisk disk = SimDisk.holding(new Timeline(), new TreeMap<>(Map.of("backup", bytes())));
+    SimDisk disk =
+        SimDisk.holding(new Timeline(), new TreeMap<>(Collections.singletonMap("backup", bytes())));
     List<KvEntry> entries = new ArrayList<>();
     BackupFile.read(
         disk, "backup", KvStateReader.reporting(entry -> entries.add(Serialized.copy(entry))));
