@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
+import raftkv.errors.Shortage;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
@@ -14,6 +15,7 @@ import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileAccess;
+import raftkv.storage.io.Shortages;
 
 /**
  * Reads the log at start, and repairs its end after a crash. Refuses a damaged log before it
@@ -290,14 +292,28 @@ public final class LogRecovery {
     return new RecoveredLog.TornTail(segment.file(), from, to - from);
   }
 
+  /** Without space for the marker, the log writes it later, as it does while it runs. */
   private void mark(SegmentWriter writer) throws IOException {
     if (!writer.fitsMarker()) {
-      if (!isPrepared(writer.segment() + 1)) {
-        Segments.prepare(disk, writer.segment() + 1, config.segmentSizeBytes());
+      if (!isPrepared(writer.segment() + 1) && !prepareIfThereIsSpace(writer.segment() + 1)) {
+        return;
       }
       writer.roll();
     }
     writer.mark();
+  }
+
+  private boolean prepareIfThereIsSpace(long segment) throws IOException {
+    try {
+      Segments.prepare(disk, segment, config.segmentSizeBytes());
+      return true;
+    } catch (IOException e) {
+      if (Shortages.of(e) != Shortage.ROOM) {
+        throw e;
+      }
+      Segments.deleteUnfinished(disk, segment);
+      return false;
+    }
   }
 
   /** The number of prepared segments after that one. */

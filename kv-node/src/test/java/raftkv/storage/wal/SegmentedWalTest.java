@@ -338,6 +338,30 @@ final class SegmentedWalTest {
     assertThat(restarted().recovered.entries().toList()).endsWith(WalFixture.entry(65, 2, 10));
   }
 
+  /** Each start writes a marker, so restarts alone use up the last segment. */
+  @Test
+  void startsOnAFullDiskWithoutRoomForAMarker() {
+    node.appendAndRun(write(1, term(1), entries(1, 3, 1, 3000), 3));
+    disk.capacity(disk.usedBytes());
+    MemoryDisk full = disk;
+    for (int start = 0; start < 30; start++) {
+      full = full.crash(PowerCutOutcome.none());
+      node = new WalFixture(full, CONFIG);
+      node.run();
+    }
+    node.appendAndRun(write(1, term(2), entries(4, 5, 2, 3000), 3));
+    assertThat(node.persisted).isEmpty();
+
+    full.capacity(Long.MAX_VALUE);
+    node.pass(CONFIG.retryNanos());
+
+    assertThat(node.persisted).containsExactly(1L);
+    node = new WalFixture(full.crash(PowerCutOutcome.none()), CONFIG);
+    assertThat(node.recovered.entries().toList())
+        .hasSize(8)
+        .startsWith(WalFixture.entry(1, 1, 3000));
+  }
+
   @Test
   void closesWhileItWaitsForSpace() {
     disk.guard(MemoryDisk.Guard.fail("write", "No space left on device"));
