@@ -32,13 +32,6 @@ nodes=5
 operator=()
 if [ $tls = yes ]; then compose_file=docker-compose.tls.yml; fi
 
-finish() {
-  local code=$?
-  trap '' INT TERM
-  cluster_stop
-  clear_work
-  exit $code
-}
 trap finish EXIT
 trap 'exit 130' INT TERM
 
