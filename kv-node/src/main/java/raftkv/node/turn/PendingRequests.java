@@ -104,6 +104,9 @@ public final class PendingRequests<T, R extends PendingRequest<T>> {
 
   /** Gives all requests the same answer. One that is admitted by a callback stays pending. */
   public void finishAll(Outcome<T> outcome) {
+    if (requests.isEmpty()) {
+      return;
+    }
     List<R> all = all();
     all.forEach(this::remove);
     all.forEach(request -> request.answer(outcome));
