@@ -21,7 +21,8 @@
  * {@link raftkv.state.store.KvView} never changes. A (client_id, seq_num) takes effect at most
  * once, even after evictions (safety rules 4.1 to 4.7).
  *
- * <p>Depends only on {@code ports}, {@code raft} and the JDK, not on proto, gRPC or files.
+ * <p>Depends only on {@code ports}, {@code values}, {@code errors}, {@code raft} and the JDK, not
+ * on proto, gRPC or files.
  */
 @NullMarked
 package raftkv.state;

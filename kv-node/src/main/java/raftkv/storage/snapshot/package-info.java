@@ -23,8 +23,8 @@
  *
  * <p>The formats are described at {@link raftkv.storage.snapshot.SnapshotHeader}, {@link
  * raftkv.storage.snapshot.ChunkHeader} and {@link raftkv.storage.snapshot.SnapshotFooter}. This
- * package uses {@code ports}, {@code raft} and {@code storage}. It does not know what a state
- * contains, nor when one is captured.
+ * package uses {@code ports}, {@code values}, {@code errors}, {@code raft} and {@code storage}. It
+ * does not know what a state contains, nor when one is captured.
  */
 @NullMarked
 package raftkv.storage.snapshot;
