@@ -107,9 +107,14 @@ class RecoveryRun {
     assertThat(files).as("%s* on %s", kind, node).isNotEmpty();
     File victim = files.get(random.nextInt(files.size()));
     try (RandomAccessFile file = new RandomAccessFile(victim, "rw")) {
-      long offset = random.nextLong(file.length());
-      file.seek(offset);
-      int original = file.read();
+      long offset = file.length();
+      int original;
+      do {
+        // A segment ends in zeros, where a flip would damage no data.
+        offset = random.nextLong(Math.max(1, offset));
+        file.seek(offset);
+        original = file.read();
+      } while (original == 0 && offset > 0);
       file.seek(offset);
       file.write(original ^ 1);
       say("flipped a bit of " + victim.getName() + " at " + offset + " on " + node);
@@ -118,8 +123,9 @@ class RecoveryRun {
     eventually(node + " responds or exits")
         .until(() -> !node.isRunning() || small.cluster.status(node) != null);
     if (!node.isRunning()) {
-      assertThat(node.exitCode()).as("%s", node.console()).isEqualTo(12);
-      say("exit code 12: starting it empty");
+      assertThat(kind).as("%s", node.console()).isEqualTo("identity");
+      assertThat(node.exitCode()).isEqualTo(11);
+      say("exit code 11: starting it empty");
       delete(files(node, ""));
       node.start();
     }
