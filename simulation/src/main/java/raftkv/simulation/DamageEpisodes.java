@@ -102,7 +102,8 @@ final class DamageEpisodes {
     SortedSet<String> lost = copies.lostKeys();
     discover(nodes, discovery, key);
     // A node cannot replay a damaged entry, and cannot avoid that unless it has found the damage.
-    boolean replayable = world.nodes().stream().anyMatch(node -> hasCheckpointOrKnows(node, key));
+    long starting = world.nodes().stream().filter(node -> hasCheckpointOrKnows(node, key)).count();
+    boolean replayable = starting > world.nodes().size() / 2;
     Harm harm =
         new Harm(lost.isEmpty() || replayable ? Harm.Cost.NO_RESTORE : Harm.Cost.RESTORE, lost);
     if (oneIn(3)) {

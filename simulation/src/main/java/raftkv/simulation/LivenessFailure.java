@@ -2,11 +2,13 @@ package raftkv.simulation;
 
 import java.util.Locale;
 import java.util.TreeMap;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.Requests;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
+import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.findings.Violation;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
@@ -30,7 +32,7 @@ final class LivenessFailure {
       String down = exit == null ? "is down" : "has exited: " + exit.sentence();
       waiting.put(node.id(), node.isUp() ? "does not answer" : down);
       if (requests != null) {
-        requests.status(status -> waiting.put(node.id(), sentence(status) + diskUse(node)));
+        requests.status(status -> waiting.put(node.id(), sentence(status) + diskUse(node, status)));
       }
     }
     world.runFor(ANSWER_NANOS);
@@ -39,12 +41,11 @@ final class LivenessFailure {
     return world.violations().violated(checker, text.toString());
   }
 
-  private static String diskUse(SimNode node) {
-    return ", disk "
-        + (node.disk().usedBytes() >> 10)
-        + " of "
-        + (node.disk().capacityBytes() >> 10)
-        + " KiB";
+  private static String diskUse(SimNode node, NodeStatus status) {
+    SimDisk disk = node.disk();
+    String use = ", disk " + (disk.usedBytes() >> 10) + " of " + (disk.capacityBytes() >> 10);
+    boolean full = status.condition().kind() == Condition.Kind.DISK_FULL;
+    return use + " KiB" + (full ? ", " + node.reads().values().budget() : "");
   }
 
   private static String sentence(NodeStatus status) {

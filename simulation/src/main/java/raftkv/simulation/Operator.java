@@ -66,8 +66,10 @@ final class Operator {
   /** Whether keys were deleted in this incident. Once has to be enough. */
   private boolean deleted;
 
-  /** Since when each symptom has lasted, in seconds. */
-  private final TreeMap<String, Long> since = new TreeMap<>();
+  private final TreeMap<String, Seen> symptoms = new TreeMap<>();
+
+  /** When a symptom was seen, in seconds. */
+  private record Seen(long first, long last) {}
 
   Operator(SimWorld world, Load load) {
     this.world = world;
@@ -97,7 +99,7 @@ final class Operator {
 
   void recover(Harm done) {
     harm = done;
-    since.clear();
+    symptoms.clear();
     long limit = seconds() + LIMIT_SECONDS;
     while (!restored && !step()) {
       if (seconds() > limit) {
@@ -126,7 +128,7 @@ final class Operator {
       if (lasts("no room " + node.id(), full || behind, 2 * DISK_FULL_SECONDS)) {
         makeDataFit(node, behind);
       }
-      boolean damaged = condition == Condition.Kind.VALUES_DAMAGED;
+      boolean damaged = status != null && status.values().damaged() > 0;
       if (lasts("damaged " + node.id(), damaged, DAMAGED_SECONDS)) {
         replaceLostValues(node);
       }
@@ -134,19 +136,26 @@ final class Operator {
       anyFull |= full;
     }
     boolean writes = !restored && world.nodes().stream().anyMatch(this::acceptsWrite);
-    if (lasts("stuck", !restored && !writes && !anyFull, STUCK_SECONDS)) {
+    if (writes) {
+      symptoms.remove("stuck");
+    } else if (lasts("stuck", !restored && !anyFull, STUCK_SECONDS)) {
       restore();
     }
     return healthy && writes && (harm.lostKeys().isEmpty() || canBackUp());
   }
 
-  /** Whether a symptom has lasted that long. Its time then starts again. */
+  /**
+   * Whether a symptom has lasted that long, or has kept coming back. Its time then starts again.
+   */
   private boolean lasts(String symptom, boolean present, long seconds) {
-    boolean lasts =
-        present && seconds() - since.computeIfAbsent(symptom, s -> seconds()) >= seconds;
-    if (lasts || !present) {
-      since.remove(symptom);
+    if (!present) {
+      return false;
     }
+    long now = seconds();
+    Seen before = symptoms.get(symptom);
+    long first = before == null || now - before.last > DISK_FULL_SECONDS ? now : before.first;
+    boolean lasts = now - first >= seconds;
+    symptoms.put(symptom, new Seen(lasts ? now : first, now));
     return lasts;
   }
 
