@@ -160,6 +160,28 @@ final class FullDiskTest extends SmallDisks {
   }
 
   @Test
+  void theOlderCheckpointIsNotKeptInTheReserve() {
+    start(1_000);
+    for (; keys < 1_000; keys++) {
+      writeEventually(put(keys, SMALL));
+    }
+    node.checkpoint();
+    cluster.pass(2_000);
+    long reserve = node.directory().values().space().last().reservedBytes();
+    node.disk.capacity(node.disk.usedBytes() + reserve + 2 * FILE);
+    cluster.pass(3_000);
+    assertThat(node.files(".snap")).hasSize(1);
+    node.disk.capacity(node.disk.usedBytes() + reserve + 5 * FILE);
+    cluster.pass(2_000);
+
+    writeEventually(put(0, SMALL));
+    node.checkpoint();
+    cluster.pass(10);
+
+    assertThat(write(put(0, SMALL))).isNull();
+  }
+
+  @Test
   void aDiskFullOfLiveDataIsLeftAlone() {
     start(24);
     fill(LARGE);

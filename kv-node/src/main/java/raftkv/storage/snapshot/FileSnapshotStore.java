@@ -236,10 +236,11 @@ public final class FileSnapshotStore implements SnapshotStore {
     end(saved, done);
   }
 
+  /** Measures again, because the last budget counts the new checkpoint's space as free. */
   private boolean keepsOlder() {
     List<StoredSnapshot> all = stored.all();
     return all.size() < KEPT
-        || values.space().last().keepsOlderCheckpoint(all.get(1).storedBytes());
+        || values.space().measure().keepsOlderCheckpoint(all.get(1).storedBytes());
   }
 
   private void add(StoredSnapshot file) {
