@@ -66,6 +66,7 @@ final class Operator {
   /** Whether keys were deleted in this incident. Once has to be enough. */
   private boolean deleted;
 
+  private long stuckSinceSeconds;
   private final TreeMap<String, Seen> symptoms = new TreeMap<>();
 
   /** When a symptom was seen, in seconds. */
@@ -100,6 +101,7 @@ final class Operator {
   void recover(Harm done) {
     harm = done;
     symptoms.clear();
+    stuckSinceSeconds = seconds();
     long limit = seconds() + LIMIT_SECONDS;
     while (!restored && !step()) {
       if (seconds() > limit) {
@@ -136,9 +138,9 @@ final class Operator {
       anyFull |= full;
     }
     boolean writes = !restored && world.nodes().stream().anyMatch(this::acceptsWrite);
-    if (writes) {
-      symptoms.remove("stuck");
-    } else if (lasts("stuck", !restored && !anyFull, STUCK_SECONDS)) {
+    if (writes || anyFull) {
+      stuckSinceSeconds = seconds();
+    } else if (!restored && seconds() - stuckSinceSeconds >= STUCK_SECONDS) {
       restore();
     }
     return healthy && writes && (harm.lostKeys().isEmpty() || canBackUp());

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,7 @@ public final class DiskValues {
   private final Map<String, Long> ids = new LinkedHashMap<>();
 
   /** Parsed when a checkpoint is published, so later damage does not hide what it refers to. */
-  private final Map<SimFile, List<ValueHandle>> parsed = new LinkedHashMap<>();
+  private final Map<SimFile, List<ValueHandle>> parsed = new WeakHashMap<>();
 
   DiskValues(SimDisk disk) {
     this.disk = disk;
