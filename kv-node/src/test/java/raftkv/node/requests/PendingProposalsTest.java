@@ -6,6 +6,9 @@ import org.junit.jupiter.api.Test;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.node.requests.PendingProposals.Decided;
+import raftkv.node.turn.Contexts;
+import raftkv.node.turn.PendingRequests;
+import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogPosition;
 
@@ -13,8 +16,14 @@ import raftkv.raft.LogPosition;
 class PendingProposalsTest {
   private final PendingProposals pending = new PendingProposals();
 
-  private static WriteCall call() {
-    return new WriteCall(new WriteRequest(Bytes.EMPTY, true, Routing.ANY, 1), 0, outcome -> {});
+  private final PendingRequests<Written, WriteCall> table =
+      new PendingRequests<>(Contexts.blank(), new PendingRequests.Limit("writes", 3), call -> {});
+
+  private WriteCall call() {
+    WriteCall call =
+        new WriteCall(new WriteRequest(Bytes.EMPTY, true, Routing.ANY, 1), 0, outcome -> {});
+    assertThat(table.admit(call, 1)).isTrue();
+    return call;
   }
 
   @Test

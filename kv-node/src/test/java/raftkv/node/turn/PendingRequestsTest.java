@@ -7,25 +7,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
-import raftkv.ports.EntryCodec;
-import raftkv.raft.Bytes;
-import raftkv.raft.DurableState;
-import raftkv.raft.NodeId;
-import raftkv.raft.RaftConfig;
-import raftkv.raft.RaftNode;
-import raftkv.raft.Xoshiro256;
 
 class PendingRequestsTest {
-  private final RaftConfig config =
-      RaftConfig.of(new NodeId(1), List.of(new NodeId(1)), new EntryCodec(), Bytes.EMPTY);
-  private final NodeContext context =
-      new NodeContext(
-          NodeConfig.of(config),
-          RaftNode.restore(config, DurableState.BLANK, new Xoshiro256(1), 0),
-          0,
-          null,
-          () -> 0,
-          () -> {});
+  private final NodeContext context = Contexts.blank();
   private final PendingRequests.Limit limit = new PendingRequests.Limit("requests", 3);
   private final PendingRequests<String, PendingRequest<String>> table =
       new PendingRequests<>(context, limit, this::onDeadline);
