@@ -204,6 +204,27 @@ final class SmallDiskCatchUpTest extends ValueCluster {
   }
 
   @Test
+  void aFollowerThatStaysFullRequestsSnapshotsLessAndLessOften() {
+    start("hot");
+    third.disk.guard(
+        call -> {
+          if (call.startsWith("create segment-")) {
+            throw new IOException("No space left on device");
+          }
+        });
+
+    for (int i = 0; i < 24; i++) {
+      write(put("hot"));
+      pass(5_000);
+    }
+
+    assertThat(third.probe.arrived).isBetween(2, 12);
+
+    third.disk.guard(call -> {});
+    assertRecovers();
+  }
+
+  @Test
   void aLogRepairRefusesASnapshotThatDoesNotFitAndGetsASmallerOne() {
     retainedLogBytes = 0;
     start("hot");

@@ -19,6 +19,9 @@ final class SnapshotDemand {
   /** A follower whose disk is full gets this long to make room with a checkpoint of its own. */
   private static final long STUCK_NANOS = 3 * ASK_NANOS;
 
+  /** A follower that stays full ends up pausing this many times as long as a transfer takes. */
+  private static final int MAX_PAUSE_FACTOR = 16;
+
   private final NodeContext context;
   private final NodePorts ports;
   private final BooleanSupplier isArriving;
@@ -34,6 +37,9 @@ final class SnapshotDemand {
   /** The lowest index of a snapshot that would free space, as of the last check. */
   private long stuckIndex;
 
+  private int pauseFactor = 1;
+  private long pauseEndNanos = Long.MIN_VALUE;
+
   SnapshotDemand(NodeContext context, NodePorts ports, BooleanSupplier isArriving) {
     this.context = context;
     this.ports = ports;
@@ -47,6 +53,15 @@ final class SnapshotDemand {
 
   void skipBlockedEntry() {
     blockedIndex = ports.machine().appliedIndex() + 1;
+  }
+
+  /**
+   * Delays the next request for lack of space. If a snapshot does not free the disk, the next write
+   * makes this node stuck again, and the leader would send its whole state over and over.
+   */
+  void onStored(long transferNanos) {
+    pauseEndNanos = context.now() + pauseFactor * Math.max(ASK_NANOS, transferNanos);
+    pauseFactor = Math.min(2 * pauseFactor, MAX_PAUSE_FACTOR);
   }
 
   private boolean isBlocked() {
@@ -77,6 +92,10 @@ final class SnapshotDemand {
       checkedIndex = context.raft.commitIndex();
       progressNanos = context.now();
     }
+    if (!context.isDiskFull()) {
+      pauseFactor = 1;
+      pauseEndNanos = Long.MIN_VALUE;
+    }
     SnapshotFile newest = ports.snapshots().newest();
     long covered = newest == null ? 0 : newest.meta().lastIncluded().index();
     stuckIndex = Math.max(checkedIndex, covered + 1);
@@ -84,7 +103,7 @@ final class SnapshotDemand {
       ask(blockedIndex);
     } else if (context.reportedFence() != null) {
       ask(context.raft.logBase().index());
-    } else if (isStuck()) {
+    } else if (isStuck() && context.now() >= pauseEndNanos) {
       ask(stuckIndex);
     }
     start();

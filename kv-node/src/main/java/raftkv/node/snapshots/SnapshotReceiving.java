@@ -188,13 +188,9 @@ final class SnapshotReceiving {
 
   /** Handles the store's result for a complete snapshot. */
   void onReceived(Received received) {
-    Arrival arrival = arriving;
-    Check.that(arrival != null, "a snapshot is arriving");
+    Arrival arrival = Check.present(arriving, "a snapshot is arriving");
     arriving = null;
     snapshotter.release();
-    if (arrival == null) {
-      return;
-    }
     if (received instanceof Received.Durable durable) {
       arrival.delivered(true);
       onDurable(arrival, durable);
@@ -209,6 +205,7 @@ final class SnapshotReceiving {
   private void onDurable(Arrival arrival, Received.Durable durable) {
     SnapshotMeta meta = durable.file().meta();
     arrived = durable.file();
+    demand.onStored(context.now() - arrival.sinceNanos);
     heals = context.reportedFence() != null;
     if (heals) {
       heals = context.raft.restoreFenced(arrival.from, arrival.term, meta);
@@ -292,6 +289,7 @@ final class SnapshotReceiving {
     private final long term;
     private final SnapshotFile file;
     private final Incoming incoming;
+    private final long sinceNanos = context.now();
 
     // Owned by the loop.
     private boolean over;
