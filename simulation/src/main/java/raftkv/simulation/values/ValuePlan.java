@@ -15,9 +15,9 @@ import raftkv.raft.Xoshiro256;
  */
 public record ValuePlan(
     int largeRate, long cacheBytes, int fileBytes, int openFiles, int firstLevel) {
-  /** The plan for a level that keeps all values in memory. */
+  /** The plan for a level that keeps all values in memory. Its file size only sets the reserve. */
   public static ValuePlan inMemory(int level) {
-    return new ValuePlan(0, 0, 16 << 20, 16, level);
+    return new ValuePlan(0, 0, 64 << 10, 16, level);
   }
 
   /** Draws the plan of a seed that ends at the given level. */
