@@ -4,16 +4,18 @@ import java.util.Collections;
 import java.util.SortedSet;
 
 /**
- * The worst that the damage of an episode may cost. The {@link Operator} never acts on it; it only
- * judges the outcome.
+ * The worst that the damage of an episode may cost. The {@link Operator} judges the outcome by it,
+ * and chooses no remedy by it.
  *
  * @param lostKeys the keys whose value has no intact copy on any disk
  */
 record Harm(Cost cost, SortedSet<String> lostKeys) {
-  static final Harm NONE = new Harm(Cost.NO_RESTORE, Collections.emptySortedSet());
+  static final Harm NONE = new Harm(Cost.NONE, Collections.emptySortedSet());
 
   /** What may be lost besides the keys, from least to most. */
   enum Cost {
+    /** No value is lost, not even in the history. */
+    NONE,
     /** The cluster recovers in place. */
     NO_RESTORE,
     /** The cluster may have to be restored from a data directory, which loses no other key. */

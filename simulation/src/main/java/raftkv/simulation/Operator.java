@@ -143,7 +143,9 @@ final class Operator {
     } else if (!restored && seconds() - stuckSinceSeconds >= STUCK_SECONDS) {
       restore();
     }
-    return healthy && writes && (harm.lostKeys().isEmpty() || canBackUp());
+    boolean onlyCopy = world.machines().size() == 1 && harm.cost() != Harm.Cost.NONE;
+    boolean lostValues = onlyCopy || !harm.lostKeys().isEmpty();
+    return healthy && writes && (!lostValues || canBackUp());
   }
 
   /**
@@ -319,7 +321,7 @@ final class Operator {
   // The last resort.
 
   private void restore() {
-    if (harm.cost() == Harm.Cost.NO_RESTORE) {
+    if (harm.cost() == Harm.Cost.NONE || harm.cost() == Harm.Cost.NO_RESTORE) {
       throw RecoveryPromise.violated(world, "only a restore would help");
     }
     restored = true;
