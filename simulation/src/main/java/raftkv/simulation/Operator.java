@@ -215,13 +215,18 @@ final class Operator {
   // The disk is full.
 
   void freeSpace(SimNode node) {
+    removeDamagedFiles(node);
+    if (!deleted) {
+      deleteSomeKeys();
+    }
+  }
+
+  /** "Delete damaged-* files yourself." */
+  private static void removeDamagedFiles(SimNode node) {
     node.disk().names().stream()
         .filter(name -> name.startsWith("damaged-"))
         .toList()
         .forEach(node.disk()::lose);
-    if (!deleted) {
-      deleteSomeKeys();
-    }
   }
 
   /** Deletes no more than the manual asks for. */
@@ -258,6 +263,9 @@ final class Operator {
 
   /** No delete helps a member whose disk is too small for the data that the others hold. */
   private void makeDataFit(SimNode node, boolean behind) {
+    if (world.nodes().stream().anyMatch(this::acceptsWrite)) {
+      removeDamagedFiles(node);
+    }
     List<SimNode> serving = world.nodes().stream().filter(SimNode::isServing).toList();
     if (!serving.contains(node)) {
       return;
