@@ -55,19 +55,33 @@ count_since() {
 
 median() { printf '%s\n' "$@" | sort -n | awk '{all[NR] = $1} END {print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2}'; }
 
+# cpu_of NAME: the servers' CPU time per operation in microseconds. It is 0 unless the load had --pids.
+cpu_of() {
+  { line_of "$1" result; line_of "$1" spent; } | tr -d , |
+    awk 'NR == 1 {count = $1 * $4} NR == 2 {printf "%.1f", $5 * 1e6 / count}'
+}
+
+ratio_of() { awk -v a="$1" -v b="$2" 'BEGIN {printf "%.3f", a / b}'; }
+
 # compare_in_pairs WHAT FIRST SECOND OPTION...: FIRST and SECOND are functions that pass the options to a
 # put_load of their own name. They take turns to begin a pair. Expects: pairs and seconds.
 compare_in_pairs() {
-  local pair name order ratios=()
-  local -A rate
+  local pair name order ratios=() cpu_ratios=()
+  local -A rate cpu
   for ((pair = 1; pair <= pairs; pair++)); do
     if ((pair % 2)); then order="$2 $3"; else order="$3 $2"; fi
     for name in $order; do
       "$name" "${@:4}" --seconds "$seconds"
       rate[$name]=$(line_of "$name" result | sed 's/,//g; s/ .*//')
+      cpu[$name]=$(cpu_of "$name")
     done
-    ratios+=("$(awk -v a="${rate[$2]}" -v b="${rate[$3]}" 'BEGIN {printf "%.3f", a / b}')")
+    ratios+=("$(ratio_of "${rate[$2]}" "${rate[$3]}")")
     say "$1, pair $pair: ${rate[$2]}/s against ${rate[$3]}/s, ratio ${ratios[-1]}"
+    if [ "${cpu[$3]}" != 0.0 ]; then
+      cpu_ratios+=("$(ratio_of "${cpu[$2]}" "${cpu[$3]}")")
+      say "  server CPU: ${cpu[$2]} us against ${cpu[$3]} us each, ratio ${cpu_ratios[-1]}"
+    fi
   done
   say "$1: median ratio $(median "${ratios[@]}")"
+  if [ ${#cpu_ratios[@]} -gt 0 ]; then say "$1: median ratio of server CPU $(median "${cpu_ratios[@]}")"; fi
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares the throughput of small puts and gets with that of another version, in interleaved pairs.
+# Compares the throughput and server CPU time of small puts and gets with another version, in interleaved pairs.
 #
 #   bench/versus.sh [--pipelined] [--pairs N] [--seconds N] [--warm-up N] TREE
 #
@@ -55,8 +55,8 @@ start_version() {
 }
 
 # Each takes the options of a load.
-this() { KV_ENDPOINTS=${endpoints[this]} put_load this "${client[@]}" "$@"; }
-other() { KV_ENDPOINTS=${endpoints[other]} put_load other "${client[@]}" "$@"; }
+this() { KV_ENDPOINTS=${endpoints[this]} put_load this --pids "${pids[1]},${pids[2]},${pids[3]}" "${client[@]}" "$@"; }
+other() { KV_ENDPOINTS=${endpoints[other]} put_load other --pids "${pids[4]},${pids[5]},${pids[6]}" "${client[@]}" "$@"; }
 
 nodes=6
 cluster_size=3
