@@ -38,12 +38,16 @@ class RecoveryRun {
   private final Random random = new Random(Long.getLong("random.seed", 1));
   private SmallCluster small;
 
-  /** What a node takes. Files of 16 MiB come and go, so two footprints are only ever similar. */
+  /**
+   * What a node takes. Files of 16 MiB come and go, so two footprints are only ever similar.
+   *
+   * @param descriptors without one per existing segment or value file, which a read leaves open
+   */
   private record Footprint(long mebibytes, int files, int descriptors) {
     boolean isBackAt(Footprint baseline) {
       return mebibytes <= baseline.mebibytes + 32
           && files <= baseline.files + 4
-          && descriptors <= baseline.descriptors + 4;
+          && descriptors <= baseline.descriptors;
     }
   }
 
@@ -152,7 +156,22 @@ class RecoveryRun {
     return new Footprint(
         (disk.getTotalSpace() - disk.getFreeSpace()) / MIB,
         files(node, "").size(),
-        new File("/proc/" + node.pid() + "/fd").list().length);
+        descriptors(node));
+  }
+
+  private static int descriptors(NodeProcess node) {
+    List<Path> open = new ArrayList<>();
+    for (File link : new File("/proc/" + node.pid() + "/fd").listFiles()) {
+      try {
+        open.add(Files.readSymbolicLink(link.toPath()));
+      } catch (IOException closedMeanwhile) {
+        // It is no longer open.
+      }
+    }
+    Stream.of("values-", "segment-")
+        .flatMap(prefix -> files(node, prefix).stream())
+        .forEach(file -> open.remove(file.toPath()));
+    return open.size();
   }
 
   private static List<File> files(NodeProcess node, String prefix) {
