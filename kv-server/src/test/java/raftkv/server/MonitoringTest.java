@@ -88,7 +88,7 @@ class MonitoringTest {
           .hasSizeGreaterThan(15)
           .allMatch(name -> metrics.contains("# TYPE " + name.replace("_bucket", "") + " "));
       assertThat(matches("(?<=alert: )\\w+", alerts))
-          .hasSize(23)
+          .hasSize(24)
           .allMatch(alert -> manual.contains("| " + alert + " |"));
     }
   }
