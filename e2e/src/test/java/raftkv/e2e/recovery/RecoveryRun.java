@@ -41,13 +41,14 @@ class RecoveryRun {
   /**
    * What a node takes. Files of 16 MiB come and go, so two footprints are only ever similar.
    *
-   * @param descriptors without one per existing segment or value file, which a read leaves open
+   * @param descriptors what they refer to, except for existing segments and value files, which a
+   *     read leaves open
    */
-  private record Footprint(long mebibytes, int files, int descriptors) {
+  private record Footprint(long mebibytes, int files, List<String> descriptors) {
     boolean isBackAt(Footprint baseline) {
       return mebibytes <= baseline.mebibytes + 32
           && files <= baseline.files + 4
-          && descriptors <= baseline.descriptors;
+          && descriptors.size() <= baseline.descriptors.size();
     }
   }
 
@@ -159,7 +160,7 @@ class RecoveryRun {
         descriptors(node));
   }
 
-  private static int descriptors(NodeProcess node) {
+  private static List<String> descriptors(NodeProcess node) {
     List<Path> open = new ArrayList<>();
     for (File link : new File("/proc/" + node.pid() + "/fd").listFiles()) {
       try {
@@ -168,10 +169,14 @@ class RecoveryRun {
         // It is no longer open.
       }
     }
-    Stream.of("values-", "segment-")
+    // The writer and the readers each open a segment.
+    Stream.of("values-", "segment-", "segment-")
         .flatMap(prefix -> files(node, prefix).stream())
         .forEach(file -> open.remove(file.toPath()));
-    return open.size();
+    return open.stream()
+        .map(path -> path.getFileName().toString().replaceAll(":\\[\\d+]", ""))
+        .sorted()
+        .toList();
   }
 
   private static List<File> files(NodeProcess node, String prefix) {
