@@ -113,10 +113,17 @@ public record DiskBudget(
     return Math.max(0, streamBytes - reusableBytes - freeBytes);
   }
 
-  /** The space for values that a checkpoint copies. Half is left to the WAL if that still grows. */
+  /**
+   * The most that a checkpoint may still copy. Without the checkpoint the originals are never
+   * freed, so its space stays free, with a margin for the file system and for {@code node.log}.
+   */
+  public long maxCopyBytes() {
+    return Math.max(0, freeBytes - checkpointBytes - fileBytes / 16);
+  }
+
+  /** The copies that a checkpoint plans. Half is left to the WAL if that still grows. */
   public long copyBytes() {
-    long bytes = Math.max(0, freeBytes - checkpointBytes);
-    return isShort() ? bytes : bytes / 2;
+    return isShort() ? maxCopyBytes() : maxCopyBytes() / 2;
   }
 
   /** Whether the checkpoint before the newest is kept, as a fallback after damage. */

@@ -8,6 +8,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Sizes are in MiB, with segments and value files of 16. */
 final class DiskBudgetTest {
+  /** The file system and the node's own log file take space that no estimate covers. */
+  @Test
+  void copiesLeaveAMarginBesideTheCheckpoint() {
+    long file = 16 << 20;
+    DiskBudget disk = new DiskBudget(file + 60_000, 60_000, 60_000, file, file);
+
+    assertThat(disk.copyBytes()).isEqualTo(15 << 20);
+    assertThat(disk.maxCopyBytes()).isEqualTo(15 << 20);
+  }
+
   private static DiskBudget budget(long free, long checkpoint, long stored) {
     return new DiskBudget(free, checkpoint, stored, 16, 16);
   }

@@ -28,15 +28,45 @@ final class SpaceForCheckpointsTest {
     assertThat(node.machine.checkpointBytes()).isBetween(stored, stored * 3 / 2);
   }
 
-  @Test
-  void copiesStopBeforeTheyTakeTheSpaceForTheCheckpoint() {
+  private void writeMostlyDeadFiles() {
     for (int i = 0; i < 100; i++) {
       node.put(i % 4 == 0 ? i : 0, 1_800);
     }
     node.dropHistory();
     node.checkpoint();
     node.values.reserve(node.machine.checkpointBytes());
+  }
 
+  /** Two threads take space at once, and the segment has not taken its share yet. */
+  @Test
+  void copiesLeaveTheSpaceOfASegmentThatIsBeingPrepared() {
+    writeMostlyDeadFiles();
+    long needed = node.machine.checkpointBytes() + NodeFiles.SMALL.segmentSizeBytes();
+    List<Long> freeAfterCopies = new ArrayList<>();
+    disk.guard(
+        call -> {
+          if (call.startsWith("create segment-")) {
+            disk.guard(any -> {});
+            node.node.snapshots.save(node.machine.captureState(), 1, saved -> {});
+            node.node.snapshotWorker.runOne();
+            long capacity = disk.usedBytes() + needed + 6_000;
+            disk.capacity(capacity);
+            node.node.snapshotWorker.runOne();
+            freeAfterCopies.add(capacity - disk.usedBytes());
+          }
+        });
+
+    for (int i = 0; i < 20 && freeAfterCopies.isEmpty(); i++) {
+      node.put(0, 1_800);
+    }
+
+    assertThat(freeAfterCopies).hasSize(1);
+    assertThat(freeAfterCopies.get(0)).isBetween(needed - 2_000, needed + 5_000);
+  }
+
+  @Test
+  void copiesStopBeforeTheyTakeTheSpaceForTheCheckpoint() {
+    writeMostlyDeadFiles();
     List<Saved> saved = new ArrayList<>();
     node.node.snapshots.save(node.machine.captureState(), 1, saved::add);
     // The first step chooses the files to copy. Then the log takes nearly all free space.

@@ -11,7 +11,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.DiskBudget;
 import raftkv.ports.StateCapture;
 import raftkv.raft.Bytes;
 import raftkv.values.ValueHandle;
@@ -136,13 +135,10 @@ public final class Reclamation implements AutoCloseable {
     moves.forEach(this::publish);
   }
 
-  /**
-   * The disk may have filled since the victims were chosen. Copies must not take the space for the
-   * checkpoint, without which their originals are never freed.
-   */
+  /** The disk may have filled since the victims were chosen, and the WAL may be taking more. */
   private long spareBytes() {
-    DiskBudget disk = files.space().measure();
-    return disk.freeBytes() - disk.checkpointBytes();
+    long promised = files.space().preparingBytes();
+    return files.space().measure().maxCopyBytes() - promised;
   }
 
   private void publish(Move move) {

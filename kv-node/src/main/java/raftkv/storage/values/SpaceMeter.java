@@ -15,6 +15,7 @@ public final class SpaceMeter {
   private volatile long storedBytes;
   private volatile long segmentBytes;
   private volatile long inUseBytes;
+  private volatile long preparingBytes;
 
   SpaceMeter(Disk disk, IntSupplier fileBytes) {
     this.disk = disk;
@@ -60,6 +61,15 @@ public final class SpaceMeter {
 
   public void setSegmentBytes(long bytes) {
     segmentBytes = bytes;
+  }
+
+  /** The size of the segment that is being prepared, whose space may still look free; else 0. */
+  long preparingBytes() {
+    return preparingBytes;
+  }
+
+  public void setPreparingBytes(long bytes) {
+    preparingBytes = bytes;
   }
 
   /** Sets the part of the reserve that the running checkpoint has written so far. */

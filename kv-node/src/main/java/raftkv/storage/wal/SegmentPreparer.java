@@ -115,7 +115,7 @@ final class SegmentPreparer {
         timer.schedule(() -> request(number), config.retryNanos());
         return;
       }
-      Segments.prepare(disk, number, config.segmentSizeBytes());
+      create(number);
       space.refresh();
     } catch (IOException e) {
       afterError(number, file, e);
@@ -126,6 +126,15 @@ final class SegmentPreparer {
     }
     shortage = null;
     prepared.accept(number);
+  }
+
+  private void create(long number) throws IOException {
+    space.setPreparingBytes(config.segmentSizeBytes());
+    try {
+      Segments.prepare(disk, number, config.segmentSizeBytes());
+    } finally {
+      space.setPreparingBytes(0);
+    }
   }
 
   private boolean isAdmitted(long number, DiskBudget budget) {
