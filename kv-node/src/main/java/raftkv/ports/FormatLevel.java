@@ -19,7 +19,7 @@ public enum FormatLevel {
 
   /**
    * The capabilities of a level. A peer may name a newer level than {@link #NEWEST}, which has all
-   * of them, or 0 for an unknown one, which has none. Whoever reads data must therefore check the
+   * of them, or 0 for an unknown one, which has none. A reader of data must therefore check the
    * number first, and must not store or send the result in its place.
    */
   public static FormatLevel of(int number) {

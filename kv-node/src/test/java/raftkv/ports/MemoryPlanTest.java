@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The shares must add up. Whoever raises one has to lower another. */
+/** The shares must add up. Raising one requires lowering another. */
 class MemoryPlanTest {
   private static final long IDLE_STREAM_BYTES = 4 << 10;
 
