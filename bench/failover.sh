@@ -83,6 +83,7 @@ fi
 
 . "$home/bench/systems.sh"
 etcd=$(etcd_binary)
+export ETCD_SNAPSHOT_COUNT=$etcd_snapshot_count
 find_java
 find_jar bench
 nodes=5 lay_cables

@@ -10,6 +10,8 @@ peers_home=$home/bench/target/peers
 declare -a system_pids=() node_commands=() client_ports=()
 endpoints=
 server_pids=
+# The default since etcd 3.6. Older versions keep ten times as many log entries in memory.
+etcd_snapshot_count=10000
 
 etcd_binary() {
   local unpacked=$peers_home/etcd/usr/bin/etcd
@@ -180,7 +182,8 @@ etcd_up() {
 # etcd_node ID CLIENT_URL PEER_URL CLUSTER STATE
 etcd_node() {
   # shellcheck disable=SC2086 # several options in one variable
-  etcd_command "$(etcd_binary)" "node$1" "$work/node$1" "$2" "$3" "$4" --initial-cluster-state "$5" ${ETCD_OPTS:-}
+  etcd_command "$(etcd_binary)" "node$1" "$work/node$1" "$2" "$3" "$4" --initial-cluster-state "$5" \
+    --snapshot-count "$etcd_snapshot_count" ${ETCD_OPTS:-}
   spawn "$1" "${command_line[@]}"
 }
 
