@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
+import raftkv.identity.Client;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.EventLoop;
@@ -165,7 +166,7 @@ final class CatchUpAccessTest extends ValueCluster {
       credentials =
           authenticator.credentialsOf(
               new Authenticator.Call(
-                  "test", "", CallerIdentity.PLAIN, () -> "", Authenticator.Expiry.CHECKED));
+                  "test", "", CallerIdentity.PLAIN, Client.LOCAL, Authenticator.Expiry.CHECKED));
     }
 
     /** A watch with a start index needs no leader on a node that has caught up. */

@@ -1,11 +1,7 @@
 package raftkv.api;
 
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
-import org.jspecify.annotations.Nullable;
 import raftkv.identity.CallerIdentity;
 import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.WatchGrpc;
@@ -25,11 +21,10 @@ final class CredentialsReader {
 
   private CredentialsReader() {}
 
-  static Authenticator.Call read(ServerCall<?, ?> call, Metadata headers, CallerIdentity caller) {
+  static Authenticator.Call read(GuardedCall<?, ?> call, Metadata headers, CallerIdentity caller) {
     String method = call.getMethodDescriptor().getFullMethodName();
-    SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
     return new Authenticator.Call(
-        method, token(headers), caller, () -> host(remote), expiry(method, call));
+        method, token(headers), caller, call.client(), expiry(method, call));
   }
 
   /** etcd's clients send the bare token. Generic HTTP tools put a scheme before it. */
@@ -53,11 +48,5 @@ final class CredentialsReader {
     return method.equals(WATCH) && call.getAttributes().get(GuardedMethods.HTTP1) != null
         ? Expiry.ENDS_STREAM
         : Expiry.CHECKED;
-  }
-
-  private static String host(@Nullable SocketAddress remote) {
-    return remote instanceof InetSocketAddress inet && inet.getAddress() != null
-        ? inet.getAddress().getHostAddress()
-        : String.valueOf(remote);
   }
 }

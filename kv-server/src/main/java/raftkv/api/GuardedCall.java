@@ -11,6 +11,7 @@ import io.grpc.Status;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.identity.Client;
 import raftkv.net.inbound.AbortableCall;
 import raftkv.ports.EventLoop;
 import raftkv.ports.StreamControl;
@@ -32,10 +33,10 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   private static final Logger LOG = LogManager.getLogger(GuardedCall.class);
 
   /**
-   * A connection's shares of the outbound budget. Streams have their own, so that they never block
-   * its calls.
+   * A connection, and its shares of the outbound budget. Streams have their own, so that they never
+   * block its calls.
    */
-  record Connection(OutboundBudget.Share calls, OutboundBudget.Share streams) {}
+  record Connection(Client client, OutboundBudget.Share calls, OutboundBudget.Share streams) {}
 
   /** Decides about a caller who cannot be checked when the call starts. */
   interface Gate {
@@ -83,6 +84,10 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   @Override
   public MethodDescriptor<Q, A> getMethodDescriptor() {
     return method;
+  }
+
+  Client client() {
+    return connection().client();
   }
 
   /** Who has made the call. */

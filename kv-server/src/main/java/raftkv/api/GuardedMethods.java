@@ -11,11 +11,13 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import raftkv.identity.Client;
 import raftkv.net.inbound.AbortableCall;
 import raftkv.service.OutboundBudget;
 
@@ -82,7 +84,7 @@ public final class GuardedMethods extends HandlerRegistry {
         new ServerTransportFilter() {
           @Override
           public Attributes transportReady(Attributes transport) {
-            return connected(transport.toBuilder());
+            return connected(transport);
           }
         };
     return grpc.addTransportFilter(connections)
@@ -117,12 +119,20 @@ public final class GuardedMethods extends HandlerRegistry {
         Attributes.newBuilder()
             .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, local)
             .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, remote)
-            .set(HTTP1, true));
+            .set(HTTP1, true)
+            .build());
   }
 
-  private Attributes connected(Attributes.Builder transport) {
-    var shares = new GuardedCall.Connection(budget.connect(), budget.connect());
-    return transport.set(GuardedCall.CONNECTION, shares).build();
+  private Attributes connected(Attributes transport) {
+    Client client = clientAt(transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    var connection = new GuardedCall.Connection(client, budget.connect(), budget.connect());
+    return transport.toBuilder().set(GuardedCall.CONNECTION, connection).build();
+  }
+
+  private static Client clientAt(@Nullable SocketAddress remote) {
+    return remote instanceof InetSocketAddress inet && inet.getAddress() != null
+        ? new Client(inet.getAddress().getHostAddress(), inet.getPort())
+        : new Client(String.valueOf(remote), 0);
   }
 
   private <Q, A> ServerMethodDefinition<?, A> guarded(ServerMethodDefinition<Q, A> method) {

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
+import raftkv.identity.Client;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
@@ -33,14 +34,9 @@ public final class Authenticator {
    * A call as the transport has received it.
    *
    * @param token empty if it has none
-   * @param address the client's, without the port. Most calls never need it
    */
   public record Call(
-      String method,
-      String token,
-      CallerIdentity connection,
-      Supplier<String> address,
-      Expiry expiry) {
+      String method, String token, CallerIdentity connection, Client client, Expiry expiry) {
     @Override
     public String toString() {
       return method + " by " + connection;

@@ -5,6 +5,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
+import raftkv.identity.Client;
 import raftkv.raft.ClusterId;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Principal;
@@ -91,7 +92,12 @@ final class CallCredentials implements Credentials {
   @Override
   public AuditLog.Subject subject() {
     Principal known = verified == null ? ofCertificate(call.connection()) : verified;
-    return new AuditLog.Subject(call.method(), known.name(), call.address().get());
+    return new AuditLog.Subject(call.method(), known.name(), call.client().host());
+  }
+
+  @Override
+  public Client client() {
+    return call.client();
   }
 
   @Override

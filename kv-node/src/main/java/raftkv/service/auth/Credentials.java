@@ -1,6 +1,7 @@
 package raftkv.service.auth;
 
 import raftkv.errors.Refusal;
+import raftkv.identity.Client;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.Rights;
 import raftkv.state.model.Principal;
@@ -42,7 +43,12 @@ public interface Credentials {
     return Long.MAX_VALUE;
   }
 
-  /** The call, for the audit log. */
+  /** The connection of the call. */
+  default Client client() {
+    return Client.LOCAL;
+  }
+
+  /** The method, user and host of the call, for logs and statistics. */
   default AuditLog.Subject subject() {
     return new AuditLog.Subject("", "", "");
   }
