@@ -89,9 +89,7 @@ public final class Main {
   /** Ends a start that has failed, with one line on standard error. */
   private static void refuse(ExitCode code, Throwable failure) {
     if (PHASE.compareAndSet(Phase.RUNNING, Phase.FAILED)) {
-      System.err.println("kv-server: " + Causes.message(failure));
-      LogSetup.flush();
-      ProcessEnd.halt(code.code());
+      reportAndHalt(code, Causes.message(failure));
     }
   }
 
@@ -112,20 +110,30 @@ public final class Main {
   /** Ends the process because the node cannot go on. */
   private static void fail(NodeFailure failure) {
     if (PHASE.getAndSet(Phase.FAILED) != Phase.FAILED) {
-      ProcessEnd.haltAfter(FLUSH_NANOS, failure.exitCode().code());
-      System.err.println("kv-server: " + failure.sentence());
-      LogSetup.flush();
-      ProcessEnd.halt(failure.exitCode().code());
+      reportAndHalt(failure.exitCode(), failure.sentence());
     }
+  }
+
+  private static void reportAndHalt(ExitCode code, String sentence) {
+    ProcessEnd.haltAfter(FLUSH_NANOS, code.code());
+    System.err.println("kv-server: " + sentence);
+    LogSetup.flush();
+    ProcessEnd.halt(code.code());
   }
 
   /**
    * Stops the server after SIGTERM or Ctrl-C. Takes at most two seconds, even if something hangs.
+   * This shutdown hook never returns, because Java would then exit with 143.
    */
   private static void stop() {
-    if (!PHASE.compareAndSet(Phase.RUNNING, Phase.STOPPING)) {
-      return;
+    if (PHASE.compareAndSet(Phase.RUNNING, Phase.STOPPING)) {
+      stopServer();
     }
+    // Another thread is reporting a failure, and halts with its exit code.
+    ProcessEnd.awaitHalt();
+  }
+
+  private static void stopServer() {
     ProcessEnd.haltAfter(STOP_NANOS, ExitCode.CLEAN.code());
     Server server = RUNNING.get();
     NodeFailure failure = server == null ? null : server.stop();
@@ -134,7 +142,6 @@ public final class Main {
     }
     LogSetup.flush();
     if (PHASE.get() == Phase.STOPPING) {
-      // Otherwise the exit code of Java after SIGTERM would be 143.
       ProcessEnd.halt(ExitCode.CLEAN.code());
     }
   }

@@ -19,6 +19,13 @@ public final class ProcessEnd {
     watchdog.start();
   }
 
+  /** Blocks until another thread ends the process. */
+  public static void awaitHalt() {
+    while (true) {
+      LockSupport.park();
+    }
+  }
+
   /** Runs the task on a thread of that name when the process is told to end (SIGTERM, Ctrl-C). */
   public static void whenAsked(String threadName, Runnable task) {
     Runtime.getRuntime().addShutdownHook(new Thread(task, threadName));
