@@ -152,6 +152,9 @@ class DiskFaultsIT {
     startOnSeparateDisks();
     client.put("a", "1");
     NodeProcess old = cluster.awaitLeader();
+    // Makes the write fail first, unless the preallocation's last directory fsync is in flight.
+    eventually("both spare segments are prepared")
+        .until(() -> Files.exists(old.dataDirectory().resolve("segment-0000000003.wal")));
     Instant began = Instant.now();
     disk(old).abort();
 
@@ -159,7 +162,8 @@ class DiskFaultsIT {
 
     assertThat(old.exitCode()).isEqualTo(WRITE_FAILED);
     assertThat(Duration.between(began, Instant.now())).isLessThan(Duration.ofSeconds(20));
-    assertThat(String.join("\n", old.console())).containsAnyOf("fsync of", "write of");
+    assertThat(String.join("\n", old.console()))
+        .containsPattern("(fsync|write|preallocation) of .* failed: ");
     cluster.awaitLeaderOtherThan(old);
     assertThat(client.get("a").found()).isTrue();
     assertThat(client.get("b").found()).isTrue();
