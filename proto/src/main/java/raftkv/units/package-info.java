@@ -1,4 +1,6 @@
-/** How sizes are written in the options of server and command line. Knows neither of them. */
+/**
+ * How sizes and times are written in the options of server and command line. Knows neither of them.
+ */
 @NullMarked
 package raftkv.units;
 
