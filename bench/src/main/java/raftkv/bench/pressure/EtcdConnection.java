@@ -43,11 +43,11 @@ public final class EtcdConnection implements Connection {
 
   /** Connects to {@code host:port}. */
   public EtcdConnection(String endpoint) {
-    this(endpoint, "");
+    this(new Calls(endpoint, "", Calls.WINDOW_BYTES));
   }
 
-  EtcdConnection(String endpoint, String token) {
-    calls = new Calls(endpoint, token);
+  EtcdConnection(Calls calls) {
+    this.calls = calls;
   }
 
   /** Whether the node reports that it is the leader. */

@@ -27,8 +27,8 @@ final class KvConnection implements Connection {
 
   private final Calls calls;
 
-  KvConnection(String endpoint, String token) {
-    calls = new Calls(endpoint, token);
+  KvConnection(Calls calls) {
+    this.calls = calls;
   }
 
   @Override

@@ -6,49 +6,65 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import raftkv.bench.report.Spread;
 
 /**
- * The two processes of {@code bench/bystander.sh}: {@code load ENDPOINTS SCENARIO PERCENT SECONDS |
- * bystander}. They are separate so that the load's garbage collection does not pause the bystander.
+ * The two processes of {@code bench/bystander.sh}: {@code load API ENDPOINTS PLACEMENT SCENARIO
+ * PERCENT SECONDS | bystander API SCENARIO}. They are separate so that the load's garbage
+ * collection does not pause the bystander.
  *
- * <p>The load prints three lines: the leader's endpoint; {@code start} once its data is stored; and
- * how often it ran its action. The bystander measures between the last two.
+ * <p>The load prints three lines: the bystander's endpoint; {@code start} once it has stored its
+ * data and rehearsed; and its repetitions and seconds. The bystander measures between the last two.
  */
 public final class PressureMain {
-  private static final Duration INTERVAL = Duration.ofMillis(5);
+  private static final Duration PUT_INTERVAL = Duration.ofMillis(5);
+  private static final Duration GET_INTERVAL = Duration.ofMillis(10);
   private static final ByteString VALUE = Bulk.value(256);
   private static final int UNMEASURED_SECONDS = 2;
   private static final long POLL_MILLIS = 200;
+
+  /** The letters of a placement: the leader, a follower, and the other follower. */
+  private static final String ROLES = "LFO";
 
   private PressureMain() {}
 
   /** Runs one of the two processes. */
   public static void main(String[] arguments) throws IOException, InterruptedException {
+    Api api = Api.valueOf(arguments[1].toUpperCase(Locale.ROOT));
     if (arguments[0].equals("load")) {
-      String leader = awaitLeader(List.of(arguments[1].split(",", -1)));
-      load(leader, arguments[2], Integer.parseInt(arguments[3]), Integer.parseInt(arguments[4]));
+      List<String> nodes = leaderFirst(List.of(arguments[2].split(",", -1)));
+      String placement = arguments[3];
+      System.out.println(nodes.get(ROLES.indexOf(placement.charAt(1))));
+      String heavy = nodes.get(ROLES.indexOf(placement.charAt(0)));
+      try (var scenario = new Scenario(api, heavy, arguments[4], Integer.parseInt(arguments[5]))) {
+        load(scenario, Integer.parseInt(arguments[6]));
+      }
     } else {
-      measure(new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)));
+      var load = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+      try (Connection node = api.connect(nextLine(load))) {
+        measure(node, Scenario.bystanderReadBytes(arguments[2]), load);
+      }
     }
   }
 
   /** Waits for a leader that accepts writes. */
-  private static String awaitLeader(List<String> endpoints) throws InterruptedException {
+  private static List<String> leaderFirst(List<String> endpoints) throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(Calls.TIMEOUT_SECONDS);
     CompletionException lastFailure = null;
-    for (int i = 0; System.nanoTime() - deadline < 0; i++) {
-      String endpoint = endpoints.get(i % endpoints.size());
-      try (EtcdConnection node = new EtcdConnection(endpoint)) {
+    List<String> nodes = new ArrayList<>(endpoints);
+    for (; System.nanoTime() - deadline < 0; nodes.add(nodes.remove(0))) {
+      try (EtcdConnection node = new EtcdConnection(nodes.get(0))) {
         node.put("warm-up", VALUE).join();
         if (node.isLeader().join()) {
-          return endpoint;
+          return nodes;
         }
       } catch (CompletionException stillStarting) {
         lastFailure = stillStarting;
@@ -58,50 +74,60 @@ public final class PressureMain {
     throw new IllegalStateException("no leader among " + endpoints, lastFailure);
   }
 
-  private static void load(String leader, String name, int percent, int seconds) {
-    System.out.println(leader);
-    try (EtcdConnection node = new EtcdConnection(leader)) {
-      Scenario scenario = new Scenario(node, name, percent);
-      Runnable action = scenario.prepare();
-      repeat(action, UNMEASURED_SECONDS);
-      System.out.println("start");
-      System.out.println(repeat(action, seconds));
-      scenario.deleteKeys();
+  private static void load(Scenario scenario, int seconds) {
+    Scenario.Load load = scenario.prepare();
+    long rehearsalEnd = System.nanoTime() + TimeUnit.SECONDS.toNanos(UNMEASURED_SECONDS);
+    load.action().run();
+    sleepUntil(rehearsalEnd);
+    System.out.println("start");
+
+    // A system that cannot keep the schedule does the same work, and takes longer.
+    long start = System.nanoTime();
+    int repetitions = Math.max(1, seconds / load.periodSeconds());
+    for (int done = 1; done <= repetitions; done++) {
+      load.action().run();
+      sleepUntil(start + done * TimeUnit.SECONDS.toNanos(load.periodSeconds()));
+    }
+    System.out.printf(Locale.ROOT, "%d %.1f%n", repetitions, (System.nanoTime() - start) / 1e9);
+    scenario.deleteKeys();
+  }
+
+  static void sleepUntil(long nanos) {
+    while (nanos - System.nanoTime() > 0) {
+      LockSupport.parkNanos(nanos - System.nanoTime());
     }
   }
 
-  private static int repeat(Runnable action, int seconds) {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
-    int repetitions = 0;
-    while (System.nanoTime() - end < 0) {
-      action.run();
-      repetitions++;
-    }
-    return repetitions;
-  }
-
-  /** Prints p50, p99 and the maximum in milliseconds, puts, failed puts, and the repetitions. */
-  private static void measure(BufferedReader load) throws IOException {
-    try (Connection node = new EtcdConnection(nextLine(load))) {
-      Supplier<CompletableFuture<?>> put = () -> node.put("bystander", VALUE);
-      Bystander warmUp = Bystander.start(INTERVAL, put);
-      nextLine(load);
-      // Stopping waits for puts in flight, which must not shift the measured interval.
-      var unused = CompletableFuture.runAsync(warmUp::stop);
-      Bystander measured = Bystander.start(INTERVAL, put);
-      String repetitions = nextLine(load);
-      Bystander.Result result = measured.stop();
-      Spread millis = result.millis();
-      System.out.printf(
-          Locale.ROOT,
-          "%.2f %.2f %.2f %d %d %s%n",
-          millis.median(),
-          millis.at(99),
-          millis.most(),
-          millis.count(),
-          result.failures().size(),
-          repetitions);
-    }
+  /**
+   * Prints p50, p99 and the maximum of puts, p99 and the maximum of gets, all in milliseconds; the
+   * failed requests; and the last line of the load.
+   */
+  private static void measure(Connection node, int readBytes, BufferedReader load)
+      throws IOException {
+    node.put("bystander/read", Bulk.value(readBytes)).join();
+    Supplier<CompletableFuture<?>> put = () -> node.put("bystander/written", VALUE);
+    Supplier<CompletableFuture<?>> get = () -> node.get("bystander/read");
+    List<Bystander> warmUp =
+        List.of(Bystander.start(PUT_INTERVAL, put), Bystander.start(GET_INTERVAL, get));
+    nextLine(load);
+    // Stopping waits for requests in flight, which must not shift the measured interval.
+    warmUp.forEach(each -> new Thread(each::stop).start());
+    Bystander putting = Bystander.start(PUT_INTERVAL, put);
+    Bystander getting = Bystander.start(GET_INTERVAL, get);
+    String summary = nextLine(load);
+    Bystander.Result puts = putting.stop();
+    Bystander.Result gets = getting.stop();
+    Spread millis = puts.millis();
+    System.out.printf(
+        Locale.ROOT,
+        "%.2f %.2f %.2f %.2f %.2f %d %s%n",
+        millis.median(),
+        millis.at(99),
+        millis.most(),
+        gets.millis().at(99),
+        gets.millis().most(),
+        puts.failures().size() + gets.failures().size(),
+        summary);
   }
 
   private static String nextLine(BufferedReader load) throws IOException {
