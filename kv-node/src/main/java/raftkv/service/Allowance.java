@@ -11,8 +11,6 @@ public final class Allowance {
   /** The approximate heap of a waiting request without its keys and values. */
   private static final long REQUEST_OVERHEAD_BYTES = 1 << 10;
 
-  private static final int OVERDRAFT_SHARES = 2;
-
   private final OutboundBudget budget;
   private final OutboundBudget.Share share;
   private final Runnable cancel;
@@ -41,13 +39,13 @@ public final class Allowance {
 
   /**
    * Reserves memory for a message that cannot wait, such as the result of a write. It may exceed
-   * the window and double the connection's share, but not exceed the budget.
+   * the window and the connection's share, but not the budget.
    */
   public boolean tryOverdraw(long bytes) {
     return take(bytes, share.accountFor(bytes))
-        || (share.general.fitsShares(OVERDRAFT_SHARES, bytes) && take(bytes, share.general))
+        || (share.general.fitsOverdraft(bytes) && take(bytes, share.general))
         || (bytes <= budget.limits().windowBytes()
-            && share.reserve.fitsShares(OVERDRAFT_SHARES, bytes)
+            && share.reserve.fitsOverdraft(bytes)
             && take(bytes, share.reserve));
   }
 

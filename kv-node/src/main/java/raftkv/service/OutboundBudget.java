@@ -12,8 +12,8 @@ import raftkv.ports.EventLoop;
  * all APIs together (ADR 49). Owned by the loop.
  *
  * <pre>
- *   OutboundBudget   the node: a general pool, and a reserve for small messages
- *     Share          a connection: at most a quarter of each pool
+ *   OutboundBudget   the node: a general pool, and a reserve for light use
+ *     Share          a connection: a fraction of what is free in each pool
  *       Allowance    a call or stream: reserves before it sends, releases when the bytes have left
  * </pre>
  *
@@ -30,7 +30,7 @@ public final class OutboundBudget {
    * @param capacityBytes both pools together
    * @param uncountedBytes what an allowance may hold without using a pool, so that acknowledgements
    *     and keep-alives never wait. The limits on open calls bound the sum
-   * @param smallBytes the largest message that may use the reserve
+   * @param smallBytes the largest message that prefers the reserve
    * @param windowBytes a stream pauses while it holds this much
    * @param parkedBytes the heap of requests that wait for memory or for the read worker
    * @param stallNanos how long a client may receive nothing while others wait for its memory
@@ -73,9 +73,9 @@ public final class OutboundBudget {
     this.loop = loop;
     this.limits = limits;
     long reserveBytes = limits.capacityBytes() / 8;
-    this.generalPool = new MemoryPool(limits.capacityBytes() - reserveBytes);
-    this.reservePool = new MemoryPool(reserveBytes);
-    this.parkedPool = new MemoryPool(limits.parkedBytes());
+    this.generalPool = new MemoryPool(limits.capacityBytes() - reserveBytes, 3, 1);
+    this.reservePool = new MemoryPool(reserveBytes, 32, 4);
+    this.parkedPool = new MemoryPool(limits.parkedBytes(), 3, 3);
   }
 
   public Limits limits() {
@@ -114,13 +114,18 @@ public final class OutboundBudget {
 
     /**
      * Returns the account that has capacity for a message, or null. Small messages prefer the
-     * reserve: in the general pool they would keep their connection from sending a large one.
+     * reserve: in the general pool they would keep their connection from sending a large one. A
+     * connection that others keep out of the general pool may use the reserve for a larger message.
      */
     MemoryPool.@Nullable Account accountFor(long bytes) {
       if (bytes <= limits.smallBytes() && reserve.fitsShare(bytes)) {
         return reserve;
       }
-      return general.fitsShare(bytes) ? general : null;
+      if (general.fitsShare(bytes)) {
+        return general;
+      }
+      boolean modest = general.isEmpty() && bytes <= reservePool.free() / 4;
+      return modest && reserve.fitsShare(bytes) ? reserve : null;
     }
 
     void enqueue(Allowance waiter) {

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.node.VirtualTime;
 
 /** The outbound budget, with clients that read when the test says so. */
@@ -79,7 +81,7 @@ class OutboundBudgetTest {
   @Test
   void smallResponsesHaveAReserveAndTinyOnesNeverWait() {
     assertThat(new Sender(56 * MIB).sent).isTrue();
-    assertThat(new Sender((64 << 10) + 1).sent).isFalse();
+    assertThat(new Sender(2 * MIB + 1).sent).as("above a quarter of the reserve").isFalse();
     for (int i = 0; i < 200; i++) {
       assertThat(new Sender(64 << 10).sent).isEqualTo(i < 128);
     }
@@ -88,6 +90,54 @@ class OutboundBudgetTest {
     assertThat(new Sender(1_025).sent).isFalse();
     assertThat(budget.connect().open(() -> {}).tryOverdraw(1_025)).isFalse();
     assertThat(budget.usedBytes()).isEqualTo(64 * MIB);
+  }
+
+  /** Each connection asks for all that it can get, in calls and in streams. */
+  @ParameterizedTest
+  @ValueSource(longs = {2_000, 64 << 10, 100_000, 1 << 20, 7 << 20, 14 << 20, 48 << 20})
+  void fourConnectionsThatReadNothingLeaveRoomForAnyValue(long unreadBytes) {
+    OutboundBudget smallest =
+        new OutboundBudget(time.new Loop(), OutboundBudget.Limits.of(128 * MIB));
+    for (int i = 0; i < 8; i++) {
+      takeAll(smallest.connect(), unreadBytes, 64 << 10, 2_000);
+    }
+
+    OutboundBudget.Share bystander = smallest.connect();
+    for (long bytes : List.of(2_000L, 100_000L, 3 * MIB / 2)) {
+      Sender get = new Sender(bystander, bytes);
+      assertThat(get.sent).as("%d bytes", bytes).isTrue();
+      get.end();
+    }
+  }
+
+  @Test
+  void aHundredConnectionsThatReadNothingLeaveRoomForSmallResponses() {
+    for (int i = 0; i < 100; i++) {
+      takeAll(budget.connect(), 16 << 10, MIB);
+    }
+
+    assertThat(new Sender(16 << 10).sent).isTrue();
+  }
+
+  @Test
+  void fourConnectionsDoNotFillTheQueueOfWaitingRequests() {
+    for (int i = 0; i < 4; i++) {
+      OutboundBudget.Share greedy = budget.connect();
+      for (int request = 0; request < 100; request++) {
+        greedy.open(() -> {}).tryPark(MIB / 4);
+      }
+    }
+
+    assertThat(budget.connect().open(() -> {}).tryPark(MIB)).isTrue();
+  }
+
+  private static void takeAll(OutboundBudget.Share share, long... sizes) {
+    for (long bytes : sizes) {
+      boolean reserved = true;
+      while (reserved) {
+        reserved = share.open(() -> {}).tryReserve(bytes);
+      }
+    }
   }
 
   @Test
