@@ -2,6 +2,7 @@ package raftkv.state.image;
 
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateReader;
@@ -19,6 +20,11 @@ final class ItemExpansion implements StateReader.Expansion {
   ItemExpansion(StateReader checker, Function<ValueHandle, byte[]> values) {
     this.checker = checker;
     this.values = values;
+  }
+
+  @Override
+  public void acceptHandles(Consumer<ValueHandle> listener) {
+    // Every handle is replaced by its value, so there is none to report.
   }
 
   @Override

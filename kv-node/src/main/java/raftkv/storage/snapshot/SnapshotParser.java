@@ -6,7 +6,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateImage;
-import raftkv.ports.StateReader;
+import raftkv.ports.StateInput;
 import raftkv.raft.Bytes;
 import raftkv.values.ValueLocation;
 
@@ -48,7 +48,7 @@ final class SnapshotParser {
     NOTHING
   }
 
-  private final StateReader reader;
+  private final StateInput reader;
   private final Parts parts;
   private final CRC32C whole = new CRC32C();
 
@@ -70,12 +70,12 @@ final class SnapshotParser {
   /** A verified file, and the state in it. */
   record Verified(SnapshotFile file, StateImage image) {}
 
-  SnapshotParser(StateReader reader, Parts parts) {
+  SnapshotParser(StateInput reader, Parts parts) {
     this.reader = reader;
     this.parts = parts;
   }
 
-  SnapshotParser(StateReader reader) {
+  SnapshotParser(StateInput reader) {
     this(reader, Parts.IGNORED);
   }
 
