@@ -1,8 +1,8 @@
 package raftkv.ports;
 
 import java.util.function.Consumer;
-import raftkv.raft.Bytes;
 import raftkv.errors.VersionedRefusal;
+import raftkv.raft.Bytes;
 import raftkv.values.ValueHandle;
 
 /** Takes the pieces of {@link StateCapture#pieces}. Used by one thread, which is not the loop. */

@@ -3,7 +3,6 @@ package raftkv.ports;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import raftkv.errors.VersionedRefusal;
 import raftkv.raft.Bytes;
 import raftkv.values.ValueHandle;
 

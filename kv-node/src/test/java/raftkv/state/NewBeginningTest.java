@@ -47,7 +47,8 @@ final class NewBeginningTest {
   private KvStateMachine begunAnew() {
     KvStateMachine machine = old.machine;
     machine.restore(
-        new NewBeginning((KvCapture) machine.captureState(), entry -> true).at(INDEX, MEMBERS));
+        new NewBeginning((KvCapture) machine.captureState(), entry -> entry.lease() == 0)
+            .at(INDEX, MEMBERS));
     assertThat(machine.hash()).isEqualTo(machine.recomputeHash());
     return machine;
   }

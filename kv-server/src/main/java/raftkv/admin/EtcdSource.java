@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.admin.etcd.EtcdSnapshot;
@@ -71,8 +72,17 @@ record EtcdSource(
 
   @Override
   public NewBeginning beginning(RestoreSelection selection) {
-    contents.entries().forEach(entry -> selection.keep(entry, NewBeginning.IMPORT_LEVEL));
-    return NewBeginning.imported(contents.entries(), contents.leases(), contents.auth());
+    if (!selection.keepsLeases()) {
+      // A migration keeps the locks too, because their holders continue on the new cluster.
+      contents.entries().forEach(entry -> selection.keep(entry, NewBeginning.IMPORT_LEVEL));
+      return NewBeginning.imported(contents.entries(), contents.leases(), contents.auth());
+    }
+    List<KvEntry> kept =
+        contents.entries().stream()
+            .filter(entry -> selection.select(entry, NewBeginning.IMPORT_LEVEL))
+            .toList();
+    return NewBeginning.imported(
+        kept, NewBeginning.leasesOf(kept, contents.leases()), contents.auth());
   }
 
   @Override
@@ -85,7 +95,7 @@ record EtcdSource(
     progress.begin("copying values", machine.storedValueBytes());
     for (KvEntry entry : contents.entries()) {
       ValueHandle handle = entry.handle();
-      if (handle != null) {
+      if (handle != null && machine.get(entry.key()) != null) {
         target.accept(handle, snapshot.value(handle));
       }
     }

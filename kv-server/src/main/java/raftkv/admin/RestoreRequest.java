@@ -36,7 +36,11 @@ record RestoreRequest(
     Path directory,
     long indexGap) {
   record Flags(
-      boolean uncommitted, boolean skipDamaged, boolean withoutUsers, boolean noChecksum) {}
+      boolean uncommitted,
+      boolean skipDamaged,
+      boolean withoutUsers,
+      boolean noChecksum,
+      boolean keepLeases) {}
 
   static final String USAGE =
       "kv-server restore FILE --id N --members 1,2,3 --cluster WORD --data-dir DIR";
@@ -45,6 +49,7 @@ record RestoreRequest(
   static final String UNCOMMITTED = "--uncommitted";
 
   static final String SKIP_DAMAGED = "--skip-damaged";
+  static final String KEEP_LEASES = "--keep-leases";
 
   /**
    * The default and minimum gap. The old cluster may have issued indexes after the backup, as
@@ -83,6 +88,13 @@ record RestoreRequest(
 
     @Option(names = "--data-dir", paramLabel = "DIR", description = "a new or empty directory")
     String directory = "";
+
+    @Option(
+        names = KEEP_LEASES,
+        description =
+            "keep the keys that have a lease or TTL, which starts again; drop only the keys of"
+                + " locks and elections")
+    boolean[] keepLeases = {};
 
     @Option(
         names = UNCOMMITTED,
@@ -143,7 +155,8 @@ record RestoreRequest(
             isSet(options.uncommitted),
             isSet(options.skipDamaged),
             isSet(options.withoutUsers),
-            isSet(options.noChecksum)),
+            isSet(options.noChecksum),
+            isSet(options.keepLeases)),
         self,
         members,
         options.word,

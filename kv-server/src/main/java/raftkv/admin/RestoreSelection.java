@@ -4,7 +4,7 @@ import java.util.function.Consumer;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateReader;
-import raftkv.state.image.NewBeginning;
+import raftkv.service.lock.LockCommands;
 import raftkv.state.model.KvEntry;
 import raftkv.state.store.HashSum;
 
@@ -19,6 +19,7 @@ final class RestoreSelection {
   private static final int ITEM_BYTES = 40;
 
   private final RestoreSource source;
+  private final boolean keepsLeases;
   private final Consumer<String> notes;
   private final HashSum hash = new HashSum();
   private final StringBuilder leasedKeys = new StringBuilder();
@@ -27,13 +28,22 @@ final class RestoreSelection {
   private long valueBytes;
   private long diskBytes;
 
-  RestoreSelection(RestoreSource source, Consumer<String> notes) {
+  RestoreSelection(RestoreSource source, boolean keepsLeases, Consumer<String> notes) {
+    this.keepsLeases = keepsLeases;
     this.source = source;
     this.notes = notes;
   }
 
-  boolean select(KvEntry entry) {
-    if (!NewBeginning.keeps(entry)) {
+  boolean keepsLeases() {
+    return keepsLeases;
+  }
+
+  /**
+   * Whether the entry is restored into a state of that level. A lock never is: it may have been
+   * released since, and would return with an old fencing token.
+   */
+  boolean select(KvEntry entry, int level) {
+    if (entry.lease() != KvEntry.NO_LEASE && (!keepsLeases || LockCommands.isLockKey(entry))) {
       if (++leased <= LISTED_LEASED_KEYS) {
         leasedKeys.append("\n  ").append(Printer.printable(entry.keyText()));
       }
@@ -45,7 +55,7 @@ final class RestoreSelection {
       notes.accept("lost key: " + Printer.printable(entry.keyText()));
       return false;
     }
-    keep(entry, source.machine().level());
+    keep(entry, level);
     return true;
   }
 
@@ -62,9 +72,14 @@ final class RestoreSelection {
     if (leased > 0) {
       long unlisted = leased - LISTED_LEASED_KEYS;
       notes.accept(
-          "warning: keys with a lease or TTL are not restored; dropping "
+          (keepsLeases
+                  ? "keys of locks and elections are not restored; dropping "
+                  : "warning: keys with a lease or TTL are not restored; dropping ")
               + (leased + ":" + leasedKeys)
               + (unlisted > 0 ? "\n  and " + unlisted + " more" : ""));
+      if (!keepsLeases) {
+        notes.accept("to keep all of them but the locks, add " + RestoreRequest.KEEP_LEASES);
+      }
     }
     if (lost > 0) {
       notes.accept("warning: keys lost to damaged values: " + lost);

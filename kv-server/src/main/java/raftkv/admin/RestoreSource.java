@@ -55,7 +55,9 @@ interface RestoreSource extends AutoCloseable {
 
   /** Collects what the new cluster keeps, and shows every entry to the selection. */
   default NewBeginning beginning(RestoreSelection selection) {
-    return new NewBeginning((KvCapture) machine().captureState(), selection::select);
+    int level = machine().level();
+    return new NewBeginning(
+        (KvCapture) machine().captureState(), entry -> selection.select(entry, level));
   }
 
   /** The position of the last entry in the source. */

@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import raftkv.admin.etcd.EtcdSnapshot;
@@ -13,13 +11,10 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.raft.Membership;
-import raftkv.raft.NodeId;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.AuthState;
 import raftkv.state.image.NewBeginning;
-import raftkv.storage.DataDirectory;
 import raftkv.storage.io.IoCause;
-import raftkv.storage.wal.WalConfig;
 
 /**
  * {@code restore FILE ...}: makes the data directory of one node of a new cluster, from a backup,
@@ -70,7 +65,8 @@ public final class RestoreTool {
     RestoreTarget.check(request);
     try (RestoreSource source = RestoreSource.read(request, progress, this::note)) {
       progress.begin("checking values", 0);
-      RestoreSelection selection = new RestoreSelection(source, this::note);
+      RestoreSelection selection =
+          new RestoreSelection(source, request.flags().keepLeases(), this::note);
       Membership members = beginAnew(request, source, selection, this::note);
       try (RestoreTarget target = RestoreTarget.create(request, members.clusterId(), disks)) {
         atExit.accept(target::cancel);
@@ -90,53 +86,10 @@ public final class RestoreTool {
   }
 
   /**
-   * Salvages a data directory into an empty one, as {@code restore --skip-damaged --uncommitted}
-   * does for a cluster of one node. Needs no file system, so the simulator can call it.
-   *
-   * @param word as {@code --cluster}
-   * @param wal the size of the new log's segments
-   * @param withoutUsers as {@code --without-users}
-   * @param notes takes the lines that the tool prints on standard error
-   * @throws StorageFailure with the tool's exit code
-   */
-  public static void salvage(
-      Disk from,
-      Disk to,
-      NodeId self,
-      String word,
-      WalConfig wal,
-      boolean withoutUsers,
-      Consumer<String> notes)
-      throws IOException {
-    RestoreRequest request =
-        new RestoreRequest(
-            Path.of(from.describe("")),
-            new RestoreRequest.Flags(true, true, withoutUsers, false),
-            self,
-            new TreeSet<>(Set.of(self)),
-            word,
-            Path.of(to.describe("")),
-            RestoreRequest.DEFAULT_GAP);
-    if (DataDirectory.holdsData(to.list())) {
-      throw new StorageFailure(ExitCode.USAGE, request.directory() + " is not empty");
-    }
-    Progress silent = new Progress(line -> {}, () -> 0);
-    try (RestoreSource source =
-        DirectorySource.read(from, request.source().toString(), true, true, silent, notes)) {
-      RestoreSelection selection = new RestoreSelection(source, notes);
-      Membership members = beginAnew(request, source, selection, notes);
-      try (RestoreTarget target = new RestoreTarget(request, members.clusterId(), to, wal)) {
-        target.write(source, selection, silent);
-      }
-      source.report().forEach(notes);
-    }
-  }
-
-  /**
    * Gives the source's machine the new cluster's state, and returns its members. This precedes all
    * writing, so that running out of memory leaves no files.
    */
-  private static Membership beginAnew(
+  static Membership beginAnew(
       RestoreRequest request,
       RestoreSource source,
       RestoreSelection selection,

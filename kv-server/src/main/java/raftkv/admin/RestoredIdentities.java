@@ -33,6 +33,9 @@ final class RestoredIdentities {
     if (request.flags().withoutUsers()) {
       word += "\0" + EtcdSnapshot.WITHOUT_USERS;
     }
+    if (request.flags().keepLeases()) {
+      word += "\0" + RestoreRequest.KEEP_LEASES;
+    }
     byte[] text = word.getBytes(StandardCharsets.UTF_8);
     ByteBuffer seed = ByteBuffer.allocate(4 * Long.BYTES + members.size() + 1 + text.length);
     seed.putLong(last.index()).putLong(last.term()).putLong(hash.high()).putLong(hash.low());

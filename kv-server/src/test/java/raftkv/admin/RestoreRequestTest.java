@@ -32,7 +32,7 @@ final class RestoreRequestTest {
   @Test
   void aFlagMayBeRepeatedAndMayPrecedeThePath() throws ToolArguments.Wrong {
     assertThat(parse("--uncommitted --uncommitted true --no-checksum --cluster w" + REST).flags())
-        .isEqualTo(new RestoreRequest.Flags(true, false, false, true));
+        .isEqualTo(new RestoreRequest.Flags(true, false, false, true, false));
   }
 
   @Test

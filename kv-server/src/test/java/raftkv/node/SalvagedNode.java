@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
-import raftkv.admin.RestoreTool;
+import raftkv.admin.MemorySalvage;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Compare;
 import raftkv.state.model.KeyRange;
@@ -47,7 +47,7 @@ abstract class SalvagedNode extends MemberCluster {
     node.kill();
     notes.clear();
     MemoryDisk target = new MemoryDisk();
-    RestoreTool.salvage(node.disk, target, node.id, "new", node.wal, withoutUsers, notes::add);
+    MemorySalvage.run(node.disk, target, node.id, node.wal, withoutUsers, notes::add);
     node.disk = target;
     node.start();
     eventually(() -> leads(node));

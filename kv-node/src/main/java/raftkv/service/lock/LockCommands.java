@@ -10,6 +10,7 @@ import raftkv.state.model.Compare.Property;
 import raftkv.state.model.Compare.Relation;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
+import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RangeQuery.Content;
@@ -37,6 +38,15 @@ public final class LockCommands {
   /** The key of a lease in a line. A negative id keeps its sign, as in etcd. */
   public static Bytes key(Bytes name, long lease) {
     return append(name, "/" + Long.toString(lease, 16));
+  }
+
+  /** Whether the entry is a holder's or a waiter's: its key ends in its own lease. */
+  public static boolean isLockKey(KvEntry entry) {
+    String key = entry.keyText();
+    // kv-client writes a negative id without a sign.
+    return entry.lease() != KvEntry.NO_LEASE
+        && (key.endsWith("/" + Long.toString(entry.lease(), 16))
+            || key.endsWith("/" + Long.toHexString(entry.lease())));
   }
 
   private static Bytes append(Bytes name, String suffix) {

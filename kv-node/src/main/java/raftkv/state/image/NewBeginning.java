@@ -2,7 +2,9 @@ package raftkv.state.image;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.FormatLevel;
 import raftkv.raft.Membership;
@@ -23,9 +25,9 @@ import raftkv.state.store.KvStore;
 
 /**
  * The first state of a restored cluster (safety rule 5.10). It has the keys, values, limits and
- * users of an earlier state, but no token key. Its leases have ended, together with their keys; its
- * history begins at its index; and all its sessions count as evicted, so that no request from
- * before is taken for a new one. Only a state that is {@link #imported} keeps its leases.
+ * users of an earlier state, but no token key. Its history begins at its index, and all its
+ * sessions count as evicted, so that no request from before is taken for a new one. A lease that is
+ * kept starts with its full TTL.
  */
 public final class NewBeginning {
   /** Fixed, so that members that import with different versions get the same state. */
@@ -47,11 +49,10 @@ public final class NewBeginning {
    * Collects the entries. Nothing else of the earlier state is retained, so its tree and history
    * can be freed before the new tree is built.
    *
-   * @param filter sees every entry, and may exclude more than {@link #keeps} does
+   * @param filter sees every entry once, and selects those to keep. Only their leases are kept
    */
   public NewBeginning(KvCapture old, Predicate<KvEntry> filter) {
     ModelCapture model = old.model();
-    keptLeases = List.of();
     auth = model == null ? AuthState.NONE : model.auth().withoutTokenKeys();
     keyLimits = old.limits();
     level = model == null ? 1 : model.level();
@@ -61,12 +62,22 @@ public final class NewBeginning {
     old.entries()
         .scan(
             entry -> {
-              if (filter.test(entry) && keeps(entry)) {
+              if (filter.test(entry)) {
                 entries.add(entry);
                 sum.add(entry);
               }
               return true;
             });
+    keptLeases = model == null ? List.of() : leasesOf(entries, model.leasesInOrder());
+  }
+
+  /** Returns the leases that have one of the entries, each with its full TTL. */
+  public static List<Lease> leasesOf(List<KvEntry> entries, List<Lease> leases) {
+    Set<Long> used = entries.stream().map(KvEntry::lease).collect(Collectors.toSet());
+    return leases.stream()
+        .filter(lease -> used.contains(lease.id()))
+        .map(old -> Lease.granted(old.id(), old.ttlMillis(), old.grantIndex(), old.ofOneKey()))
+        .toList();
   }
 
   private NewBeginning(List<KvEntry> entries, List<Lease> leases, AuthState auth) {
@@ -92,10 +103,6 @@ public final class NewBeginning {
   /** Drops all users and roles, which turns authentication off. */
   public void dropUsers() {
     auth = AuthState.NONE;
-  }
-
-  public static boolean keeps(KvEntry entry) {
-    return entry.lease() == KvEntry.NO_LEASE;
   }
 
   /**

@@ -58,6 +58,19 @@ final class EtcdRestoreTest {
   }
 
   @Test
+  void keepLeasesDropsOnlyTheLocks() throws IOException {
+    DatabaseBuilder etcd = new DatabaseBuilder().lease(0xab, 5).lease(0xcd, 5);
+    byte[] file = etcd.put("event", 600, 0xab).put("lock/cd", 600, 0xcd).build();
+
+    assertThat(restore(file, 1, "--no-checksum").output).contains(": 2 keys");
+    assertThat(restore(file, 2, "--no-checksum", "--keep-leases").output)
+        .contains("dropping 1:\n  lock/cd\n", ": 1 keys");
+    assertThat(run(List.of("snapshot-dump", checkpoint(2).toString())).output)
+        .contains("entry key=event")
+        .doesNotContain("entry key=lock");
+  }
+
+  @Test
   void emptyEtcdIsRestored() throws IOException {
     assertThat(restore(saved("empty"), 1).output).contains("at index 1: 0 keys");
   }

@@ -1,0 +1,92 @@
+package raftkv.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import raftkv.ports.EntryCodec;
+import raftkv.raft.Bytes;
+import raftkv.raft.ClusterId;
+import raftkv.raft.EntryKind;
+import raftkv.raft.Incarnation;
+import raftkv.raft.LogEntry;
+import raftkv.raft.LogPosition;
+import raftkv.raft.NodeId;
+import raftkv.raft.Settings;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.CommandCodec;
+import raftkv.state.model.GrantLease;
+import raftkv.state.model.KvAnswer;
+import raftkv.state.model.KvCommand;
+import raftkv.state.model.KvLimits;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Put;
+import raftkv.state.model.RaiseLevel;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
+import raftkv.storage.snapshot.BackupBytes;
+
+/** The state and the log of a cluster that is backed up and then restored. */
+final class OldCluster {
+  static final long TERM = 2;
+
+  final KvStateMachine machine = new KvStateMachine();
+  final List<LogEntry> log = new ArrayList<>();
+
+  OldCluster() {
+    this(new ClusterId(7, 9), 3);
+  }
+
+  OldCluster(ClusterId id, int level) {
+    Settings.Member member = new Settings.Member(new NodeId(1), new Incarnation(1, 1));
+    append(
+        EntryKind.SETTINGS, new Settings(id, List.of(member), KvLimits.DEFAULTS.encode()).encode());
+    apply(RaiseLevel.withDefaults(level, 1 << 20));
+  }
+
+  static Bytes bytes(String text) {
+    return Bytes.wrap(text.getBytes(UTF_8));
+  }
+
+  long index() {
+    return machine.appliedIndex();
+  }
+
+  long put(String key, String value) {
+    return apply(new Put(null, bytes(key), KvValue.text(value)));
+  }
+
+  /** Puts a key under a lease of one minute, which is granted if it is new. */
+  long put(String key, String value, long lease) {
+    if (machine.leases().get(lease) == null) {
+      apply(new GrantLease(null, lease, 60_000));
+    }
+    TxnStep put =
+        new TxnStep.Store(
+            bytes(key), KvValue.text(value), false, TxnStep.LeaseChange.ATTACH, lease, false);
+    return apply(new Txn(null, new TxnBranches(List.of(), List.of(put), List.of())));
+  }
+
+  /** Applies a command that must succeed, and returns its index. */
+  long apply(KvCommand command) {
+    Bytes answer = append(EntryKind.COMMAND, CommandCodec.encode(command));
+    assertThat(AnswerCodec.decode(answer)).isNotInstanceOf(KvAnswer.Refused.class);
+    return index();
+  }
+
+  private Bytes append(EntryKind kind, Bytes body) {
+    LogEntry entry = new EntryCodec().encode(new LogPosition(index() + 1, TERM), kind, body);
+    log.add(entry);
+    return machine.apply(entry);
+  }
+
+  Path backUpTo(Path file) throws IOException {
+    return Files.write(file, BackupBytes.of(machine.captureState(), TERM));
+  }
+}
