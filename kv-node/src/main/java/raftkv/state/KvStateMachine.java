@@ -171,6 +171,12 @@ public final class KvStateMachine implements StateMachine {
     return answer;
   }
 
+  /** Like {@link #apply}, but also accepts {@link ArchivedEntries}. For offline tools only. */
+  public Bytes applyArchived(LogEntry entry) {
+    LogEntry ordinary = ArchivedEntries.withDigestAsSecret(entry);
+    return ordinary == null ? apply(entry) : operations.auth.withDigests(() -> apply(ordinary));
+  }
+
   @Override
   public @Nullable Bytes answerTo(Bytes command) {
     try {

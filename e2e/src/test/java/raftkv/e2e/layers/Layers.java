@@ -94,6 +94,7 @@ final class Layers {
                         resideOutsideOfPackages(
                                 "raftkv.proto..",
                                 "raftkv.address..",
+                                "raftkv.archive..",
                                 "raftkv.monitoring",
                                 "raftkv.net..",
                                 "raftkv.peers..",
@@ -104,7 +105,7 @@ final class Layers {
                             .or(resideInAPackage("raftkv.client.session.."))))
             .should()
             .dependOnClassesThat(resideInAnyPackage(GENERATED_AND_GRPC))
-            .as("gRPC's types appear only in address, net, peers, api, client, cli, bench")
+            .as("gRPC's types appear only in address, archive, net, peers, api, client, cli, bench")
             .allowEmptyShould(true);
     return CompositeArchRule.of(others).and(monitoring);
   }

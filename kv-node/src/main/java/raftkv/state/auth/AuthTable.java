@@ -1,6 +1,7 @@
 package raftkv.state.auth;
 
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Accounts;
@@ -17,6 +18,7 @@ import raftkv.state.store.HashSum;
 public final class AuthTable implements Accounts {
   private final HashSum hash;
   private AuthState state;
+  private boolean secretsAreDigests;
 
   /** Continues with a state whose hash is already in the sum. */
   public AuthTable(HashSum hash, AuthState state) {
@@ -32,7 +34,7 @@ public final class AuthTable implements Accounts {
   public void enable(Bytes tokenSecret, long index) throws Rejection {
     if (!state.isEnabled()) {
       state.requireRootUser();
-      replaceSettings(new AuthSettings(true, List.of(TokenKey.of(tokenSecret, index))), index);
+      replaceSettings(new AuthSettings(true, List.of(keyOf(tokenSecret, index))), index);
     }
   }
 
@@ -47,8 +49,22 @@ public final class AuthTable implements Accounts {
   public void rotateTokenKey(long replaced, Bytes tokenSecret, long index) {
     AuthSettings settings = state.settings();
     if (settings.enabled() && settings.keyIndex() == replaced) {
-      replaceSettings(settings.rotatedTo(TokenKey.of(tokenSecret, index)), state.revision());
+      replaceSettings(settings.rotatedTo(keyOf(tokenSecret, index)), state.revision());
     }
+  }
+
+  /** Applies changes that carry the digest of a token key in place of its secret. */
+  public <T> T withDigests(Supplier<T> changes) {
+    secretsAreDigests = true;
+    try {
+      return changes.get();
+    } finally {
+      secretsAreDigests = false;
+    }
+  }
+
+  private TokenKey keyOf(Bytes secret, long index) {
+    return secretsAreDigests ? TokenKey.ofDigest(secret, index) : TokenKey.of(secret, index);
   }
 
   @Override

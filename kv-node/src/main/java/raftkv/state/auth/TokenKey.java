@@ -40,10 +40,16 @@ public record TokenKey(long index, Bytes digest, Bytes secret) {
   }
 
   static TokenKey of(Bytes secret, long index) {
-    byte[] copy = secret.toByteArray();
+    return new TokenKey(index, digestOf(secret), Bytes.wrap(secret.toByteArray()));
+  }
+
+  static TokenKey ofDigest(Bytes digest, long index) {
+    return new TokenKey(index, Bytes.wrap(digest.toByteArray()), OMITTED);
+  }
+
+  public static Bytes digestOf(Bytes secret) {
     try {
-      byte[] digest = MessageDigest.getInstance("SHA-256").digest(copy);
-      return new TokenKey(index, Bytes.wrap(digest), Bytes.wrap(copy));
+      return Bytes.wrap(MessageDigest.getInstance("SHA-256").digest(secret.toByteArray()));
     } catch (NoSuchAlgorithmException impossible) {
       throw new IllegalStateException("SHA-256 is not available", impossible);
     }

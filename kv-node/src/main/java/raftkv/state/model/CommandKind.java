@@ -58,7 +58,7 @@ public enum CommandKind {
     return code >= 1 && code <= BY_CODE.length ? BY_CODE[code - 1] : null;
   }
 
-  int code() {
+  public int code() {
     return code;
   }
 

@@ -1,0 +1,311 @@
+package raftkv.archive;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a directory held when it was read: its chains, and what is wrong with it. A file that cannot
+ * be used is reported and treated as absent.
+ */
+public final class Archive {
+  /** If writes happened between two marks that are further apart, their times are unknown. */
+  private static final long MAX_MARK_DISTANCE_MILLIS = 5_000;
+
+  private final Path directory;
+  private final Inventory files;
+  private final List<Segment> log = new ArrayList<>();
+  private final List<Chain> chains = new ArrayList<>();
+
+  /**
+   * Consecutive indexes that can all be restored.
+   *
+   * @param firstMark the first mark with a time in the range, if any
+   */
+  public record Range(
+      long firstIndex, long lastIndex, @Nullable Mark firstMark, @Nullable Mark lastMark) {}
+
+  /**
+   * The marks around a time.
+   *
+   * @param before the last mark at or before the time
+   * @param covered whether {@code before} is known to be the state at that time, give or take the
+   *     few seconds between two marks
+   */
+  public record Moment(@Nullable Mark before, @Nullable Mark after, boolean covered) {}
+
+  private Archive(Path directory, Inventory files) throws IOException {
+    this.directory = directory;
+    this.files = files;
+    files.take();
+    files.segments.forEach(this::addToLog);
+    files.bases.forEach(base -> chains.add(chainOf(base)));
+    findGaps();
+  }
+
+  /**
+   * Reads an archive and checks every byte.
+   *
+   * @param progress receives the number of bytes read since its last call
+   */
+  public static Archive verify(Path directory, LongConsumer progress) throws IOException {
+    return new Archive(directory, new Inventory(directory, name -> true, progress));
+  }
+
+  /**
+   * Checks only the headers and sizes of the files, so the result knows no times.
+   *
+   * @param suspects names of files that are checked whole nevertheless
+   */
+  public static Archive scan(Path directory, Set<String> suspects) throws IOException {
+    return new Archive(directory, new Inventory(directory, suspects::contains, bytes -> {}));
+  }
+
+  /** Whether a path is a directory with a base or segment. */
+  public static boolean isArchive(Path path) throws IOException {
+    return Files.isDirectory(path) && !FileName.list(path).isEmpty();
+  }
+
+  /** The size of the bases and segments in a directory. */
+  public static long sizeBytes(Path directory) throws IOException {
+    return FileName.list(directory).stream()
+        .mapToLong(name -> name.in(directory).toFile().length())
+        .sum();
+  }
+
+  /** The cluster's id as 32 hex digits; empty if no file is usable. */
+  public String clusterId() {
+    return files.clusterId;
+  }
+
+  /** One chain for each intact base, oldest first. */
+  public List<Chain> chains() {
+    return List.copyOf(chains);
+  }
+
+  /** The intact segments in ascending order, without those that another one contains. */
+  public List<Segment> log() {
+    return List.copyOf(log);
+  }
+
+  public List<Problem> problems() {
+    return List.copyOf(files.problems);
+  }
+
+  /** The chain with the newest base from which an index can be restored, or null. */
+  public @Nullable Chain chainFor(long index) {
+    Chain found = null;
+    for (Chain chain : chains) {
+      if (chain.base().index() <= index && index <= chain.lastIndex()) {
+        found = chain;
+      }
+    }
+    return found;
+  }
+
+  /** The last index that can be restored; 0 if there is none. */
+  public long endIndex() {
+    return chains.isEmpty() ? 0 : chains.get(chains.size() - 1).lastIndex();
+  }
+
+  /** The highest index that the cluster is known to have reached, even if it is not restorable. */
+  public long highestIndex() {
+    long highest = Math.max(endIndex(), log.isEmpty() ? 0 : log.get(log.size() - 1).lastIndex());
+    return files.unusable.stream().mapToLong(FileName::lastIndex).reduce(highest, Math::max);
+  }
+
+  /** The indexes that can be restored, in ascending order. */
+  public List<Range> ranges() throws IOException {
+    List<Range> ranges = new ArrayList<>();
+    long end = -1;
+    for (Chain chain : chains) {
+      if (chain.base().index() > end) {
+        ranges.add(rangeOf(chain));
+        end = chain.lastIndex();
+      }
+    }
+    return ranges;
+  }
+
+  /** Finds the marks around a Unix time. Their indexes need not be restorable. */
+  public Moment at(long timeMillis) throws IOException {
+    Search search = new Search(timeMillis);
+    for (Segment segment : log) {
+      Inventory.Times times = files.times.get(segment);
+      if (times == null) {
+        continue;
+      }
+      if (times.minMillis() <= timeMillis && timeMillis <= times.maxMillis()) {
+        timeMarks(segment, search);
+      } else {
+        search.accept(times.first());
+        search.accept(times.last());
+      }
+    }
+    return search.result();
+  }
+
+  List<Segment> allSegments() {
+    return files.segments;
+  }
+
+  List<FileName> unusableFiles() {
+    return files.unusable;
+  }
+
+  private void addToLog(Segment segment) {
+    Segment last = log.isEmpty() ? null : log.get(log.size() - 1);
+    if (last == null || segment.lastIndex() > last.lastIndex()) {
+      if (last != null && last.firstIndex() == segment.firstIndex()) {
+        log.remove(log.size() - 1);
+      }
+      log.add(segment);
+    }
+  }
+
+  private Chain chainOf(Base base) {
+    List<Segment> segments = new ArrayList<>();
+    long end = base.index();
+    for (Segment segment : log) {
+      if (segment.firstIndex() <= end + 1 && segment.lastIndex() > end) {
+        segments.add(segment);
+        end = segment.lastIndex();
+      }
+    }
+    return new Chain(base, List.copyOf(segments));
+  }
+
+  private Range rangeOf(Chain chain) throws IOException {
+    List<Mark> marks = new ArrayList<>();
+    for (Segment segment : chain.segments()) {
+      Inventory.Times times = files.times.get(segment);
+      if (times == null || times.last().index() < chain.base().index()) {
+        continue;
+      }
+      if (times.first().index() < chain.base().index()) {
+        timeMarks(segment, marks::add);
+        marks.removeIf(mark -> mark.index() < chain.base().index());
+      } else {
+        marks.addAll(List.of(times.first(), times.last()));
+      }
+    }
+    return new Range(
+        chain.base().index(),
+        chain.lastIndex(),
+        marks.isEmpty() ? null : marks.get(0),
+        marks.isEmpty() ? null : marks.get(marks.size() - 1));
+  }
+
+  private static void timeMarks(Segment segment, Consumer<Mark> marks) throws IOException {
+    Chain.current(segment)
+        .read(
+            block -> {
+              long index = block.mark().index();
+              if (block.mark().hasTime()
+                  && index >= segment.firstIndex() - 1
+                  && index <= segment.lastIndex()) {
+                marks.accept(block.mark());
+              }
+            });
+  }
+
+  /** Gaps before the oldest base are left over from pruning. */
+  private void findGaps() {
+    if (chains.isEmpty()) {
+      report(Problem.Kind.MISSING, directory + " has no intact base backup (base-*.snap)");
+      return;
+    }
+    Base oldest = chains.get(0).base();
+    if (!log.isEmpty() && !log.get(0).startsLog() && log.get(0).lastIndex() < oldest.index()) {
+      report(
+          Problem.Kind.NOTE,
+          "the log before " + oldest.path() + " has no base: it was pruned, or is missing");
+    }
+    long end = oldest.index();
+    Path previous = oldest.path();
+    for (Segment segment : log) {
+      if (segment.firstIndex() > end + 1) {
+        reportGap(end + 1, previous, segment);
+      }
+      if (segment.lastIndex() > end) {
+        end = segment.lastIndex();
+        previous = segment.path();
+      }
+    }
+  }
+
+  private void reportGap(long firstIndex, Path previous, Segment next) {
+    long lastIndex = next.firstIndex() - 1;
+    String entries = "entries " + firstIndex + " to " + lastIndex;
+    if (next.startsLog()) {
+      report(Problem.Kind.NOTE, entries + " were never archived: the archiver was too far behind");
+      if (endIndex() < lastIndex) {
+        report(
+            Problem.Kind.MISSING,
+            "the base backup for the log from " + next.path() + " on is missing or unfinished");
+      }
+    } else if (!isExplained(firstIndex, lastIndex)) {
+      report(
+          Problem.Kind.MISSING,
+          FileName.ofSegment(firstIndex, lastIndex).in(directory)
+              + (" is missing: no file has " + entries)
+              + (", between " + previous.getFileName() + " and " + next.path().getFileName()));
+    }
+  }
+
+  /** Whether files that were already reported account for the whole gap. */
+  private boolean isExplained(long firstIndex, long lastIndex) {
+    long next = firstIndex;
+    for (FileName name : files.unusable) {
+      if (!name.isBase() && name.firstIndex() <= next) {
+        next = Math.max(next, name.lastIndex() + 1);
+      }
+    }
+    return next > lastIndex;
+  }
+
+  private void report(Problem.Kind kind, String message) {
+    files.problems.add(new Problem(kind, message));
+  }
+
+  /** If a clock has jumped, several pairs of marks surround a time. The first that covers wins. */
+  private static final class Search implements Consumer<Mark> {
+    private final long timeMillis;
+    private @Nullable Mark previous;
+    private @Nullable Moment found;
+
+    Search(long timeMillis) {
+      this.timeMillis = timeMillis;
+    }
+
+    @Override
+    public void accept(Mark mark) {
+      Mark before = previous;
+      previous = mark;
+      if (mark.timeMillis() <= timeMillis || (before != null && before.timeMillis() > timeMillis)) {
+        return;
+      }
+      boolean covered =
+          before != null
+              && (before.index() == mark.index()
+                  || before.timeMillis() == timeMillis
+                  || mark.timeMillis() - before.timeMillis() <= MAX_MARK_DISTANCE_MILLIS);
+      if (found == null || (covered && !found.covered())) {
+        found = new Moment(before, mark, covered);
+      }
+    }
+
+    Moment result() {
+      Mark last = previous;
+      return found != null
+          ? found
+          : new Moment(last, null, last != null && last.timeMillis() == timeMillis);
+    }
+  }
+}

@@ -1,0 +1,253 @@
+package raftkv.archive;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Adds files to an archive, merges small ones and prunes old ones. A file gets its name when it is
+ * complete and durable, and never changes. One thread may append while another merges and prunes.
+ */
+public final class ArchiveWriter implements AutoCloseable {
+  /** Segments are merged once there are this many in a row, or they reach {@link #MERGE_BYTES}. */
+  static final int MERGE_FILES = 300;
+
+  static final long MERGE_BYTES = 64 << 20;
+
+  /** One large fsync at the end would stall the WAL of a node on the same device. */
+  private static final long SYNC_BYTES = 8 << 20;
+
+  private final Path directory;
+  private final FileChannel lock;
+
+  private interface Contents {
+    void writeTo(Segment.BlockConsumer file) throws IOException;
+  }
+
+  private ArchiveWriter(Path directory, FileChannel lock) {
+    this.directory = directory;
+    this.lock = lock;
+  }
+
+  /**
+   * Locks a directory, which is created if necessary, and deletes unfinished files. The operating
+   * system releases the lock when the process ends.
+   */
+  public static ArchiveWriter open(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      Files.createDirectories(
+          directory,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      sync(directory.toAbsolutePath().resolve(".."));
+    }
+    FileChannel lock =
+        FileChannel.open(
+            directory.resolve(FileName.LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    try {
+      if (!tryLock(lock)) {
+        throw new IOException("another archiver is using this directory");
+      }
+      for (Path file : FileName.files(directory)) {
+        if (String.valueOf(file.getFileName()).matches("(base|log)-.*\\" + FileName.UNFINISHED)) {
+          Files.delete(file);
+        }
+      }
+      // A killed predecessor may have renamed a file without this.
+      sync(directory);
+      return new ArchiveWriter(directory, lock);
+    } catch (IOException failed) {
+      lock.close();
+      throw failed;
+    }
+  }
+
+  private static boolean tryLock(FileChannel lock) throws IOException {
+    try {
+      return lock.tryLock() != null;
+    } catch (OverlappingFileLockException heldByThisProcess) {
+      return false;
+    }
+  }
+
+  public Path directory() {
+    return directory;
+  }
+
+  /** Where the backup with this index belongs. */
+  public Path basePath(long index) {
+    return FileName.ofBase(index).in(directory);
+  }
+
+  /**
+   * Writes a segment. It is durable on return.
+   *
+   * @param startsLog whether the entries before these were never archived
+   * @param blocks consecutive, with at least one entry among them
+   */
+  public Segment append(String clusterId, boolean startsLog, List<Block> blocks)
+      throws IOException {
+    long first = blocks.get(0).previousIndex() + 1;
+    long last = blocks.get(blocks.size() - 1).mark().index();
+    if (last < first) {
+      throw new IllegalArgumentException("a segment needs an entry");
+    }
+    long size = Segment.HEADER_BYTES + blocks.stream().mapToLong(Segment::sizeOf).sum();
+    Path path = FileName.ofSegment(first, last).in(directory);
+    return write(
+        new Segment(path, clusterId, first, last, size, startsLog, false),
+        file -> {
+          for (Block block : blocks) {
+            file.accept(block);
+          }
+        });
+  }
+
+  /**
+   * Copies each full run of small segments into one. The small ones stay until {@link #prune}.
+   *
+   * @throws ArchiveException if one of them is damaged
+   */
+  public void merge(Archive archive) throws IOException {
+    List<Segment> run = new ArrayList<>();
+    long bytes = 0;
+    for (Segment segment : archive.log()) {
+      if (!run.isEmpty() && run.get(run.size() - 1).lastIndex() + 1 != segment.firstIndex()) {
+        run.clear();
+      }
+      if (segment.merged() || segment.sizeBytes() >= MERGE_BYTES) {
+        run.clear();
+        continue;
+      }
+      bytes = (run.isEmpty() ? 0 : bytes) + segment.sizeBytes();
+      run.add(segment);
+      if (run.size() >= MERGE_FILES || bytes >= MERGE_BYTES) {
+        merge(run, bytes - (run.size() - 1L) * Segment.HEADER_BYTES);
+        run.clear();
+      }
+    }
+  }
+
+  private void merge(List<Segment> run, long size) throws IOException {
+    Segment head = run.get(0);
+    long last = run.get(run.size() - 1).lastIndex();
+    Path path = FileName.ofSegment(head.firstIndex(), last).in(directory);
+    write(
+        new Segment(path, head.clusterId(), head.firstIndex(), last, size, head.startsLog(), true),
+        file -> {
+          for (Segment segment : run) {
+            segment.read(file);
+          }
+        });
+  }
+
+  /**
+   * Deletes the chains before the newest {@code keep}, and segments that a merged one contains.
+   * Files of other clusters and unknown files stay.
+   *
+   * @param isSettled whether a file is so old that what it replaces may be deleted. A copy that
+   *     listed the directory before the file appeared still needs the others
+   * @return the bases that were deleted
+   * @throws ArchiveException if a replacement is damaged; what it replaces stays
+   */
+  public List<Base> prune(Archive archive, int keep, Predicate<Path> isSettled) throws IOException {
+    List<Base> settled =
+        archive.chains().stream().map(Chain::base).filter(b -> isSettled.test(b.path())).toList();
+    List<Base> deleted = new ArrayList<>();
+    if (!settled.isEmpty()) {
+      Base oldestKept = settled.get(Math.max(0, settled.size() - keep));
+      archive.chains().stream()
+          .map(Chain::base)
+          .takeWhile(base -> base.index() < oldestKept.index())
+          .forEach(deleted::add);
+      if (!deleted.isEmpty()) {
+        oldestKept.verify(bytes -> {});
+      }
+      for (Base base : deleted) {
+        Files.deleteIfExists(base.path());
+      }
+      if (settled.size() >= keep) {
+        deleteBefore(archive, oldestKept.index());
+      }
+    }
+    List<Segment> small = archive.allSegments().stream().filter(each -> !each.merged()).toList();
+    for (Segment segment : archive.log()) {
+      if (segment.merged() && isSettled.test(segment.path())) {
+        deleteParts(small, segment);
+      }
+    }
+    return deleted;
+  }
+
+  private void deleteBefore(Archive archive, long baseIndex) throws IOException {
+    List<FileName> names = new ArrayList<>(archive.unusableFiles());
+    archive.allSegments().forEach(segment -> names.add(segment.name()));
+    for (FileName name : names) {
+      if (name.lastIndex() < baseIndex) {
+        Files.deleteIfExists(name.in(directory));
+      }
+    }
+  }
+
+  private static void deleteParts(List<Segment> small, Segment merged) throws IOException {
+    List<Segment> parts =
+        small.stream()
+            .filter(part -> part.firstIndex() >= merged.firstIndex())
+            .filter(part -> part.lastIndex() <= merged.lastIndex())
+            .toList();
+    if (!parts.isEmpty() && Files.exists(merged.path())) {
+      merged.lastMark();
+      for (Segment part : parts) {
+        Files.deleteIfExists(part.path());
+      }
+    }
+  }
+
+  private Segment write(Segment segment, Contents contents) throws IOException {
+    // Java gives such a file the mode 0600.
+    Path unfinished = Files.createTempFile(directory, "log-", FileName.UNFINISHED);
+    try {
+      try (FileChannel file = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
+        write(file, segment.encodeHeader());
+        contents.writeTo(block -> write(file, Segment.encode(block)));
+        file.force(true);
+      }
+      Files.move(unfinished, segment.path(), StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(unfinished);
+    }
+    sync(directory);
+    return segment;
+  }
+
+  private static void write(FileChannel file, ByteBuffer bytes) throws IOException {
+    long start = file.position();
+    int length = bytes.limit();
+    while (bytes.position() < length) {
+      file.write(bytes.limit(Math.min(length, bytes.position() + FileBytes.STEP_BYTES)));
+    }
+    if ((start + length) / SYNC_BYTES > start / SYNC_BYTES) {
+      file.force(false);
+    }
+  }
+
+  private static void sync(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory)) {
+      channel.force(true);
+    }
+  }
+
+  /** Releases the lock. */
+  @Override
+  public void close() throws IOException {
+    lock.close();
+  }
+}

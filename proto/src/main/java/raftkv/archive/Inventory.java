@@ -1,0 +1,169 @@
+package raftkv.archive;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+
+/** Checks the files of a directory one by one. An archiver may be changing it meanwhile. */
+final class Inventory {
+  private static final int MAX_LISTINGS = 10;
+
+  final List<Base> bases = new ArrayList<>();
+  final List<Segment> segments = new ArrayList<>();
+  final List<Problem> problems = new ArrayList<>();
+
+  /** The files that are damaged or unreadable, or have a newer format. */
+  final List<FileName> unusable = new ArrayList<>();
+
+  /** The earliest and latest time marks of the segments that were read whole and have any. */
+  final Map<Segment, Times> times = new HashMap<>();
+
+  String clusterId = "";
+
+  private final Path directory;
+  private final Predicate<String> readsWhole;
+  private final LongConsumer progress;
+
+  /** The time marks of a segment. A node's clock can jump, so the first need not be the least. */
+  record Times(Mark first, Mark last, long minMillis, long maxMillis) {
+    static Times of(Mark mark) {
+      return new Times(mark, mark, mark.timeMillis(), mark.timeMillis());
+    }
+
+    Times followedBy(Times next) {
+      return new Times(
+          first,
+          next.last,
+          Math.min(minMillis, next.minMillis),
+          Math.max(maxMillis, next.maxMillis));
+    }
+  }
+
+  Inventory(Path directory, Predicate<String> readsWhole, LongConsumer progress) {
+    this.directory = directory;
+    this.readsWhole = readsWhole;
+    this.progress = progress;
+  }
+
+  void take() throws IOException {
+    Set<FileName> seen = new HashSet<>();
+    boolean vanished = true;
+    for (int i = 0; vanished && i < MAX_LISTINGS; i++) {
+      vanished = false;
+      for (FileName name : list()) {
+        vanished |= seen.add(name) && !check(name);
+      }
+    }
+    bases.sort(Comparator.comparingLong(Base::index));
+    segments.sort(Comparator.comparingLong(Segment::firstIndex));
+    dropForeignFiles();
+    for (Path file : FileName.files(directory)) {
+      String name = String.valueOf(file.getFileName());
+      if (FileName.parse(file) == null
+          && !name.equals(FileName.LOCK)
+          && !name.endsWith(FileName.UNFINISHED)) {
+        problems.add(new Problem(Problem.Kind.NOTE, file + " is not part of the archive"));
+      }
+    }
+  }
+
+  /** A listing may skip a file that is created during it, and still show the next one. */
+  private List<FileName> list() throws IOException {
+    long highest =
+        FileName.list(directory).stream().mapToLong(FileName::lastIndex).max().orElse(-1);
+    return FileName.list(directory).stream().filter(name -> name.lastIndex() <= highest).toList();
+  }
+
+  /** Returns false if the file no longer exists. */
+  private boolean check(FileName name) {
+    Path file = name.in(directory);
+    try {
+      if (Files.exists(file) && !Files.isRegularFile(file)) {
+        throw ArchiveException.damaged(file, "it is not a regular file");
+      } else if (name.isBase()) {
+        checkBase(name, Base.open(file));
+      } else {
+        checkSegment(name, Segment.open(file));
+      }
+    } catch (NoSuchFileException deleted) {
+      return false;
+    } catch (ArchiveException invalid) {
+      unusable.add(name);
+      problems.add(invalid.problem());
+    } catch (IOException failed) {
+      String reason =
+          failed instanceof AccessDeniedException ? "permission denied" : failed.getMessage();
+      unusable.add(name);
+      problems.add(new Problem(Problem.Kind.UNREADABLE, file + " cannot be read: " + reason));
+    }
+    return true;
+  }
+
+  private void checkBase(FileName name, Base base) throws IOException {
+    requireName(base.path(), name, FileName.ofBase(base.index()));
+    if (readsWhole.test(name.toString())) {
+      base.verify(progress);
+    }
+    bases.add(base);
+  }
+
+  private void checkSegment(FileName name, Segment segment) throws IOException {
+    requireName(segment.path(), name, segment.name());
+    if (readsWhole.test(name.toString())) {
+      segment.read(
+          block -> {
+            progress.accept(Segment.sizeOf(block));
+            if (block.mark().hasTime()) {
+              times.merge(segment, Times.of(block.mark()), Times::followedBy);
+            }
+          });
+    }
+    segments.add(segment);
+  }
+
+  private static void requireName(Path file, FileName actual, FileName expected)
+      throws ArchiveException {
+    if (!actual.equals(expected)) {
+      throw ArchiveException.damaged(file, "it has the contents of " + expected);
+    }
+  }
+
+  /** The archive belongs to the cluster with the most files, among those that have a base. */
+  private void dropForeignFiles() {
+    Map<String, Integer> counts = new LinkedHashMap<>();
+    bases.forEach(base -> counts.merge(base.clusterId(), 1, Integer::sum));
+    for (Segment segment : segments) {
+      if (bases.isEmpty() || counts.containsKey(segment.clusterId())) {
+        counts.merge(segment.clusterId(), 1, Integer::sum);
+      }
+    }
+    clusterId =
+        counts.entrySet().stream()
+            .max(Map.Entry.comparingByValue())
+            .map(Map.Entry::getKey)
+            .orElse("");
+    bases.removeIf(base -> reportIfForeign(base.path(), base.clusterId()));
+    segments.removeIf(segment -> reportIfForeign(segment.path(), segment.clusterId()));
+  }
+
+  private boolean reportIfForeign(Path file, String id) {
+    boolean isForeign = !id.equals(clusterId);
+    if (isForeign) {
+      String message = file + " belongs to cluster " + id + ", and the archive to " + clusterId;
+      problems.add(new Problem(Problem.Kind.FOREIGN, message));
+    }
+    return isForeign;
+  }
+}

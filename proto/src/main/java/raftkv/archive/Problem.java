@@ -1,0 +1,21 @@
+package raftkv.archive;
+
+/**
+ * A finding about an archive.
+ *
+ * @param message names the file, or the entries that are missing
+ */
+public record Problem(Kind kind, String message) {
+  /** What is wrong. */
+  public enum Kind {
+    MISSING,
+    DAMAGED,
+    /** The file belongs to another cluster. */
+    FOREIGN,
+    NEWER_FORMAT,
+    /** The file may be intact, but reading it failed. */
+    UNREADABLE,
+    /** Not a fault of the files, but worth knowing. */
+    NOTE
+  }
+}
