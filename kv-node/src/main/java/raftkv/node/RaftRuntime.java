@@ -27,6 +27,7 @@ import raftkv.node.turn.Inbox;
 import raftkv.node.turn.LatenessWatch;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.Patience;
 import raftkv.node.turn.TurnClock;
 import raftkv.node.values.Values;
 import raftkv.ports.EntryCodec;
@@ -70,6 +71,7 @@ public final class RaftRuntime {
   private final RaftNode raft;
   private final NodePorts ports;
   private final RequestRouters routers;
+  private final Patience patience;
   private final DiskWatch diskWatch;
   private final CapacityWatch capacityWatch;
   private final ReplicaCheck replicas;
@@ -110,7 +112,8 @@ public final class RaftRuntime {
         new RequestRouters(
             context, ports, ring, () -> snapshots().own.isOverdue(), this::values, random);
     this.notices = new NoticeLog(context, ports);
-    this.diskWatch = new DiskWatch(context);
+    this.patience = new Patience(context, inbox);
+    this.diskWatch = new DiskWatch(context, patience);
     this.capacityWatch = new CapacityWatch(context, ports.log());
     this.replicas = new ReplicaCheck(context, ports, ring, inbox, this::onDiverged);
     this.snapshots = new Snapshots(context, ports, inbox, replicas, routers);
@@ -147,7 +150,7 @@ public final class RaftRuntime {
     replicas.start();
     snapshots.start();
     notices.start();
-    new LatenessWatch(context).start();
+    new LatenessWatch(context, patience).start();
     level.start();
     members.updates.start();
     ports.transport().start(new PeerReceiver(inbox, handlers));
@@ -220,6 +223,7 @@ public final class RaftRuntime {
     capacityWatch.look();
     routers.beforeRequests();
     boolean more = inbox.runRequests();
+    patience.check();
     context.deadlines.expire(context.now());
     routers.beforeReady();
     raft.expireTimers();

@@ -67,6 +67,23 @@ class LeaseClockTest {
   }
 
   @Test
+  void patienceDoesNotDelayTheExpiry() {
+    cluster.tuning = config -> config.withColdStart(true);
+    cluster.running().forEach(KvNode::restart);
+    KvNode leader = cluster.awaitLeader();
+    renew(leader);
+    cluster.pass(TTL - 100);
+    for (int i = 0; i < 100; i++) {
+      leader.read("lock");
+    }
+
+    cluster.pass(500);
+
+    assertThat(leader.status().raft().longestTimeoutNanos()).isGreaterThan(2_000_000_000L);
+    assertThat(keys()).isZero();
+  }
+
+  @Test
   void aLeaseEndsAfterItsTimeAndNotBefore() {
     cluster.pass(TTL - 100);
     assertThat(keys()).isEqualTo(1);

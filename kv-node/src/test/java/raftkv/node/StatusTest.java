@@ -194,6 +194,7 @@ class StatusTest {
         of.upgradeDelayNanos(),
         of.snapshots(),
         LogPolicy.DEFAULT,
-        JoinSettings.NONE);
+        JoinSettings.NONE,
+        false);
   }
 }

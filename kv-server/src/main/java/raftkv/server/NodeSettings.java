@@ -70,6 +70,7 @@ final class NodeSettings {
     Long logBytes = config.snapshots().logBytes();
     return NodeConfig.of(raftConfig(config))
         .withLog(LogPolicy.DEFAULT.withRetainedBytes(config.snapshots().retainedLogBytes()))
+        .withColdStart(true)
         .withJoin(joinSettings(config.joining()))
         .withUpgradeDelay(config.upgradeDelaySeconds() * 1_000L * MILLISECOND)
         .withSnapshots(logBytes == null ? fitting : fitting.withLogBytes(logBytes));

@@ -34,8 +34,16 @@ final class Candidate extends Role {
     this.phase = phase;
     this.transfer = transfer;
     this.timer = timer;
-    timer.restart(node.now());
+    restartTimer();
     askOpenOnes();
+  }
+
+  private void restartTimer() {
+    if (phase == Phase.VOTE) {
+      timer.restartForVote(node.now());
+    } else {
+      timer.restart(node.now());
+    }
   }
 
   private void askOpenOnes() {
@@ -87,7 +95,7 @@ final class Candidate extends Role {
   @Override
   void expireTimers() {
     if (timer.hasExpired(node.now()) && isOwnVoteUnderWay()) {
-      timer.restart(node.now());
+      restartTimer();
     } else if (timer.hasExpired(node.now())) {
       node.majority().onTimeout();
       reportMissing();
@@ -191,7 +199,7 @@ final class Candidate extends Role {
     if (phase == Phase.VOTE
         && node.stable().isHardStateDurable()
         && !grants.containsKey(node.self())) {
-      timer.restart(node.now());
+      restartTimer();
       grantOwn();
     }
   }

@@ -22,6 +22,7 @@ final class ElectionTimer {
   private long deadlineNanos;
   private long notBeforeNanos;
   private boolean graceGiven;
+  private boolean leaderWasKnown;
 
   /** Until this time, a broken link does not shorten the timeout. */
   private long linkLossPauseEndNanos = Long.MIN_VALUE;
@@ -43,17 +44,32 @@ final class ElectionTimer {
 
   /** Draws a new timeout that begins now. */
   void restart(long nowNanos) {
-    restart(nowNanos, 0);
+    draw(nowNanos, lateness.extraNanos(0));
   }
 
   /**
-   * Draws a new timeout that begins now, longer if this node waits for one whose loop runs late.
+   * Draws a new timeout for a vote that this node has cast. Only the first election after its start
+   * gets the node's patience: a later one replaces a leader, and clients are waiting.
    */
-  void restart(long nowNanos, long awaitedLatenessNanos) {
+  void restartForVote(long nowNanos) {
+    draw(nowNanos, leaderWasKnown ? lateness.extraNanos(0) : lateness.patientExtraNanos(0));
+  }
+
+  /** Records that this node leads or follows a leader. */
+  void onLeader() {
+    leaderWasKnown = true;
+  }
+
+  /** Draws a new timeout for the leader's next message, longer if either node is slow. */
+  void restart(long nowNanos, long leaderLatenessNanos) {
+    draw(nowNanos, lateness.patientExtraNanos(leaderLatenessNanos));
+  }
+
+  private void draw(long nowNanos, long extraNanos) {
     long drawn =
         Xoshiro256.between(
             random, config.elections().timeoutMinNanos(), config.elections().timeoutMaxNanos());
-    timeoutNanos = drawn + lateness.extraNanos(awaitedLatenessNanos);
+    timeoutNanos = drawn + extraNanos;
     deadlineNanos = nowNanos + timeoutNanos;
     notBeforeNanos = nowNanos;
     graceGiven = false;
@@ -86,6 +102,9 @@ final class ElectionTimer {
     if (nowNanos >= linkLossPauseEndNanos) {
       long jitter = Xoshiro256.between(random, 0, PLACE_JITTER_NANOS);
       hurry(nowNanos + places * PLACE_DELAY_NANOS + jitter);
+    } else if (lateness.patienceNanos() > 0) {
+      // Patience is for a silent leader, not for one whose link broke.
+      hurry(nowNanos + config.elections().timeoutMaxNanos());
     }
   }
 

@@ -6,6 +6,9 @@ package raftkv.raft;
  *
  * <p>A node measures the lateness of its own loop. Silence of others is not used: a leader that
  * dies slowly would then teach its followers to wait for it.
+ *
+ * <p>A node that is warming up expects stalls that it has not measured yet. Its <em>patience</em>
+ * is the least extra time that it adds meanwhile (ADR 79).
  */
 final class Lateness {
   /**
@@ -16,6 +19,7 @@ final class Lateness {
 
   private final RaftConfig.Elections elections;
   private long ownNanos;
+  private long patienceNanos;
 
   Lateness(RaftConfig.Elections elections) {
     this.elections = elections;
@@ -32,6 +36,32 @@ final class Lateness {
     return ownNanos;
   }
 
+  /** Sets the patience. Configured timeouts leave no room for any. */
+  void setPatience(long nanos) {
+    Check.that(nanos >= 0, "patience is not negative", nanos, 0);
+    patienceNanos = Math.min(nanos, maxExtraNanos());
+  }
+
+  long patienceNanos() {
+    return patienceNanos;
+  }
+
+  /** The lateness that a leader reports, so that followers of any release share its patience. */
+  long reportedByLeaderNanos() {
+    return patienceNanos == 0
+        ? ownNanos
+        : Math.max(ownNanos, elections.heartbeatNanos() + patienceNanos / MULTIPLE);
+  }
+
+  /** Like {@link #extraNanos}, but at least the patience. */
+  long patientExtraNanos(long awaitedLatenessNanos) {
+    return Math.max(patienceNanos, extraNanos(awaitedLatenessNanos));
+  }
+
+  private long maxExtraNanos() {
+    return elections.learnedMaxNanos() - elections.timeoutMaxNanos();
+  }
+
   /**
    * The time to add to a timeout while this node waits for one whose loop runs that late. It is the
    * same for the shortest and the longest timeout, so that random timeouts stay apart.
@@ -40,7 +70,7 @@ final class Lateness {
    * configured timeouts tolerate.
    */
   long extraNanos(long awaitedLatenessNanos) {
-    long most = elections.learnedMaxNanos() - elections.timeoutMaxNanos();
+    long most = maxExtraNanos();
     long lateness = Math.max(ownNanos, awaitedLatenessNanos);
     long excess = Math.max(0, lateness - elections.heartbeatNanos());
     return excess < most / MULTIPLE ? MULTIPLE * excess : most;

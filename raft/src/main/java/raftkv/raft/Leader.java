@@ -414,6 +414,11 @@ final class Leader extends Role {
 
   // Time.
 
+  /** Sends a heartbeat with the next Ready. */
+  void sendHeartbeat() {
+    heartbeatDue = true;
+  }
+
   @Override
   long awaitedLatenessNanos() {
     return followers.latenessOfFastestMajority();
@@ -536,7 +541,7 @@ final class Leader extends Role {
             round.number(),
             round.quorumContactAgeNanos(),
             answerMayWait,
-            node.lateness().ownNanos()));
+            node.lateness().reportedByLeaderNanos()));
     int bytes = 0;
     for (LogEntry entry : entries) {
       bytes += entry.sizeBytes();

@@ -105,7 +105,7 @@ final class MessageRules implements RaftMessage.Handler {
       node.becomeFollower(null);
     }
     node.stable().vote(candidate);
-    node.timer().restart(node.now());
+    node.timer().restartForVote(node.now());
     node.notice(new Notice.VoteGranted(node.term(), candidate));
   }
 

@@ -92,6 +92,21 @@ public final class RaftNode {
     lateness.runsLate(latenessNanos);
   }
 
+  /**
+   * Sets how much longer than configured this node waits for a silent leader or majority, because
+   * it is warming up (ADR 79). Its followers then wait as long for it. Safety never depends on it.
+   *
+   * @param nanos 0 for a node that is warm
+   */
+  public void setPatience(long nanos) {
+    long before = lateness.patienceNanos();
+    lateness.setPatience(nanos);
+    if (lateness.patienceNanos() > before && role instanceof Leader leader) {
+      changed = true;
+      leader.sendHeartbeat();
+    }
+  }
+
   /** Acts on timers that have expired. Called after the messages of the turn. */
   public void expireTimers() {
     if (now >= role.nextDeadlineNanos()) {
@@ -412,8 +427,14 @@ public final class RaftNode {
     return log().base();
   }
 
-  /** The longest election timeout, with the extra time for loops that run late. */
+  /** The longest election timeout, with the extra time for loops that run late or warm up. */
   public long longestTimeoutNanos() {
+    return config.elections().timeoutMaxNanos()
+        + lateness.patientExtraNanos(role.awaitedLatenessNanos());
+  }
+
+  /** The same without this node's patience. On a leader, it depends on measured delays only. */
+  public long longestMeasuredTimeoutNanos() {
     return config.elections().timeoutMaxNanos() + lateness.extraNanos(role.awaitedLatenessNanos());
   }
 
@@ -432,6 +453,7 @@ public final class RaftNode {
     role = new Follower(this, leader, timer, questions);
     if (leader != null) {
       majority.onLeader();
+      timer.onLeader();
       notice(new Notice.FollowsLeader(term(), leader));
     }
   }
@@ -487,6 +509,7 @@ public final class RaftNode {
     notice(new Notice.BecameLeader(term(), List.copyOf(grants.keySet())));
     role.onEnd();
     majority.onLeader();
+    timer.onLeader();
     boolean forms = log().last().isZero();
     Leader leader = new Leader(this, log().lastIndex() + 1);
     role = leader;

@@ -39,7 +39,7 @@
  *   MessageRules      terms and votes: the rules that hold in every role
  *   OwedReplies       replies that do not depend on the role
  *   ElectionTimer     when a node campaigns
- *   Lateness          how much longer to wait when a node's loop runs late
+ *   Lateness          how much longer to wait when a node's loop runs late or warms up
  *   Abilities         whether a node may campaign, lead, and store more
  *   TransferResult    result of a request to hand leadership over
  *   Invariants        the expensive checks of a node's state

@@ -168,6 +168,81 @@ class LatenessTest {
         .isEqualTo(70 * MILLI);
   }
 
+  // A node that is warming up (ADR 79).
+
+  private static PaperNode patient() {
+    PaperNode node = new PaperNode(3, 1);
+    node.turn(core -> core.setPatience(2_000 * MILLI));
+    return node;
+  }
+
+  @Test
+  void onlyTheFirstElectionOfACandidateIsPatient() {
+    PaperNode first = patient();
+    first.campaign();
+    passInSteps(first, 2_100);
+    assertThat(first.role()).isEqualTo(NodeView.RoleName.CANDIDATE);
+    passInSteps(first, 210);
+    assertThat(first.role()).isEqualTo(NodeView.RoleName.PRE_CANDIDATE);
+
+    PaperNode later = patient();
+    hearHeartbeat(later, 1, 0);
+    later.campaign();
+    passInSteps(later, 310);
+    assertThat(later.role()).isEqualTo(NodeView.RoleName.PRE_CANDIDATE);
+  }
+
+  @Test
+  void onlyTheFirstElectionOfAVoterIsPatient() {
+    PaperNode first = patient();
+    PaperNode later = patient();
+    hearHeartbeat(later, 1, 0);
+    for (PaperNode node : List.of(first, later)) {
+      node.hear(3, 2, new RaftMessage.RequestVote(at(1, 1), true));
+      passInSteps(node, 310);
+    }
+
+    assertThat(first.role()).isEqualTo(NodeView.RoleName.FOLLOWER);
+    assertThat(later.role()).isEqualTo(NodeView.RoleName.PRE_CANDIDATE);
+  }
+
+  @Test
+  void aPatientFollowerDoesNotProtectItsLeaderForLonger() {
+    PaperNode node = patient();
+    hearHeartbeat(node, 1, 0);
+    node.pass(151);
+
+    node.hear(3, 1, new RaftMessage.PreVote(2, at(1, 1)));
+
+    assertThat(node.last(3, RaftMessage.PreVoteReply.class).granted()).isTrue();
+  }
+
+  @Test
+  void aConnectionThatBreaksAgainEndsThePatience() {
+    PaperNode node = patient();
+    hearHeartbeat(node, 1, 0);
+    node.turn(core -> core.linkLost(id(2)));
+    node.pass(17);
+    hearHeartbeat(node, 2, 0);
+
+    node.turn(core -> core.linkLost(id(2)));
+    passInSteps(node, 310);
+
+    assertThat(node.role()).isEqualTo(NodeView.RoleName.PRE_CANDIDATE);
+  }
+
+  @Test
+  void aLeaderAnnouncesItsPatienceAtOnce() {
+    PaperNode node = leaderOfFollowersThatAreLate(0, 0);
+    node.said();
+
+    node.turn(core -> core.setPatience(2_000 * MILLI));
+
+    assertThat(node.last(2, RaftMessage.AppendEntries.class).latenessNanos())
+        .isEqualTo(300 * MILLI);
+    assertThat(node.core().longestMeasuredTimeoutNanos()).isEqualTo(300 * MILLI);
+  }
+
   // A leader.
 
   private static void hearAck(PaperNode node, int from, long round, long lateMillis) {

@@ -128,9 +128,12 @@ final class LeaseClock {
     return track(lease).leftMillis(nowMillis());
   }
 
-  /** One election timeout: the longest time for which an old leader may believe that it leads. */
+  /**
+   * One election timeout. It leaves out the patience of a warm-up, which the next leader may not
+   * have: that leader's margin has to cover a renewal that this one acknowledges late.
+   */
   long marginNanos() {
-    return context.raft.longestTimeoutNanos();
+    return context.raft.longestMeasuredTimeoutNanos();
   }
 
   void onApplied(long index) {

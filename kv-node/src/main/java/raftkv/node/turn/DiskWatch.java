@@ -18,11 +18,13 @@ public final class DiskWatch {
   private record Unfinished(long ticket, long sinceAwakeNanos) {}
 
   private final NodeContext context;
+  private final Patience patience;
   private final ArrayDeque<Unfinished> unfinished = new ArrayDeque<>();
   private boolean reported;
 
-  public DiskWatch(NodeContext context) {
+  public DiskWatch(NodeContext context, Patience patience) {
     this.context = context;
+    this.patience = patience;
   }
 
   public void written(long ticket) {
@@ -37,7 +39,8 @@ public final class DiskWatch {
 
   /** Whether the oldest unfinished write is too old. */
   public boolean isLate() {
-    return !context.isShort() && ageNanos() > context.config.diskHangNanos();
+    return !context.isShort()
+        && ageNanos() > Math.max(context.config.diskHangNanos(), patience.nanos());
   }
 
   private long ageNanos() {

@@ -49,6 +49,8 @@ public final class Inbox implements LogStore.Listener {
   private boolean chained;
   private boolean goesOn;
   private long chainNanos;
+  private long requestsRun;
+  private long requestBytesRun;
 
   public Inbox(EventLoop loop, NodeConfig config) {
     this.loop = loop;
@@ -211,8 +213,20 @@ public final class Inbox implements LogStore.Listener {
         return false;
       }
       sizeBytes += next.sizeBytes();
+      requestsRun++;
+      requestBytesRun += next.sizeBytes();
       next.content().run();
     }
     return clients.size() > 0;
+  }
+
+  /** The number of requests that have run since the start. */
+  long requestsRun() {
+    return requestsRun;
+  }
+
+  /** Their total size. */
+  long requestBytesRun() {
+    return requestBytesRun;
   }
 }

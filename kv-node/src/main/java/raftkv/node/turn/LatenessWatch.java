@@ -33,6 +33,7 @@ public final class LatenessWatch {
   private static final long SETTLED_NANOS = 60_000_000_000L;
 
   private final NodeContext context;
+  private final Patience patience;
   private final RaftConfig.Elections elections;
   private final RecentDelays delays;
   private final long warmNanos;
@@ -41,8 +42,9 @@ public final class LatenessWatch {
   private @Nullable NodeId lastLeader;
   private long settledNanos = Long.MIN_VALUE;
 
-  public LatenessWatch(NodeContext context) {
+  public LatenessWatch(NodeContext context, Patience patience) {
     this.context = context;
+    this.patience = patience;
     this.elections = context.config.raft().elections();
     this.delays = new RecentDelays(context.now());
     this.warmNanos = context.now() + WARM_UP_NANOS;
@@ -68,7 +70,8 @@ public final class LatenessWatch {
       say();
     }
     watchLeader();
-    if (context.raft.isLeader() && delays.wereLate(LATE_SECONDS, elections.heartbeatNanos())) {
+    boolean leadsWarm = context.raft.isLeader() && patience.nanos() == 0;
+    if (leadsWarm && delays.wereLate(LATE_SECONDS, elections.heartbeatNanos())) {
       maybeHandOver();
     }
     armTimer();
@@ -76,6 +79,9 @@ public final class LatenessWatch {
 
   /** Logs a line when the timeouts have doubled or halved, or are as configured again. */
   private void say() {
+    if (patience.nanos() > 0) {
+      return;
+    }
     long longest = context.raft.longestTimeoutNanos();
     boolean isAsConfigured = longest == elections.timeoutMaxNanos();
     boolean isNews = longest >= 2 * saidNanos || 2 * longest <= saidNanos || isAsConfigured;

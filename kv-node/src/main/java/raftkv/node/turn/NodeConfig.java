@@ -29,6 +29,8 @@ import raftkv.raft.RaftConfig;
  * @param snapshots when snapshots are taken
  * @param log how much of the log is kept
  * @param join how the node asks to become a member while its log is empty
+ * @param startsCold whether the node's code is slow after a start, as in a new JVM ({@link
+ *     Patience})
  */
 public record NodeConfig(
     RaftConfig raft,
@@ -47,7 +49,8 @@ public record NodeConfig(
     long upgradeDelayNanos,
     SnapshotPolicy snapshots,
     LogPolicy log,
-    JoinSettings join) {
+    JoinSettings join,
+    boolean startsCold) {
 
   public NodeConfig {
     Check.that(maxPeerMessages > 0 && maxPeerBytes > 0, "limits of peers' messages are positive");
@@ -60,29 +63,35 @@ public record NodeConfig(
 
   /** The same settings with another snapshot policy. */
   public NodeConfig withSnapshots(SnapshotPolicy policy) {
-    return with(upgradeDelayNanos, policy, log, join);
+    return with(upgradeDelayNanos, policy, log, join, startsCold);
   }
 
   /** The same settings with another delay before the level of the state rises. */
   public NodeConfig withUpgradeDelay(long nanos) {
-    return with(nanos, snapshots, log, join);
+    return with(nanos, snapshots, log, join, startsCold);
   }
 
   /** The same settings with another log policy. */
   public NodeConfig withLog(LogPolicy policy) {
-    return with(upgradeDelayNanos, snapshots, policy, join);
+    return with(upgradeDelayNanos, snapshots, policy, join, startsCold);
   }
 
   /** The same settings for a node that joins. */
   public NodeConfig withJoin(JoinSettings settings) {
-    return with(upgradeDelayNanos, snapshots, log, settings);
+    return with(upgradeDelayNanos, snapshots, log, settings, startsCold);
+  }
+
+  /** The same settings for a node whose code is slow after a start, or is not. */
+  public NodeConfig withColdStart(boolean cold) {
+    return with(upgradeDelayNanos, snapshots, log, join, cold);
   }
 
   private NodeConfig with(
       long otherUpgradeDelayNanos,
       SnapshotPolicy policy,
       LogPolicy otherLog,
-      JoinSettings otherJoin) {
+      JoinSettings otherJoin,
+      boolean cold) {
     return new NodeConfig(
         raft,
         maxPeerMessages,
@@ -100,7 +109,8 @@ public record NodeConfig(
         otherUpgradeDelayNanos,
         policy,
         otherLog,
-        otherJoin);
+        otherJoin,
+        cold);
   }
 
   /** The documented defaults. */
@@ -122,6 +132,7 @@ public record NodeConfig(
         600_000_000_000L,
         SnapshotPolicy.DEFAULT,
         LogPolicy.DEFAULT,
-        JoinSettings.NONE);
+        JoinSettings.NONE,
+        false);
   }
 }

@@ -140,7 +140,8 @@ class DiskWatchTest {
                 of.upgradeDelayNanos(),
                 of.snapshots(),
                 LogPolicy.DEFAULT,
-                JoinSettings.NONE);
+                JoinSettings.NONE,
+                false);
     cluster.startAll();
     KvNode node = cluster.awaitLeader();
     node.hang(Job.DISK);

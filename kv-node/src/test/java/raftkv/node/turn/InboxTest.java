@@ -47,7 +47,8 @@ class InboxTest {
             1,
             SnapshotPolicy.DEFAULT,
             LogPolicy.DEFAULT,
-            JoinSettings.NONE);
+            JoinSettings.NONE,
+            false);
     return new Inbox(loop, config);
   }
 
