@@ -17,11 +17,19 @@ import raftkv.simulation.findings.EventCounts;
 record Options(
     long fromSeed, long toSeed, Scenario scenario, int jobs, List<String> flags, RunLimits limits) {
   static final String USAGE =
-      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N | --members | --recovery] [--users]\n"
+      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N | --members | --recovery] [--users] [--cold]\n"
           + "       [--log] [--jobs N] [--shrink] [--keep-going] [--faults N] [--clients N] [--without KIND,KIND...]";
 
   private static final List<String> FLAGS =
-      List.of("--members", "--users", "--recovery", "--trace", "--log", "--shrink", "--keep-going");
+      List.of(
+          "--members",
+          "--users",
+          "--recovery",
+          "--cold",
+          "--trace",
+          "--log",
+          "--shrink",
+          "--keep-going");
 
   /** Reads the command line; null if it cannot be understood. */
   static @Nullable Options parse(String[] words) {
@@ -50,7 +58,8 @@ record Options(
               level,
               flags.contains("--members"),
               flags.contains("--users"),
-              flags.contains("--recovery"));
+              flags.contains("--recovery"),
+              flags.contains("--cold"));
       return jobs < 1 || !FLAGS.containsAll(flags)
           ? null
           : new Options(from, to, scenario, jobs, List.copyOf(flags), limits);

@@ -9,9 +9,14 @@ import raftkv.ports.FormatLevel;
  * @param changesMembers whether operators add, remove and replace members during the faults
  * @param hasUsers whether authentication is on, and rights change during the faults
  * @param drillsRecovery whether {@link RecoveryEpisodes} take the place of the random faults
+ * @param startsCold whether nodes are patient after each start, as in production (ADR 79)
  */
 public record Scenario(
-    int level, boolean changesMembers, boolean hasUsers, boolean drillsRecovery) {
+    int level,
+    boolean changesMembers,
+    boolean hasUsers,
+    boolean drillsRecovery,
+    boolean startsCold) {
   /** Small disks and damaged files, with an operator who follows the runbook. */
   public static final Scenario RECOVERY =
       new Scenario(FormatLevel.NEWEST.number(), false, false, true);
@@ -24,7 +29,8 @@ public record Scenario(
 
   /** Rejects unknown levels, and membership changes or users below the newest level. */
   public Scenario {
-    if (drillsRecovery && (changesMembers || hasUsers || level != FormatLevel.NEWEST.number())) {
+    if (drillsRecovery
+        && (startsCold || changesMembers || hasUsers || level != FormatLevel.NEWEST.number())) {
       throw new IllegalArgumentException("the recovery scenario has no variants");
     }
     if (level < 1
@@ -32,6 +38,11 @@ public record Scenario(
         || ((changesMembers || hasUsers) && level != FormatLevel.NEWEST.number())) {
       throw new IllegalArgumentException("no such scenario at level " + level);
     }
+  }
+
+  /** A scenario whose nodes start warm. */
+  public Scenario(int level, boolean changesMembers, boolean hasUsers, boolean drillsRecovery) {
+    this(level, changesMembers, hasUsers, drillsRecovery, false);
   }
 
   /** A scenario with random faults. */
@@ -50,6 +61,8 @@ public record Scenario(
     if (drillsRecovery) {
       return "--recovery";
     }
-    return (changesMembers ? "--members" : "--level " + level) + (hasUsers ? " --users" : "");
+    return (changesMembers ? "--members" : "--level " + level)
+        + (hasUsers ? " --users" : "")
+        + (startsCold ? " --cold" : "");
   }
 }

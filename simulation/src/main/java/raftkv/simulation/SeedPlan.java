@@ -42,7 +42,7 @@ record SeedPlan(
   /** The size of the WAL segments and value files in {@link #scaledDown}. */
   static final int SCALED_FILE_BYTES = 64 << 10;
 
-  static SeedPlan draw(RandomGenerator random, Pressure pressure) {
+  static SeedPlan draw(RandomGenerator random, Pressure pressure, boolean cold) {
     int severity = (int) Xoshiro256.between(random, 0, 3);
     long[] gaps = {4_000, 2_000, 1_200, 600};
     int nodes = Xoshiro256.between(random, 1, 4) == 1 ? 5 : 3;
@@ -55,14 +55,15 @@ record SeedPlan(
         severity,
         losses[(int) Xoshiro256.between(random, 0, severity)],
         forces[(int) Xoshiro256.between(random, 0, 3)] * Timeline.MICRO,
-        tuning(random, severity == 0, pressure));
+        tuning(random, severity == 0 || cold, cold, pressure));
   }
 
   /**
    * Nodes that stand still again and again would learn to wait for each other, and hardly ever
-   * elect a leader: only where little happens may they learn.
+   * elect a leader: they learn only where little happens, or if they start cold.
    */
-  private static NodeTuning tuning(RandomGenerator random, boolean learns, Pressure pressure) {
+  private static NodeTuning tuning(
+      RandomGenerator random, boolean learns, boolean cold, Pressure pressure) {
     int[] segments = {32 << 10, 64 << 10, 128 << 10};
     int[] appends = {600, 4 << 10, 256 << 10};
     long[] snapshots = {30_000, 100_000, 64L << 20};
@@ -79,6 +80,7 @@ record SeedPlan(
         Xoshiro256.between(random, 1, 4) * 32,
         fewSessions ? limits.withMaxSessions(6).withMaxStoredAnswerBytes(1_000) : limits,
         learns,
+        cold,
         pressure,
         Long.MAX_VALUE);
   }
@@ -104,6 +106,7 @@ record SeedPlan(
             8L * segment,
             1_024,
             KvLimits.DEFAULTS,
+            false,
             false,
             new Pressure(
                 segment / 4, none.uncommittedEntries(), none.outbound(), none.readWork(), segment),

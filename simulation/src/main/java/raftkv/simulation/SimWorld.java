@@ -163,7 +163,7 @@ public final class SimWorld {
   private SeedPlan drawPlan() {
     return scenario.drillsRecovery()
         ? SeedPlan.scaledDown(faultRandom)
-        : SeedPlan.draw(faultRandom, pressure());
+        : SeedPlan.draw(faultRandom, pressure(), scenario.startsCold());
   }
 
   private ValuePlan drawValuePlan() {

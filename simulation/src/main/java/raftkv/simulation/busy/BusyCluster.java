@@ -115,6 +115,7 @@ public final class BusyCluster {
         1_024,
         KvLimits.DEFAULTS,
         learns,
+        false,
         Pressure.NONE,
         Long.MAX_VALUE);
   }

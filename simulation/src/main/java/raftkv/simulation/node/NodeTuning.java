@@ -24,6 +24,7 @@ import raftkv.storage.wal.WalConfig;
  * @param snapshotInterval snapshots are taken at multiples of this index
  * @param limits the limits that the cluster adopts when it forms
  * @param learns whether election timeouts grow while event loops run late (ADR 43)
+ * @param startsCold whether nodes are patient after each start (ADR 79); requires {@code learns}
  * @param pressure the limits that are lower than in production
  * @param heapBytes the heap that the nodes report; {@link Long#MAX_VALUE} if they report none
  */
@@ -37,6 +38,7 @@ public record NodeTuning(
     long snapshotInterval,
     KvLimits limits,
     boolean learns,
+    boolean startsCold,
     Pressure pressure,
     long heapBytes) {
   private static final long OVERLOAD_BYTES = 512L << 20;
@@ -91,6 +93,7 @@ public record NodeTuning(
                 raft.newestLevel(),
                 checkInvariants))
         .withUpgradeDelay(0)
+        .withColdStart(startsCold)
         .withJoin(
             new JoinSettings(launch.join(), launch.address(), launch.replace(), launch.replica()))
         .withLog(new LogPolicy(retainedBytes, 4 * MIN_SEGMENTS * segmentBytes))
