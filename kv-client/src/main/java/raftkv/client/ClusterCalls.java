@@ -20,6 +20,8 @@ import raftkv.proto.kv.v1.HealthRequest;
 import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
+import raftkv.proto.kv.v1.PrefixUsageRequest;
+import raftkv.proto.kv.v1.PrefixUsageResponse;
 import raftkv.proto.kv.v1.SetLimitsRequest;
 import raftkv.proto.kv.v1.SetLimitsResponse;
 import raftkv.proto.kv.v1.SnapshotRequest;
@@ -28,6 +30,8 @@ import raftkv.proto.kv.v1.StateHashRequest;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusRequest;
 import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.proto.kv.v1.TopRequest;
+import raftkv.proto.kv.v1.TopResponse;
 import raftkv.proto.kv.v1.TransferLeadershipRequest;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 
@@ -127,6 +131,25 @@ public final class ClusterCalls {
         ClusterServiceGrpc.getDiagnoseMethod(),
         DiagnoseRequest.getDefaultInstance(),
         timeout);
+  }
+
+  /**
+   * The keys, bytes and history under a prefix, by folder. Linearizable, so every node gives the
+   * same result. Earlier releases do not serve this call.
+   */
+  public CompletableFuture<PrefixUsageResponse> prefixUsage(
+      int endpoint, PrefixUsageRequest request, Duration timeout) {
+    return once(
+        engine.configured().get(endpoint),
+        ClusterServiceGrpc.getPrefixUsageMethod(),
+        request,
+        timeout);
+  }
+
+  /** The busiest clients and prefixes of one node. Earlier releases do not serve this call. */
+  public CompletableFuture<TopResponse> top(int endpoint, TopRequest request, Duration timeout) {
+    return once(
+        engine.configured().get(endpoint), ClusterServiceGrpc.getTopMethod(), request, timeout);
   }
 
   /** Triggers a snapshot on one node. Completes when the snapshot is durable. */

@@ -3,12 +3,14 @@ package raftkv.service;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.service.activity.Activity;
+import raftkv.service.activity.Measurement;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Rejection;
 
-/** One request in flight: contains its failures and reserves the memory of its response. */
-final class Exchange<A> {
+/** One request in flight: contains its failures, reserves its response's memory, and counts it. */
+final class Exchange<A> extends Measurement {
   /** A step of a request. */
   interface Step {
     void run() throws Rejection;
@@ -16,13 +18,35 @@ final class Exchange<A> {
 
   final Responder<A> responder;
   final OutboundBudget.Limits limits;
+  private final Activity activity;
 
   /** Most responses are tiny and never need an allowance. */
   private boolean usesAllowance;
 
-  Exchange(Responder<A> responder, OutboundBudget.Limits limits) {
+  Exchange(Responder<A> responder, OutboundBudget.Limits limits, Activity activity) {
     this.responder = responder;
     this.limits = limits;
+    this.activity = activity;
+  }
+
+  /** Makes the request count when it ends. Steps that only precede a request do not count. */
+  void measure(Activity.Operation operation) {
+    activity.begin(this, operation, responder.credentials());
+  }
+
+  /** Delivers a response of this size. */
+  void succeed(A response, long bytes) {
+    count(bytes, null);
+    responder.succeed(response);
+  }
+
+  void refuse(Refusal refusal) {
+    count(0, refusal);
+    responder.refuse(refusal);
+  }
+
+  void count(long responseBytes, @Nullable Refusal refusal) {
+    activity.end(this, responder.credentials(), responder.requestBytes(), responseBytes, refusal);
   }
 
   /**
@@ -33,6 +57,7 @@ final class Exchange<A> {
     try {
       runOrRefuse(step);
     } catch (RuntimeException failure) {
+      count(0, null);
       responder.fail(failure);
     }
   }
@@ -41,7 +66,7 @@ final class Exchange<A> {
     try {
       step.run();
     } catch (Rejection rejection) {
-      responder.refuse(rejection.answer(0).refusal());
+      refuse(rejection.answer(0).refusal());
     }
   }
 
@@ -49,7 +74,7 @@ final class Exchange<A> {
   boolean permits(Permit permit, KvStateMachine machine) {
     Refusal refusal = permit.enforce(responder.credentials(), machine);
     if (refusal != null) {
-      responder.refuse(refusal);
+      refuse(refusal);
     }
     return refusal == null;
   }
@@ -57,7 +82,7 @@ final class Exchange<A> {
   /** Passes on the node's refusal, or else runs the next step. */
   void proceed(Outcome<?> outcome, Step next) {
     Refusal refusal = outcome.refusal();
-    run(refusal == null ? next : () -> responder.refuse(refusal));
+    run(refusal == null ? next : () -> refuse(refusal));
   }
 
   /**
@@ -72,7 +97,7 @@ final class Exchange<A> {
       return true;
     }
     if (bytes > limits.maxResponseBytes()) {
-      responder.refuse(Refusal.responseTooLarge(bytes, limits.maxResponseBytes()));
+      refuse(Refusal.responseTooLarge(bytes, limits.maxResponseBytes()));
       return false;
     }
     if (allowance.tryReserve(bytes)) {
@@ -124,7 +149,7 @@ final class Exchange<A> {
     Allowance allowance = responder.allowance();
     boolean parked = allowance == null || allowance.tryPark(responder.requestBytes());
     if (!parked) {
-      responder.refuse(Refusal.overloaded("requests waiting for a large response"));
+      refuse(Refusal.overloaded("requests waiting for a large response"));
     }
     return parked;
   }

@@ -16,6 +16,7 @@ import raftkv.ports.FormatLevel;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
+import raftkv.service.activity.Activity;
 import raftkv.service.auth.Credentials;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
@@ -72,6 +73,7 @@ public final class KvService {
   private final OutboundBudget budget;
   private final ReadScheduler scheduler;
   private final WatchStarts watchStarts;
+  private final Activity activity;
   private long lastTicket;
 
   /** Creates the service of a node. */
@@ -84,6 +86,7 @@ public final class KvService {
     this.requests = requests;
     this.machine = machine;
     this.budget = budget;
+    this.activity = new Activity(loop);
     this.watchStarts = new WatchStarts(machine);
     Worker worker = reads.values.reading(reads.worker);
     ValueLoader loader = new ValueLoader(loop, reads.values, worker, machine.valueCache());
@@ -96,6 +99,10 @@ public final class KvService {
 
   public OutboundBudget budget() {
     return budget;
+  }
+
+  public Activity activity() {
+    return activity;
   }
 
   public WatchStarts watchStarts() {
@@ -167,6 +174,9 @@ public final class KvService {
       long deadlineNanos,
       Exchange<A> exchange,
       Function<KvAnswer, Draft<A>> response) {
+    exchange.measure(Activity.Operation.WRITE);
+    exchange.setCommand(command);
+    exchange.touch(Cost.keysOf(command));
     boolean identified = command.identity() != null;
     long ticket = command instanceof Txn txn ? txn.ticket() : Txn.NO_TICKET;
     Runnable propose =
@@ -217,7 +227,7 @@ public final class KvService {
           if (refusal == null) {
             action.run();
           } else {
-            exchange.responder.refuse(refusal.withFate(fate));
+            exchange.refuse(refusal.withFate(fate));
           }
         });
   }
@@ -244,7 +254,7 @@ public final class KvService {
       Permit permit,
       Responder<A> responder,
       Lookup<A> lookup) {
-    read(request, level, permit, exchange(responder), lookup);
+    read(request, level, permit, reading(permit, responder), lookup);
   }
 
   private <A> void read(
@@ -267,7 +277,7 @@ public final class KvService {
               bytes,
               () ->
                   read(repeated(request, requests.nowNanos()), level, permit, exchange, lookup))) {
-            exchange.responder.succeed(response);
+            exchange.succeed(response, bytes);
           }
         });
   }
@@ -295,7 +305,7 @@ public final class KvService {
       Responder<A> responder,
       Supplier<H> header,
       Scan<H, Draft<A>> scan) {
-    Exchange<A> exchange = exchange(responder);
+    Exchange<A> exchange = reading(permit, responder);
     PendingScan<H, A> pending =
         new PendingScan<>(scheduler, machine, request, permit, exchange, header, scan, 0);
     whenReadable(request, level, exchange, pending::tryOnLoop);
@@ -344,13 +354,14 @@ public final class KvService {
           new ReadRequest(new Stale(machine.appliedIndex() + 1, 0), nextCheck),
           appliedOrNot -> exchange.run(() -> whenReadable(request, level, exchange, step)));
     } else {
-      exchange.responder.refuse(Refusal.levelTooLow());
+      exchange.refuse(Refusal.levelTooLow());
     }
   }
 
   /** Asks the leader for the remaining time of a lease, or renews it. For small responses only. */
   public <A> void lease(
       LeaseRequest request, Responder<A> responder, Function<LeaseRequest.LeaseTime, A> response) {
+    activity.count(Activity.Operation.OTHER, responder.credentials(), null, 0, 0);
     whenLeaseKnown(request, responder, time -> responder.succeed(response.apply(time)));
   }
 
@@ -387,7 +398,14 @@ public final class KvService {
   }
 
   private <A> Exchange<A> exchange(Responder<A> responder) {
-    return new Exchange<>(responder, budget.limits());
+    return new Exchange<>(responder, budget.limits(), activity);
+  }
+
+  private <A> Exchange<A> reading(Permit permit, Responder<A> responder) {
+    Exchange<A> exchange = exchange(responder);
+    exchange.measure(Activity.Operation.READ);
+    exchange.setRange(permit.keys());
+    return exchange;
   }
 
   static ReadRequest linearizable(long deadlineNanos) {

@@ -38,9 +38,6 @@ record PendingScan<H, A>(
     Supplier<H> header,
     KvService.Scan<H, Draft<A>> scan,
     int attempt) {
-  /** Serializing this many bytes costs about as much as visiting a key. */
-  private static final int BYTES_PER_UNIT = 512;
-
   /** Larger ranges would delay the point reads and watches that share the loader. */
   private static final long MAX_SHORT_READ_BYTES = 128 << 10;
 
@@ -52,12 +49,13 @@ record PendingScan<H, A>(
     ReadView view = machine.view(scheduler.availableWork());
     try {
       Draft<A> draft = scan.read(view, header.get());
+      exchange.touch(view.workDone());
       if (ValueLoader.areCached(draft.entries())) {
         A response = draft.response().get();
         long bytes = exchange.responder.sizeOf(response);
-        view.spend(bytes / BYTES_PER_UNIT);
+        view.spend(bytes / Cost.BYTES_PER_UNIT);
         if (exchange.reserve(bytes, this::startOver)) {
-          exchange.responder.succeed(response);
+          exchange.succeed(response, bytes);
         }
       } else if (draft.entries().size() == 1 || draft.bytes() <= MAX_SHORT_READ_BYTES) {
         load(draft);
@@ -78,7 +76,7 @@ record PendingScan<H, A>(
 
   private void load(Draft<A> draft) {
     if (scheduler.loader.isOverloaded()) {
-      exchange.responder.refuse(Refusal.overloaded("pending disk reads"));
+      exchange.refuse(Refusal.overloaded("pending disk reads"));
     } else if (exchange.reserve(draft.bytes(), this::startOver)) {
       scheduler.loader.load(draft.entries(), values -> exchange.run(() -> onLoaded(draft, values)));
     }
@@ -87,12 +85,13 @@ record PendingScan<H, A>(
   private void onLoaded(Draft<A> draft, LoadedValues values) {
     ValueUnavailable failure = values.failureOf(draft.entries());
     if (failure != null) {
-      exchange.responder.refuse(failure.refusal());
+      exchange.refuse(failure.refusal());
       return;
     }
     A response = draft.response().get();
-    if (reserve(exchange.responder.sizeOf(response))) {
-      exchange.responder.succeed(response);
+    long bytes = exchange.responder.sizeOf(response);
+    if (reserve(bytes)) {
+      exchange.succeed(response, bytes);
     }
   }
 
@@ -115,7 +114,7 @@ record PendingScan<H, A>(
     PendingScan<H, A> next =
         new PendingScan<>(scheduler, machine, request, permit, exchange, header, scan, attempt + 1);
     if (!scheduler.loader.retry(attempt, next::startOver)) {
-      exchange.responder.refuse(failure.refusal());
+      exchange.refuse(failure.refusal());
     }
   }
 

@@ -33,7 +33,7 @@ record PendingWrite<A>(
 
   private void proposeUnlessLate(WatchStarts watches) {
     if (scheduler.requests.nowNanos() - request.deadlineNanos() >= 0) {
-      exchange.responder.refuse(Refusal.overloaded("memory for unread responses"));
+      exchange.refuse(Refusal.overloaded("memory for unread responses"));
     } else {
       propose(watches);
     }
@@ -70,11 +70,11 @@ record PendingWrite<A>(
     Credentials caller = exchange.responder.credentials();
     if (AuthRefusals.lacksCredentials(refusal) && !caller.principal(machine).isAnonymous()) {
       // This node lags so far that its level did not allow the command to name its caller.
-      exchange.responder.refuse(Refusal.notReady("catching up").withFate(refusal.fate()));
+      exchange.refuse(Refusal.notReady("catching up").withFate(refusal.fate()));
       return;
     }
     caller.audit(refusal);
-    exchange.responder.refuse(refusal);
+    exchange.refuse(refusal);
   }
 
   private void onWritten(Written written) {
@@ -83,6 +83,7 @@ record PendingWrite<A>(
       refuse(refused.refusal(written.otherCopyUndecided()));
       return;
     }
+    exchange.touch(Cost.keysOf(answer));
     if (acknowledge == KvService.Acknowledge.COMMITTED
         || machine.appliedIndex() >= written.position().index()) {
       respond(response.apply(answer));
@@ -99,7 +100,7 @@ record PendingWrite<A>(
     A message = draft.response().get();
     long bytes = exchange.responder.sizeOf(message);
     if (exchange.overdraw(bytes)) {
-      exchange.responder.succeed(message);
+      exchange.succeed(message, bytes);
     } else {
       dropResult();
     }
@@ -107,7 +108,6 @@ record PendingWrite<A>(
 
   /** Tells the client what it would conclude from a lost connection, which every client handles. */
   void dropResult() {
-    exchange.responder.refuse(
-        Refusal.unknown(Refusal.Cause.RESPONSE_DROPPED, request.identified()));
+    exchange.refuse(Refusal.unknown(Refusal.Cause.RESPONSE_DROPPED, request.identified()));
   }
 }

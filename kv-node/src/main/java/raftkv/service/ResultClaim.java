@@ -60,6 +60,7 @@ final class ResultClaim<A> {
       write.dropResult();
       return;
     }
+    exchange.touch(Cost.keysOf(result));
     Draft<A> draft = write.response().apply(result);
     long maxBytes = exchange.limits.maxResponseBytes();
     if (draft.bytes() > maxBytes) {
@@ -100,14 +101,15 @@ final class ResultClaim<A> {
     } else if (failure != null || (allowance != null && allowance.isClosed())) {
       write.dropResult();
     } else if (streamed) {
+      exchange.count(draft.bytes(), null);
       exchange.responder.succeedOn(scheduler.worker, draft.response().get(), () -> {});
     } else {
-      exchange.responder.succeed(draft.response().get());
+      exchange.succeed(draft.response().get(), draft.bytes());
     }
   }
 
   private void refuse(Refusal refusal) {
-    exchange.responder.refuse(refusal.afterApply());
+    exchange.refuse(refusal.afterApply());
   }
 
   private void close() {

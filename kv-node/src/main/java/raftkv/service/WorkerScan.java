@@ -1,5 +1,6 @@
 package raftkv.service;
 
+import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.ports.ValueStore;
@@ -32,6 +33,8 @@ final class WorkerScan<H, A> {
   private final ValueStore.Pin pin;
   private final LoadedValues values = new LoadedValues(KEPT_BYTES);
 
+  private @Nullable ReadView scanned;
+
   WorkerScan(PendingScan<H, A> read) {
     this.read = read;
     this.scheduler = read.scheduler();
@@ -44,13 +47,14 @@ final class WorkerScan<H, A> {
         () -> {
           Refusal refusal = readable.refusal();
           if (refusal != null) {
-            responder.refuse(refusal);
+            read.exchange().refuse(refusal);
             return false;
           }
           if (!read.isPermitted()) {
             return false;
           }
           ReadView view = read.machine().captureView();
+          scanned = view;
           H header = read.header().get();
           return continueOnWorker(() -> scan(view, header));
         });
@@ -78,6 +82,7 @@ final class WorkerScan<H, A> {
   private boolean respond(A response, long bytes) {
     boolean reserved = read.reserve(bytes);
     if (reserved) {
+      read.exchange().count(bytes, null);
       values.run(() -> responder.succeedOn(this::execute, response, this::finish));
     }
     return reserved;
@@ -90,10 +95,21 @@ final class WorkerScan<H, A> {
   private boolean continueOnWorker(WorkerStep step) {
     execute(
         () -> {
+          long start = scheduler.loop.nowNanos();
           LoopStep next = contain(step);
-          scheduler.loop.execute(() -> onLoop(next));
+          long nanos = scheduler.loop.nowNanos() - start;
+          scheduler.loop.execute(() -> afterWorker(nanos, next));
         });
     return true;
+  }
+
+  private void afterWorker(long nanos, LoopStep next) {
+    read.exchange().addWorkerNanos(nanos);
+    if (scanned != null) {
+      read.exchange().touch(scanned.workDone());
+      scanned = null;
+    }
+    onLoop(next);
   }
 
   private LoopStep contain(WorkerStep step) {

@@ -150,6 +150,21 @@ public final class ReadView {
     return Check.present(history, "reads of the past need level 2");
   }
 
+  /** Returns a new list of the overwritten and deleted entries of a range in the history. */
+  public List<KvEntry> oldVersions(KeyRange range) {
+    List<KvEntry> versions = new ArrayList<>();
+    if (history != null) {
+      spend(history.end - history.first);
+      for (long number = history.first; number < history.end; number++) {
+        KvEntry before = history.at(number).before();
+        if (before != null && range.contains(before.keyArray())) {
+          versions.add(before);
+        }
+      }
+    }
+    return versions;
+  }
+
   /** Reads one key. */
   public @Nullable KvEntry get(byte[] key, long atIndex) throws Rejection {
     return (atIndex == 0 ? now : entriesAt(atIndex, KeyRange.only(Bytes.wrap(key)))).get(key);

@@ -86,6 +86,7 @@ enum AccessRules {
           ClusterServiceGrpc.getFinishUpgradeMethod(),
           ClusterServiceGrpc.getSetLimitsMethod(),
           ClusterServiceGrpc.getDiagnoseMethod(),
+          ClusterServiceGrpc.getTopMethod(),
           MaintenanceGrpc.getDefragmentMethod(),
           MaintenanceGrpc.getMoveLeaderMethod(),
           MaintenanceGrpc.getDowngradeMethod())),
@@ -94,7 +95,9 @@ enum AccessRules {
   OWN_ACCOUNT(Permit.PUBLIC, List.of(AuthGrpc.getUserGetMethod(), AuthGrpc.getRoleGetMethod())),
 
   /** Every client, or root. */
-  ROOT(Permit.ROOT, List.of(ClusterServiceGrpc.getStateHashMethod())),
+  ROOT(
+      Permit.ROOT,
+      List.of(ClusterServiceGrpc.getStateHashMethod(), ClusterServiceGrpc.getPrefixUsageMethod())),
 
   /** Every client, or every user. Members too, which poll each other. */
   STATUS(

@@ -155,6 +155,7 @@ public final class ApiServer {
     server.start();
     new WarmUp(self.get()).run();
     access.startAuditing();
+    loop.execute(shared.service().activity()::start);
     health.start();
   }
 

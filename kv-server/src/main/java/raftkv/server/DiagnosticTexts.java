@@ -14,6 +14,7 @@ import java.util.function.Supplier;
 import raftkv.api.Diagnostics;
 import raftkv.server.runtime.RequestThreads;
 import raftkv.server.runtime.ThreadStacks;
+import raftkv.service.activity.Activity;
 
 /** What {@code kv-cli diagnose} gets from a node. No key, value or secret is in it. */
 final class DiagnosticTexts implements Diagnostics {
@@ -48,7 +49,7 @@ final class DiagnosticTexts implements Diagnostics {
     texts.put("configuration.txt", configuration());
     texts.put("threads.txt", ThreadStacks.text());
     texts.put("metrics.txt", metrics.get());
-    texts.put("node.log", log());
+    texts.put("node.log", Activity.withoutKeys(log()));
     return texts;
   }
 
@@ -72,7 +73,9 @@ final class DiagnosticTexts implements Diagnostics {
       byte[] end = new byte[(int) (log.length() - begin)];
       log.seek(begin);
       log.readFully(end);
-      return new String(end, StandardCharsets.UTF_8);
+      String text = new String(end, StandardCharsets.UTF_8);
+      // The keys in a partial line could not be recognized.
+      return begin == 0 ? text : text.substring(text.indexOf('\n') + 1);
     } catch (IOException e) {
       return "cannot be read: " + e + "\n";
     }

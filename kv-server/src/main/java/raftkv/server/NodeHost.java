@@ -241,12 +241,15 @@ final class NodeHost implements Platform.Host {
     OutboundBudget budget =
         new OutboundBudget(
             loop, OutboundBudget.Limits.of(MemoryPlan.responses(NettyLoop.directMemoryBytes())));
-    return new KvService(
-        requests,
-        machine,
-        loop,
-        budget,
-        new KvService.Reads(values, readWorker, KvService.READ_WORK_PER_TURN));
+    KvService service =
+        new KvService(
+            requests,
+            machine,
+            loop,
+            budget,
+            new KvService.Reads(values, readWorker, KvService.READ_WORK_PER_TURN));
+    service.activity().logSlowRequests(config.slowRequestMs() * 1_000_000L, LOG::info);
+    return service;
   }
 
   /**

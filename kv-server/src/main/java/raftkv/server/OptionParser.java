@@ -104,6 +104,7 @@ public final class OptionParser {
         directory(options, id),
         level(options.logLevel),
         target(options.logTo),
+        options.slowRequestMs,
         times(options),
         new ServerConfig.Snapshots(
             options.snapshotLogBytes, options.retainedLogBytes, options.diskQuotaBytes),

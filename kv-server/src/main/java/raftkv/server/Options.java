@@ -224,6 +224,14 @@ final class Options {
   String logTo = "both";
 
   @Option(
+      names = "--slow-request-ms",
+      paramLabel = "MS",
+      description =
+          "Log requests that take this long, with their keys and likely causes; 0 for none."
+              + " Default: 100.")
+  int slowRequestMs = 100;
+
+  @Option(
       names = "--election-timeout-min-ms",
       paramLabel = "MS",
       description =

@@ -25,6 +25,7 @@ import raftkv.tls.TlsFiles;
  * @param dataDirectory the directory of log and snapshots
  * @param logLevel level of the program's log
  * @param logTarget target of the program's log
+ * @param slowRequestMs from which duration on a request is logged; 0 for never
  * @param times timing of elections and heartbeats
  * @param snapshots how much log makes a snapshot due, and how much is kept after it
  * @param upgradeDelaySeconds for how long all members run a newer version before the cluster uses
@@ -45,6 +46,7 @@ public record ServerConfig(
     Path dataDirectory,
     String logLevel,
     LogTarget logTarget,
+    int slowRequestMs,
     Times times,
     Snapshots snapshots,
     int upgradeDelaySeconds,
@@ -60,6 +62,9 @@ public record ServerConfig(
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     if (upgradeDelaySeconds < 0) {
       throw new UsageError("--upgrade-delay-seconds " + upgradeDelaySeconds + " is negative");
+    }
+    if (slowRequestMs < 0) {
+      throw new UsageError("--slow-request-ms " + slowRequestMs + " is negative");
     }
     if (http != null && http.isSecured() && tls == null) {
       throw new UsageError("--http-tls yes needs --tls-cert, --tls-key and --tls-ca");

@@ -188,6 +188,7 @@ class ServerLifeTest {
         Path.of(dataDirectory),
         two.logLevel(),
         two.logTarget(),
+        two.slowRequestMs(),
         two.times(),
         two.snapshots(),
         two.upgradeDelaySeconds(),

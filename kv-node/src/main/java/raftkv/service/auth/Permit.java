@@ -24,13 +24,38 @@ public interface Permit {
   /** Throws unless the caller qualifies in the present state. */
   void require(Credentials caller, KvStateMachine machine) throws Rejection;
 
+  /** The range that encloses the keys of a read; null for any other request. */
+  default @Nullable KeyRange keys() {
+    return null;
+  }
+
   static Permit read(KeyRange range) {
-    return (caller, machine) -> caller.rights(machine).require(range, Access.READ);
+    return new Permit() {
+      @Override
+      public void require(Credentials caller, KvStateMachine machine) throws Rejection {
+        caller.rights(machine).require(range, Access.READ);
+      }
+
+      @Override
+      public KeyRange keys() {
+        return range;
+      }
+    };
   }
 
   /** READ on every range of a transaction that cannot write. */
   static Permit read(TxnBranches branches) {
-    return (caller, machine) -> caller.rights(machine).requireReadOnly(branches);
+    return new Permit() {
+      @Override
+      public void require(Credentials caller, KvStateMachine machine) throws Rejection {
+        caller.rights(machine).requireReadOnly(branches);
+      }
+
+      @Override
+      public @Nullable KeyRange keys() {
+        return branches.span();
+      }
+    };
   }
 
   /** The access to all keys of a lease. */

@@ -6,6 +6,7 @@ import raftkv.ports.EventLoop;
 import raftkv.raft.Check;
 import raftkv.service.ValueLoader;
 import raftkv.service.WatchStarts;
+import raftkv.service.activity.Activity;
 import raftkv.service.auth.Permit;
 import raftkv.state.watch.Batch;
 import raftkv.state.watch.Quota;
@@ -229,6 +230,15 @@ public final class ClientWatch {
       }
     } else if (stream.reserve(batch.bytes())) {
       quota.spendBytes(batch.bytes());
+      registry
+          .service
+          .activity()
+          .count(
+              Activity.Operation.WATCH,
+              stream.credentials,
+              request.selection().range(),
+              batch.changes().size(),
+              batch.bytes());
       quiet = false;
       progressDue = false;
       open.advance(batch);

@@ -91,6 +91,20 @@ public final class KeyRange {
         && Arrays.equals(end, 0, from.length, from, 0, from.length);
   }
 
+  /** Whether the range consists of the keys that begin with {@link #from}. */
+  public boolean isPrefix() {
+    return Arrays.equals(end, afterPrefix(from));
+  }
+
+  /** The smallest range that encloses this one and the other. */
+  KeyRange span(KeyRange other) {
+    boolean endsLater =
+        end == null || (other.end != null && Arrays.compareUnsigned(end, other.end) >= 0);
+    return new KeyRange(
+        Arrays.compareUnsigned(from, other.from) <= 0 ? from : other.from,
+        endsLater ? end : other.end);
+  }
+
   /** Whether no key can be in the range. */
   public boolean isEmpty() {
     return end != null && Arrays.compareUnsigned(from, end) >= 0;

@@ -185,6 +185,43 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
     return values;
   }
 
+  /**
+   * The smallest range that encloses the keys of all operations, or else those of the conditions.
+   * Null if there are neither.
+   */
+  public @Nullable KeyRange span() {
+    KeyRange span = span(otherwise, span(then, null));
+    if (span == null) {
+      for (Compare condition : conditions) {
+        span = span(span, condition.range());
+      }
+    }
+    return span;
+  }
+
+  private static @Nullable KeyRange span(List<TxnStep> steps, @Nullable KeyRange earlier) {
+    KeyRange span = earlier;
+    for (TxnStep step : steps) {
+      if (step instanceof TxnStep.Store store) {
+        span = span(span, KeyRange.only(store.key()));
+      } else if (step instanceof TxnStep.Remove remove) {
+        span = span(span, remove.range());
+      } else if (step instanceof TxnStep.Read read) {
+        span = span(span, read.query().range());
+      } else {
+        span = span(span, ((TxnStep.Nested) step).branches().span());
+      }
+    }
+    return span;
+  }
+
+  private static @Nullable KeyRange span(@Nullable KeyRange one, @Nullable KeyRange other) {
+    if (one == null || other == null) {
+      return one == null ? other : one;
+    }
+    return one.span(other);
+  }
+
   /** Whether a condition or a result may need a stored value. */
   public boolean readsValues() {
     List<KeyRange> ranges = new ArrayList<>();

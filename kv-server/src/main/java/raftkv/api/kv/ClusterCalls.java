@@ -36,6 +36,8 @@ import raftkv.proto.kv.v1.HealthRequest;
 import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
+import raftkv.proto.kv.v1.PrefixUsageRequest;
+import raftkv.proto.kv.v1.PrefixUsageResponse;
 import raftkv.proto.kv.v1.PromoteMemberRequest;
 import raftkv.proto.kv.v1.PromoteMemberResponse;
 import raftkv.proto.kv.v1.RemoveMemberRequest;
@@ -50,6 +52,8 @@ import raftkv.proto.kv.v1.StateHashRequest;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusRequest;
 import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.proto.kv.v1.TopRequest;
+import raftkv.proto.kv.v1.TopResponse;
 import raftkv.proto.kv.v1.TransferLeadershipRequest;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 import raftkv.raft.NodeId;
@@ -63,6 +67,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   private final Endpoints endpoints;
   private final DataRequests data;
   private final MemberCalls members;
+  private final ActivityCalls activity;
   private final Errors errors;
   private final EventLoop loop;
   private final Diagnostics diagnostics;
@@ -73,6 +78,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     this.data = data;
     this.requests = node.requests();
     this.members = new MemberCalls(node.requests(), data);
+    this.activity = new ActivityCalls(data);
     this.machine = node.machine();
     this.endpoints = node.endpoints();
     this.diagnostics = node.diagnostics();
@@ -215,6 +221,17 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
                 Call.answerBy(requests.nowNanos()),
                 call,
                 (done, header) -> SetLimitsResponse.newBuilder().setHeader(header).build()));
+  }
+
+  @Override
+  public void prefixUsage(
+      PrefixUsageRequest request, StreamObserver<PrefixUsageResponse> observer) {
+    activity.usage(request, Call.answerBy(requests.nowNanos()), observer);
+  }
+
+  @Override
+  public void top(TopRequest request, StreamObserver<TopResponse> observer) {
+    activity.top(request, observer);
   }
 
   @Override
