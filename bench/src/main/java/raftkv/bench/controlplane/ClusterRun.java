@@ -16,7 +16,10 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
           Phase.WATCHERS,
           Phase.LIST,
           Phase.HISTORY,
+          Phase.REST,
           Phase.JOIN);
+
+  private static final Set<Phase> NEED_NO_KEYS = Set.of(Phase.COLD, Phase.IDLE, Phase.LOAD);
 
   /** An estimate per node for the log and the history. */
   private static final double OVERHEAD_GB = 2;
@@ -93,7 +96,7 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
   }
 
   private void run(Cluster cluster, Phase.Step step, Figures figures) throws IOException {
-    if (cluster.pods.count() == 0 && step.phase() != Phase.COLD && step.phase() != Phase.LOAD) {
+    if (cluster.pods.count() == 0 && !NEED_NO_KEYS.contains(step.phase())) {
       throw new IllegalStateException("there are no keys: run the phase load first");
     }
     WritePhases writes = new WritePhases(cluster, figures);
@@ -102,6 +105,7 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
     RecoveryPhases recovery = new RecoveryPhases(cluster, figures);
     switch (step.phase()) {
       case COLD -> writes.cold();
+      case IDLE, REST -> writes.none(step.seconds());
       case LOAD -> writes.load(size);
       case WARM_UP, UPDATES -> writes.updates(step.seconds());
       case WATCHERS -> writes.watchers(step.seconds());

@@ -5,12 +5,14 @@ import java.util.Locale;
 /** The phases that {@link Settings} describes. */
 enum Phase {
   COLD,
+  IDLE,
   LOAD,
   WARM_UP,
   UPDATES,
   WATCHERS,
   LIST,
   HISTORY,
+  REST,
   SIGTERM,
   RESTART,
   RESTART_ALL,
@@ -27,12 +29,17 @@ enum Phase {
   record Step(Phase phase, int seconds) {}
 
   private static final int HISTORY_SECONDS = 600;
+  private static final int REST_SECONDS = 180;
 
   /** Parses {@code NAME} or {@code NAME:SECONDS}. */
   static Step parse(String text, int defaultSeconds) {
     for (Phase phase : values()) {
       if (text.equals(phase.label())) {
-        return new Step(phase, phase == HISTORY ? HISTORY_SECONDS : defaultSeconds);
+        return switch (phase) {
+          case HISTORY -> new Step(phase, HISTORY_SECONDS);
+          case REST -> new Step(phase, REST_SECONDS);
+          default -> new Step(phase, defaultSeconds);
+        };
       }
       if (text.matches(phase.label() + ":[1-9]\\d{0,5}")) {
         return new Step(phase, Integer.parseInt(text.substring(text.indexOf(':') + 1)));

@@ -27,6 +27,16 @@ record WritePhases(Cluster cluster, Figures figures) {
     }
   }
 
+  /** Memory is that of the largest node; CPU time is that of all nodes together. */
+  void none(int seconds) {
+    Spent.Look before = counters();
+    cluster.runUntil(seconds, () -> false);
+    figures.put("server CPU ms/s", before.until(counters()).serverCpuSeconds() * 1e3 / seconds);
+    long anonymousMib =
+        cluster.nodes.pids().stream().mapToLong(Machine::anonymousMib).max().orElseThrow();
+    figures.put("final RssAnon MiB", (double) anonymousMib);
+  }
+
   void load(Size size) {
     Pods pods = cluster.pods;
     int leader = cluster.leader();
