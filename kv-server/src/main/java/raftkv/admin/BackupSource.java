@@ -16,6 +16,7 @@ import raftkv.state.model.KvEntry;
 import raftkv.storage.snapshot.BackupFile;
 import raftkv.storage.snapshot.SnapshotDump;
 import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /**
  * A backup file. The first pass verifies it and builds the index; the second streams its values.
@@ -23,6 +24,9 @@ import raftkv.values.ValueHandle;
 record BackupSource(
     KvStateMachine machine, LogPosition last, Disk disk, String name, long sizeBytes)
     implements RestoreSource {
+  /** The location of a value that the first pass drops: there is no file 0. */
+  private static final long DROPPED = ValueLocation.of(0, 1);
+
   /** Whether a regular file begins like a backup or a checkpoint. */
   static boolean recognizes(Path source, Progress progress) throws IOException {
     Path file = source.toAbsolutePath();
@@ -30,7 +34,8 @@ record BackupSource(
   }
 
   static BackupSource read(Path source, Progress progress) throws IOException {
-    BackupFile.Contents contents = verify(source, progress, KvStateReader.indexing());
+    BackupFile.Contents contents =
+        verify(source, progress, KvStateReader.indexing(value -> DROPPED));
     KvStateMachine machine = new KvStateMachine();
     machine.restore(contents.image());
     Path file = source.toAbsolutePath();

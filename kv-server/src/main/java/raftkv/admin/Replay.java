@@ -2,6 +2,8 @@ package raftkv.admin;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.boot.DirectoryRecovery;
@@ -23,12 +25,13 @@ import raftkv.values.ValueScope;
 import raftkv.values.ValueUnavailable;
 import raftkv.values.ValuesNotLoaded;
 
-/** Rebuilds the state of a data directory as a node would, leaving large values on disk. */
+/** Rebuilds a state from its log as a node would, leaving large values on disk. */
 final class Replay {
   private static final int OPEN_FILES = 128;
 
   private final KvStateMachine machine;
-  private final ValueFiles values;
+  private final Consumer<LogEntry> applier;
+  private final Function<ValueHandle, byte[]> values;
   private final boolean salvaging;
   private LogPosition last;
 
@@ -51,11 +54,32 @@ final class Replay {
       KvStateMachine machine,
       @Nullable SnapshotMeta snapshot,
       boolean salvaging) {
+    this(
+        values::read,
+        machine,
+        machine::apply,
+        snapshot == null ? LogPosition.ZERO : snapshot.lastIncluded(),
+        salvaging);
+    values.configure(values.fileBytes(), OPEN_FILES);
+  }
+
+  private Replay(
+      Function<ValueHandle, byte[]> values,
+      KvStateMachine machine,
+      Consumer<LogEntry> applier,
+      LogPosition last,
+      boolean salvaging) {
     this.values = values;
     this.machine = machine;
+    this.applier = applier;
+    this.last = last;
     this.salvaging = salvaging;
-    this.last = snapshot == null ? LogPosition.ZERO : snapshot.lastIncluded();
-    values.configure(values.fileBytes(), OPEN_FILES);
+  }
+
+  /** Continues from a base backup, with entries that lack their token keys. */
+  static Replay ofArchive(
+      Function<ValueHandle, byte[]> values, KvStateMachine machine, LogPosition base) {
+    return new Replay(values, machine, machine::applyArchived, base, false);
   }
 
   KvStateMachine machine() {
@@ -123,7 +147,7 @@ final class Replay {
     Map<ValueHandle, byte[]> loaded = new HashMap<>();
     while (machine.appliedIndex() < entry.index()) {
       try {
-        ValueScope.run(loaded::get, () -> machine.apply(entry));
+        ValueScope.run(loaded::get, () -> applier.accept(entry));
       } catch (ValuesNotLoaded missing) {
         for (ValueHandle handle : missing.handles()) {
           loaded.put(handle, load(handle, entry));
@@ -134,7 +158,7 @@ final class Replay {
 
   private byte[] load(ValueHandle handle, LogEntry entry) throws Blocked {
     try {
-      return values.read(handle);
+      return values.apply(handle);
     } catch (ValueUnavailable failure) {
       requireDamage(failure);
       byte[] standIn =

@@ -1,15 +1,17 @@
 package raftkv.admin;
 
 import static raftkv.admin.ToolArguments.check;
+import static raftkv.admin.ToolArguments.path;
 
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import raftkv.admin.ToolArguments.Wrong;
@@ -19,13 +21,14 @@ import raftkv.raft.NodeId;
 /**
  * What {@code restore} is to do.
  *
- * @param source a backup, an etcd snapshot, or the data directory of a node
+ * @param source a backup, an archive, an etcd snapshot, or the data directory of a node
  * @param flags the options without a value
  * @param self the node whose directory is made
  * @param members all nodes of the new cluster
  * @param word tells the new cluster from others that are restored from the same source
  * @param directory the data directory to make
  * @param indexGap how far the new cluster's first index lies above the source's last
+ * @param archive the options that only an archive takes
  */
 record RestoreRequest(
     Path source,
@@ -34,7 +37,8 @@ record RestoreRequest(
     SortedSet<NodeId> members,
     String word,
     Path directory,
-    long indexGap) {
+    long indexGap,
+    ArchiveOptions archive) {
   record Flags(
       boolean uncommitted,
       boolean skipDamaged,
@@ -69,8 +73,8 @@ record RestoreRequest(
         paramLabel = "FILE",
         hideParamSyntax = true,
         description =
-            "a backup, the data directory of a stopped node, or an etcd snapshot from 'etcdctl"
-                + " snapshot save'")
+            "a backup, an archive from 'kv-cli backup --follow', the data directory of a stopped"
+                + " node, or an etcd snapshot from 'etcdctl snapshot save'")
     List<String> sources = new ArrayList<>();
 
     @Option(names = "--id", paramLabel = "N", description = "the node whose directory is created")
@@ -88,6 +92,16 @@ record RestoreRequest(
 
     @Option(names = "--data-dir", paramLabel = "DIR", description = "a new or empty directory")
     String directory = "";
+
+    @Mixin ArchiveOptions.Words archive = new ArchiveOptions.Words();
+
+    @Option(
+        names = ArchiveOptions.END,
+        paramLabel = "INDEX",
+        description =
+            "from an archive, take this as its end, so that members with longer copies agree. Users"
+                + " and roles come from the end, and the index gap is counted from it")
+    @Nullable String end;
 
     @Option(
         names = KEEP_LEASES,
@@ -139,7 +153,7 @@ record RestoreRequest(
   }
 
   /** Parses the arguments after the tool's name. */
-  static RestoreRequest parse(List<String> arguments) throws Wrong {
+  static RestoreRequest parse(List<String> arguments, long nowMillis) throws Wrong {
     Options options = ToolArguments.parse(new Options(), arguments);
     String source = ToolArguments.onePath(options.sources, "FILE");
     check(!options.id.isBlank(), "--id is required");
@@ -161,7 +175,8 @@ record RestoreRequest(
         members,
         options.word,
         path(options.directory),
-        gap(options.gap));
+        gap(options.gap),
+        options.archive.parse(options.end == null ? 0 : end(options.end), nowMillis));
   }
 
   private static boolean isSet(boolean[] flag) {
@@ -184,6 +199,12 @@ record RestoreRequest(
     return gap;
   }
 
+  private static long end(String text) throws Wrong {
+    check(
+        text.matches("[1-9][0-9]{0,17}"), ArchiveOptions.END + ": '" + text + "' is not an index");
+    return Long.parseLong(text);
+  }
+
   private static NodeId node(String option, String text) throws Wrong {
     boolean number = text.strip().matches("[0-9]{1,3}");
     int id = number ? Integer.parseInt(text.strip()) : 0;
@@ -191,13 +212,5 @@ record RestoreRequest(
         id >= 1 && id <= NodeId.MAX,
         option + ": '" + text + "' is not a node id from 1 to " + NodeId.MAX);
     return new NodeId(id);
-  }
-
-  private static Path path(String text) throws Wrong {
-    try {
-      return Path.of(text);
-    } catch (InvalidPathException wrong) {
-      throw new Wrong(String.valueOf(wrong.getMessage()));
-    }
   }
 }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.admin.etcd.EtcdSnapshot;
+import raftkv.archive.Archive;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.StateHash;
 import raftkv.raft.LogPosition;
@@ -19,7 +20,7 @@ import raftkv.values.ValueHandle;
 /** The state from which a cluster is restored. Its files are only read. */
 interface RestoreSource extends AutoCloseable {
   /**
-   * Reads a backup, an etcd snapshot, or the data directory of a stopped node.
+   * Reads a backup, an archive, an etcd snapshot, or the data directory of a stopped node.
    *
    * @param notes takes lines that an operator should see
    * @throws StorageFailure with the exit code of a start from these files
@@ -32,13 +33,20 @@ interface RestoreSource extends AutoCloseable {
     if (request.flags().noChecksum() && !fromEtcd) {
       throw new ToolArguments.Wrong(EtcdSnapshot.NO_CHECKSUM + " needs a snapshot written by etcd");
     }
-    if (Files.isDirectory(source)) {
+    boolean fromArchive = Archive.isArchive(source);
+    if (!fromArchive) {
+      request.archive().rejectPoints(source);
+    }
+    if (Files.isDirectory(source) && !fromArchive) {
       return DirectorySource.read(
           source, request.flags().uncommitted(), request.flags().skipDamaged(), progress, notes);
     }
     if (request.flags().skipDamaged()) {
       throw new ToolArguments.Wrong(
           RestoreRequest.SKIP_DAMAGED + " needs a data directory, not a backup");
+    }
+    if (fromArchive) {
+      return ArchiveSource.read(request, progress, notes);
     }
     return fromEtcd
         ? EtcdSource.read(request, progress, notes)
@@ -48,7 +56,10 @@ interface RestoreSource extends AutoCloseable {
   /** The state. From level 3, its large values are available only through {@link #copyValues}. */
   KvStateMachine machine();
 
-  /** Identifies the source's contents. Called before the machine gets the new state. */
+  /**
+   * Identifies the source's contents. Called after {@link #beginning}, and before the machine gets
+   * the new state.
+   */
   default StateHash hash() {
     return machine().hash();
   }
@@ -60,8 +71,13 @@ interface RestoreSource extends AutoCloseable {
         (KvCapture) machine().captureState(), entry -> selection.select(entry, level));
   }
 
-  /** The position of the last entry in the source. */
+  /** The position of the last entry that is restored. */
   LogPosition last();
+
+  /** The index from which the gap to the new cluster's indexes is counted. */
+  default long endIndex() {
+    return last().index();
+  }
 
   /** What the operator should know about the source once it is restored, line by line. */
   default List<String> report() {

@@ -10,17 +10,17 @@ import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
+import raftkv.ports.StateHash;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.AuthState;
 import raftkv.state.image.NewBeginning;
-import raftkv.storage.io.IoCause;
 
 /**
  * {@code restore FILE ...}: makes the data directory of one node of a new cluster, from a backup,
- * an etcd snapshot or the directory of a survivor (safety rule 5.10).
+ * an archive, an etcd snapshot or the directory of a survivor (safety rule 5.10).
  */
-public final class RestoreTool {
+final class RestoreTool {
   private static final String NAME = "kv-server restore: ";
 
   private final PrintStream out;
@@ -43,22 +43,9 @@ public final class RestoreTool {
   }
 
   /** Runs the tool; an error is one sentence. */
-  ExitCode run(List<String> arguments) {
-    try {
-      return run(RestoreRequest.parse(arguments));
-    } catch (ToolArguments.Wrong wrong) {
-      err.println(NAME + wrong.getMessage() + " (" + RestoreRequest.USAGE + ")");
-      return ExitCode.USAGE;
-    } catch (StorageFailure failure) {
-      err.println(NAME + failure.getMessage());
-      return failure.exitCode();
-    } catch (IOException failure) {
-      err.println(NAME + IoCause.of(failure));
-      return ExitCode.UNAVAILABLE;
-    } catch (OutOfMemoryError failure) {
-      err.println(NAME + "the data does not fit in memory: raise KV_HEAP");
-      return ExitCode.MEMORY;
-    }
+  ExitCode run(List<String> arguments, long nowMillis) {
+    return Tools.reporting(
+        this::note, RestoreRequest.USAGE, () -> run(RestoreRequest.parse(arguments, nowMillis)));
   }
 
   private ExitCode run(RestoreRequest request) throws IOException, ToolArguments.Wrong {
@@ -104,14 +91,14 @@ public final class RestoreTool {
     }
     NewBeginning beginning = source.beginning(selection);
     if (withoutUsers) {
-      beginning.dropUsers();
+      beginning.replaceUsers(AuthState.NONE);
       notes.accept("warning: without users, every client can read and write all keys");
     }
     selection.printSummary();
-    Membership members =
-        RestoredIdentities.of(source.last(), selection.fingerprint(source.hash()), request);
+    StateHash contents = selection.fingerprint(source.hash());
+    Membership members = RestoredIdentities.of(source.last(), source.endIndex(), contents, request);
     source.machine().release();
-    source.machine().restore(beginning.at(source.last().index() + request.indexGap(), members));
+    source.machine().restore(beginning.at(source.endIndex() + request.indexGap(), members));
     return members;
   }
 

@@ -24,7 +24,7 @@ import raftkv.raft.NodeId;
 final class RestoredIdentities {
   private RestoredIdentities() {}
 
-  static Membership of(LogPosition last, StateHash hash, RestoreRequest request) {
+  static Membership of(LogPosition last, long end, StateHash hash, RestoreRequest request) {
     Collection<NodeId> members = request.members();
     // Different options give different states, which must not form one cluster. Defaults are left
     // out, so that all releases derive the same identities.
@@ -35,6 +35,9 @@ final class RestoredIdentities {
     }
     if (request.flags().keepLeases()) {
       word += "\0" + RestoreRequest.KEEP_LEASES;
+    }
+    if (end != last.index()) {
+      word += "\0" + ArchiveOptions.END + end;
     }
     byte[] text = word.getBytes(StandardCharsets.UTF_8);
     ByteBuffer seed = ByteBuffer.allocate(4 * Long.BYTES + members.size() + 1 + text.length);

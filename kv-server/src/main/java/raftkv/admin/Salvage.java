@@ -81,7 +81,7 @@ final class Salvage {
     return entry.kind() != EntryKind.COMMAND || decode(entry.body()) != null;
   }
 
-  private static @Nullable KvCommand decode(@Nullable Bytes body) {
+  static @Nullable KvCommand decode(@Nullable Bytes body) {
     try {
       return body == null ? null : CommandCodec.decode(body);
     } catch (IllegalArgumentException malformed) {

@@ -1,5 +1,7 @@
 package raftkv.admin;
 
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine;
 
@@ -62,6 +64,14 @@ final class ToolArguments {
       throw new Wrong("unexpected argument '" + words.get(1) + "'");
     }
     return words.get(0);
+  }
+
+  static Path path(String text) throws Wrong {
+    try {
+      return Path.of(text);
+    } catch (InvalidPathException wrong) {
+      throw new Wrong(String.valueOf(wrong.getMessage()));
+    }
   }
 
   static void check(boolean right, String sentence) throws Wrong {

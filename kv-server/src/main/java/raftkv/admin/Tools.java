@@ -37,7 +37,7 @@ public final class Tools {
 
   /** Runs the tool without progress reports or signal handling. */
   public static ExitCode run(String[] arguments, PrintStream out, PrintStream err) {
-    return run(arguments, out, err, () -> 0, task -> {});
+    return run(arguments, out, err, () -> 0, 0, task -> {});
   }
 
   /**
@@ -46,6 +46,7 @@ public final class Tools {
    * @param arguments the tool's name and its arguments
    * @param out for the results
    * @param err for errors, warnings and progress
+   * @param nowMillis the Unix time, from which a duration ago is counted
    * @param atExit registers a task to run when the process is terminated
    * @return the exit code
    */
@@ -54,6 +55,7 @@ public final class Tools {
       PrintStream out,
       PrintStream err,
       LongSupplier nanoClock,
+      long nowMillis,
       Consumer<Runnable> atExit) {
     String name = arguments[0];
     List<String> rest = List.of(arguments).subList(1, arguments.length);
@@ -67,7 +69,7 @@ public final class Tools {
     Progress progress =
         new Progress(line -> err.println("kv-server " + name + ": " + line), nanoClock);
     if (name.equals(RESTORE)) {
-      return new RestoreTool(out, err, FileDisk::open, progress, atExit).run(rest);
+      return new RestoreTool(out, err, FileDisk::open, progress, atExit).run(rest, nowMillis);
     }
     try {
       Options options = ToolArguments.parse(new Options(), rest);
@@ -102,6 +104,30 @@ public final class Tools {
     } catch (InvalidPathException wrong) {
       err.println("kv-server " + name + ": " + wrong.getMessage());
       return ExitCode.USAGE;
+    }
+  }
+
+  /** A tool that builds a state. */
+  interface Task {
+    ExitCode run() throws IOException, ToolArguments.Wrong;
+  }
+
+  /** Runs the task, and reports its failure in one sentence. */
+  static ExitCode reporting(Consumer<String> errors, String usage, Task task) {
+    try {
+      return task.run();
+    } catch (ToolArguments.Wrong wrong) {
+      errors.accept(wrong.getMessage() + " (" + usage + ")");
+      return ExitCode.USAGE;
+    } catch (StorageFailure failure) {
+      errors.accept(String.valueOf(failure.getMessage()));
+      return failure.exitCode();
+    } catch (IOException failure) {
+      errors.accept(IoCause.of(failure));
+      return ExitCode.UNAVAILABLE;
+    } catch (OutOfMemoryError failure) {
+      errors.accept("the data does not fit in memory: raise KV_HEAP");
+      return ExitCode.MEMORY;
     }
   }
 

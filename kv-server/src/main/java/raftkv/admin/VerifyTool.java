@@ -8,6 +8,9 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.archive.Archive;
+import raftkv.archive.Mark;
+import raftkv.archive.Problem;
 import raftkv.boot.DirectoryRecovery;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
@@ -38,13 +41,18 @@ import raftkv.storage.wal.WalConfig;
  *
  * <p>{@code verify FILE}: checks a backup as {@code restore} does, without keeping its keys in
  * memory.
+ *
+ * <p>{@code verify ARCHIVE}: checks every checksum and the sequence of the files, and prints the
+ * restorable ranges. It replays nothing.
  */
 record VerifyTool(Path path) implements Tool {
   static final String LOG = "segment-*";
 
   @Override
   public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
-    if (Files.isDirectory(path)) {
+    if (Archive.isArchive(path)) {
+      archive(printer, progress);
+    } else if (Files.isDirectory(path)) {
       directory(printer, progress);
     } else {
       backup(printer, progress);
@@ -54,6 +62,36 @@ record VerifyTool(Path path) implements Tool {
             .with("faults", printer.faults())
             .with("what", printer.faults() == 0 ? "intact" : "not intact, see above"));
     return printer.exitCode();
+  }
+
+  private void archive(Printer printer, Progress progress) throws IOException {
+    Archive archive = RestorePoint.check(path, progress);
+    printer.accept(
+        DumpLine.of("archive", ".", 0)
+            .with("cluster", archive.clusterId())
+            .with("bases", archive.chains().size())
+            .with("segments", archive.log().size())
+            .with("end", archive.highestIndex()));
+    for (Problem problem : archive.problems()) {
+      if (problem.kind() == Problem.Kind.NOTE) {
+        warn(printer, ".", problem.message());
+      } else {
+        fault(printer, RestorePoint.exitCode(problem), ".", problem.message());
+      }
+    }
+    for (Archive.Range range : archive.ranges()) {
+      DumpLine line =
+          DumpLine.of("restorable", ".", 0)
+              .with("firstIndex", range.firstIndex())
+              .with("lastIndex", range.lastIndex());
+      Mark first = range.firstMark();
+      Mark last = range.lastMark();
+      printer.accept(
+          first == null || last == null
+              ? line
+              : line.with("firstTime", RestorePoint.timeOf(first))
+                  .with("lastTime", RestorePoint.timeOf(last)));
+    }
   }
 
   private void backup(Printer printer, Progress progress) throws IOException {

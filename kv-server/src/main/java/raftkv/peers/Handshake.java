@@ -191,7 +191,7 @@ final class Handshake {
       return null;
     }
     return ("node %d belongs to cluster %s, node %s to cluster %s: check their --data-dir and"
-            + " --peers")
+            + " --peers; after a restore, that both used the same source and options")
         .formatted(sender, theirs, settings.self(), ours);
   }
 

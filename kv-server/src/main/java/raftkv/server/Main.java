@@ -44,7 +44,14 @@ public final class Main {
     }
     if (Tools.isTool(arguments)) {
       System.exit(
-          Tools.run(arguments, System.out, System.err, System::nanoTime, Main::atExit).code());
+          Tools.run(
+                  arguments,
+                  System.out,
+                  System.err,
+                  System::nanoTime,
+                  System.currentTimeMillis(),
+                  Main::atExit)
+              .code());
     }
     if (CertTool.isAsked(arguments)) {
       System.exit(CertTool.run(arguments, System.out, System.err).code());

@@ -315,7 +315,7 @@ final class LargeValueToolsTest {
     words.addAll(List.of(from.toString(), "--uncommitted", "--data-dir=" + target));
     words.addAll(List.of("--id=1", "--members=1,2,3", "--cluster=new"));
     return printed(
-        expected, new RestoreTool(printer, printer, disks, quiet, task -> {}).run(words));
+        expected, new RestoreTool(printer, printer, disks, quiet, task -> {}).run(words, 0));
   }
 
   private String verify(ExitCode expected, Path directory) {

@@ -26,7 +26,8 @@ public final class MemorySalvage {
             new TreeSet<>(Set.of(self)),
             "new",
             Path.of(to.describe("")),
-            RestoreRequest.DEFAULT_GAP);
+            RestoreRequest.DEFAULT_GAP,
+            ArchiveOptions.NONE);
     Progress silent = new Progress(line -> {}, () -> 0);
     try (RestoreSource source =
         DirectorySource.read(from, from.describe(""), true, true, silent, notes)) {

@@ -3,11 +3,16 @@ package raftkv.admin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import raftkv.archive.ArchiveWriter;
+import raftkv.archive.Block;
+import raftkv.archive.Mark;
 import raftkv.ports.EntryCodec;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
@@ -17,14 +22,18 @@ import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.raft.Settings;
+import raftkv.state.ArchivedEntries;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.AuthChange;
+import raftkv.state.model.AuthCommand;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
+import raftkv.state.model.Principal;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.Txn;
@@ -37,7 +46,11 @@ final class OldCluster {
   static final long TERM = 2;
 
   final KvStateMachine machine = new KvStateMachine();
-  final List<LogEntry> log = new ArrayList<>();
+
+  /** The time of the last mark. Each segment takes a second. */
+  Instant now = Instant.parse("2026-12-26T14:00:00Z");
+
+  private final List<LogEntry> unarchived = new ArrayList<>();
 
   OldCluster() {
     this(new ClusterId(7, 9), 3);
@@ -73,17 +86,49 @@ final class OldCluster {
     return apply(new Txn(null, new TxnBranches(List.of(), List.of(put), List.of())));
   }
 
+  long change(AuthChange change) {
+    return apply(new AuthCommand(change));
+  }
+
   /** Applies a command that must succeed, and returns its index. */
   long apply(KvCommand command) {
-    Bytes answer = append(EntryKind.COMMAND, CommandCodec.encode(command));
+    Principal caller = machine.isAuthEnabled() ? Principal.operator("admin") : Principal.ANONYMOUS;
+    Bytes answer = append(EntryKind.COMMAND, CommandCodec.encode(command, caller));
     assertThat(AnswerCodec.decode(answer)).isNotInstanceOf(KvAnswer.Refused.class);
     return index();
   }
 
   private Bytes append(EntryKind kind, Bytes body) {
     LogEntry entry = new EntryCodec().encode(new LogPosition(index() + 1, TERM), kind, body);
-    log.add(entry);
+    unarchived.add(entry);
     return machine.apply(entry);
+  }
+
+  /** Adds a base backup to an archive. The entries that no segment has yet are never archived. */
+  Path archiveBase(Path archive) throws IOException {
+    unarchived.clear();
+    try (ArchiveWriter writer = ArchiveWriter.open(archive)) {
+      return backUpTo(writer.basePath(index()));
+    }
+  }
+
+  /** Adds a segment with the new entries, and one mark at its end. */
+  Path archiveLog(Path archive) throws IOException {
+    return archiveLog(archive, machine.hash().toString());
+  }
+
+  Path archiveLog(Path archive, String hash) throws IOException {
+    ByteString entries = ByteString.EMPTY;
+    for (LogEntry entry : unarchived) {
+      byte[] encoded = ArchivedEntries.redact(entry).encoded().toByteArray();
+      entries = entries.concat(ByteString.copyFrom(encoded));
+    }
+    unarchived.clear();
+    now = now.plusSeconds(1);
+    Block block = new Block(entries, new Mark(index(), hash, now.toEpochMilli()));
+    try (ArchiveWriter writer = ArchiveWriter.open(archive)) {
+      return writer.append(machine.clusterId().toString(), false, List.of(block)).path();
+    }
   }
 
   Path backUpTo(Path file) throws IOException {

@@ -172,7 +172,8 @@ class ReleasedDataTest {
                     "--id=1",
                     "--members=1,2,3",
                     "--cluster=word",
-                    "--data-dir=" + directory));
+                    "--data-dir=" + directory),
+                0);
 
     assertThat(code).isEqualTo(ExitCode.CLEAN);
     return out.toString(StandardCharsets.UTF_8);

@@ -56,6 +56,6 @@ final class RestoreRequestTest {
   }
 
   private static RestoreRequest parse(String line) throws ToolArguments.Wrong {
-    return RestoreRequest.parse(List.of(line.split(" ")));
+    return RestoreRequest.parse(List.of(line.split(" ")), 0);
   }
 }

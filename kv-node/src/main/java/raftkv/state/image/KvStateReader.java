@@ -3,6 +3,7 @@ package raftkv.state.image;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.CheckpointSink;
 import raftkv.ports.FormatLevel;
@@ -70,12 +71,16 @@ public final class KvStateReader implements StateReader {
 
   /** Returns a reader that builds the state. */
   public static KvStateReader building() {
-    return new KvStateReader(new StateBuilder(false), null);
+    return new KvStateReader(new StateBuilder(null), null);
   }
 
-  /** Like {@link #building}, but drops the values that belong on disk after hashing them. */
-  public static KvStateReader indexing() {
-    return new KvStateReader(new StateBuilder(true), null);
+  /**
+   * Like {@link #building}, but does not keep the values that belong on disk.
+   *
+   * @param valueStore takes each of them, and returns the location for its handle
+   */
+  public static KvStateReader indexing(ToLongFunction<byte[]> valueStore) {
+    return new KvStateReader(new StateBuilder(valueStore), null);
   }
 
   /** Returns a reader that only computes the hash. */

@@ -100,9 +100,9 @@ public final class NewBeginning {
     return new NewBeginning(entries, leases, auth);
   }
 
-  /** Drops all users and roles, which turns authentication off. */
-  public void dropUsers() {
-    auth = AuthState.NONE;
+  /** Replaces the users and roles. {@link AuthState#NONE} turns authentication off. */
+  public void replaceUsers(AuthState others) {
+    auth = others;
   }
 
   /**

@@ -26,7 +26,7 @@ import raftkv.values.ValueHandle;
 public final class PartialState {
   private final long index;
   private final Consumer<ValueHandle> handles;
-  private final StateBuilder builder = new StateBuilder(false);
+  private final StateBuilder builder = new StateBuilder(null);
   private final HashSum sum = new HashSum();
   private final AuthReader accounts = new AuthReader();
   private final List<KeyRange> lostKeys = new ArrayList<>();

@@ -3,6 +3,7 @@ package raftkv.state.image;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
@@ -28,11 +29,10 @@ import raftkv.values.ValueLocation;
  * KvStateReader}, where verification runs it too. For one thread.
  */
 final class StateBuilder {
-  /** The location of a dropped value: there is no file 0. */
-  private static final long DROPPED = ValueLocation.of(0, 1);
+  /** Takes each value that belongs on disk, and returns its location; null to keep them. */
+  private final @Nullable ToLongFunction<byte[]> valueStore;
 
-  private final boolean indexOnly;
-  private boolean dropsValues;
+  private boolean storesValues;
   private List<KvEntry> entries = new ArrayList<>();
   private @Nullable KvStore tree;
   private final CapturedTable<Session> table = new CapturedTable<>();
@@ -53,8 +53,8 @@ final class StateBuilder {
     }
   }
 
-  StateBuilder(boolean indexOnly) {
-    this.indexOnly = indexOnly;
+  StateBuilder(@Nullable ToLongFunction<byte[]> valueStore) {
+    this.valueStore = valueStore;
   }
 
   /** Begins with the head. The sum collects the hashes of all items. */
@@ -62,7 +62,7 @@ final class StateBuilder {
     head = first;
     sum = allItems;
     ModelHead model = first.model();
-    dropsValues = indexOnly && model != null && FormatLevel.of(model.level()).storesValuesOnDisk();
+    storesValues = model != null && FormatLevel.of(model.level()).storesValuesOnDisk();
     leases = new LeaseTable(allItems, model == null ? 0 : model.tickedMillis());
   }
 
@@ -87,9 +87,9 @@ final class StateBuilder {
   }
 
   private void maybeDropValue(@Nullable KvEntry entry) {
-    ValueHandle handle = dropsValues && entry != null ? entry.handle() : null;
-    if (handle != null) {
-      handle.move(ValueLocation.NONE, DROPPED);
+    ValueHandle handle = storesValues && entry != null ? entry.handle() : null;
+    if (handle != null && valueStore != null) {
+      handle.move(ValueLocation.NONE, valueStore.applyAsLong(handle.bytes()));
       handle.evict();
     }
   }

@@ -152,7 +152,12 @@ final class EtcdRestoreTest {
     AtomicLong now = new AtomicLong();
     ExitCode code =
         Tools.run(
-            words.toArray(String[]::new), both, both, () -> now.addAndGet(nanosPerRead), t -> {});
+            words.toArray(String[]::new),
+            both,
+            both,
+            () -> now.addAndGet(nanosPerRead),
+            0,
+            t -> {});
     return new Run(code, output.toString(UTF_8));
   }
 

@@ -1,0 +1,68 @@
+package raftkv.admin;
+
+import java.nio.file.Path;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import raftkv.admin.ToolArguments.Wrong;
+import raftkv.units.PointInTime;
+
+/**
+ * How {@code restore} and {@code extract} read an archive.
+ *
+ * @param until an index or an absolute time; null for the archive's end
+ * @param end the index at which the archive counts as ending; 0 for its real end
+ * @param scratch the directory of the {@link ScratchFile}; null for the tool's default
+ */
+record ArchiveOptions(@Nullable PointInTime until, long end, @Nullable Path scratch) {
+  static final ArchiveOptions NONE = new ArchiveOptions(null, 0, null);
+
+  static final String UNTIL = "--until";
+  static final String END = "--end";
+  static final String SCRATCH = "--scratch-dir";
+
+  /** The options that both tools have, as typed. */
+  static final class Words {
+    @Option(
+        names = UNTIL,
+        paramLabel = "INDEX|TIME",
+        description =
+            "from an archive, take the state at an index, at a time (2026-12-26T14:03:00Z) or a"
+                + " duration ago (5m); default: the archive's end")
+    @Nullable String until;
+
+    @Option(
+        names = SCRATCH,
+        paramLabel = "DIR",
+        description =
+            "from an archive, where to keep large values meanwhile; needs room for one base backup"
+                + " and its log")
+    @Nullable String scratch;
+
+    ArchiveOptions parse(long end, long nowMillis) throws Wrong {
+      return new ArchiveOptions(
+          until == null ? null : pointOf(until, nowMillis),
+          end,
+          scratch == null ? null : ToolArguments.path(scratch));
+    }
+
+    private static PointInTime pointOf(String text, long nowMillis) throws Wrong {
+      try {
+        PointInTime point = PointInTime.parse(text, IllegalArgumentException::new);
+        return point instanceof PointInTime.Time time
+            ? new PointInTime.At(Instant.ofEpochMilli(time.millis(nowMillis)))
+            : point;
+      } catch (IllegalArgumentException | ArithmeticException invalid) {
+        throw new Wrong(UNTIL + ": " + invalid.getMessage());
+      }
+    }
+  }
+
+  /** Throws if a point was chosen for a source that has only one state. */
+  void rejectPoints(Path source) throws Wrong {
+    ToolArguments.check(
+        until == null && end == 0,
+        (until == null ? END : UNTIL)
+            + (" needs an archive from 'kv-cli backup --follow', and " + source + " is not one"));
+  }
+}

@@ -1,0 +1,228 @@
+package raftkv.admin;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import raftkv.archive.ArchiveException;
+import raftkv.archive.Chain;
+import raftkv.archive.Mark;
+import raftkv.archive.Segment;
+import raftkv.errors.ExitCode;
+import raftkv.errors.MalformedEntry;
+import raftkv.errors.StorageFailure;
+import raftkv.ports.EntryCodec;
+import raftkv.raft.Bytes;
+import raftkv.raft.Check;
+import raftkv.raft.LogEntry;
+import raftkv.raft.LogPosition;
+import raftkv.state.KvStateMachine;
+import raftkv.state.auth.AuthState;
+import raftkv.state.image.KvCapture;
+import raftkv.state.image.KvStateReader;
+import raftkv.storage.snapshot.BackupFile;
+import raftkv.values.ValueHandle;
+
+/**
+ * Loads the base of a chain and applies its log, with the large values in a {@link ScratchFile}.
+ * The state hash is compared at every mark. The replay continues past the last wanted index until a
+ * mark has confirmed it.
+ */
+final class ArchiveReplay implements AutoCloseable {
+  private final KvStateMachine machine = new KvStateMachine();
+  private final Chain chain;
+  private final long target;
+  private final long newest;
+  private final ScratchFile scratch;
+
+  private @Nullable KvCapture state;
+  private LogPosition position = LogPosition.ZERO;
+  private AuthState targetAuth = AuthState.NONE;
+  private AuthState newestAuth = AuthState.NONE;
+  private long confirmedIndex;
+  private @Nullable Mark before;
+  private @Nullable Mark after;
+
+  /** Ends the reading of the log early. */
+  private static final class Complete extends IOException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  private ArchiveReplay(Chain chain, long target, long newest, Path scratchDirectory) {
+    this.chain = chain;
+    this.target = target;
+    this.newest = newest;
+    this.scratch = new ScratchFile(scratchDirectory, chain.base().sizeBytes() + logBytes());
+  }
+
+  /**
+   * Replays a chain.
+   *
+   * @param target the index whose state is wanted
+   * @param newest the index whose users and roles are wanted; not below the target
+   */
+  static ArchiveReplay run(
+      Chain chain, long target, long newest, Path scratchDirectory, Progress progress)
+      throws IOException {
+    ArchiveReplay replay = new ArchiveReplay(chain, target, newest, scratchDirectory);
+    boolean done = false;
+    try {
+      replay.applyLog(replay.loadBase(progress), progress);
+      done = true;
+      return replay;
+    } finally {
+      if (!done) {
+        replay.close();
+      }
+    }
+  }
+
+  private long logBytes() {
+    return chain.segments().stream()
+        .filter(segment -> segment.firstIndex() <= newest)
+        .mapToLong(Segment::sizeBytes)
+        .sum();
+  }
+
+  private Replay loadBase(Progress progress) {
+    Path file = chain.base().path().toAbsolutePath();
+    progress.begin("loading " + file.getFileName(), chain.base().sizeBytes());
+    BackupFile.Contents base =
+        BackupFile.read(
+            progress.reading(file.getRoot()),
+            file.toString(),
+            KvStateReader.indexing(scratch::appendValue));
+    machine.restore(base.image());
+    confirmedIndex = machine.appliedIndex();
+    Replay replay = Replay.ofArchive(scratch::read, machine, base.file().meta().lastIncluded());
+    keepIfWanted(replay.last());
+    return replay;
+  }
+
+  private void applyLog(Replay replay, Progress progress) throws IOException {
+    progress.begin("replaying the log", logBytes());
+    try {
+      chain.replay(
+          Long.MAX_VALUE,
+          new Chain.Visitor() {
+            @Override
+            public void entry(long index, byte[] encoded) {
+              progress.advance(encoded.length);
+              if (confirmedIndex < newest) {
+                apply(replay, index, encoded);
+              }
+            }
+
+            @Override
+            public void mark(Mark mark) throws Complete {
+              take(mark);
+            }
+          });
+    } catch (Complete complete) {
+      // The rest of the log is not needed.
+    } catch (ArchiveException changed) {
+      throw new StorageFailure(
+          RestorePoint.exitCode(changed.problem()), changed.problem().message(), changed);
+    }
+  }
+
+  private void apply(Replay replay, long index, byte[] encoded) {
+    try {
+      LogEntry entry = EntryCodec.decode(Bytes.wrap(encoded));
+      // An entry is stored only if it has large values, and then once for all of them.
+      long[] stored = {-1};
+      replay.applyNext(
+          entry,
+          unused -> {
+            stored[0] = stored[0] < 0 ? scratch.appendEntry(entry.encoded()) : stored[0];
+            return stored[0];
+          });
+    } catch (MalformedEntry | IllegalStateException | Replay.Blocked failure) {
+      throw diverged(index, "cannot apply an entry (" + failure.getMessage() + ")");
+    }
+    keepIfWanted(replay.last());
+  }
+
+  private void keepIfWanted(LogPosition applied) {
+    if (applied.index() == target) {
+      state = (KvCapture) machine.captureState();
+      position = applied;
+      targetAuth = machine.auth();
+    }
+    if (applied.index() == newest) {
+      newestAuth = machine.auth();
+    }
+  }
+
+  private void take(Mark mark) throws Complete {
+    if (mark.index() == machine.appliedIndex() && !mark.stateHash().isEmpty()) {
+      if (!mark.stateHash().equals(machine.hash().toString())) {
+        throw diverged(mark.index(), "state hash mismatch");
+      }
+      confirmedIndex = mark.index();
+    }
+    if (mark.hasTime() && mark.index() <= target) {
+      before = mark;
+    } else if (mark.hasTime() && after == null) {
+      after = mark;
+    }
+    if (confirmedIndex >= newest && after != null) {
+      throw new Complete();
+    }
+  }
+
+  private StorageFailure diverged(long index, String what) {
+    Path file =
+        chain.segments().stream()
+            .filter(segment -> segment.lastIndex() >= index)
+            .map(Segment::path)
+            .findFirst()
+            .orElse(chain.base().path());
+    return new StorageFailure(
+        ExitCode.DAMAGED,
+        (file + ": " + what + " at index " + index + "; the log is verified up to index ")
+            + (confirmedIndex + ", and can be used if you move this file out of the archive"));
+  }
+
+  /** Says which index was chosen, and how far it is verified. */
+  String describe() {
+    return ("chose index " + target + " (" + RestorePoint.describe(before, after) + ")")
+        + (confirmedIndex >= target
+            ? ""
+            : "; warning: the archive has no state hash after index "
+                + (confirmedIndex + ", so only checksums cover the later entries"));
+  }
+
+  /** The machine, which is at or after the newest wanted index. */
+  KvStateMachine machine() {
+    return machine;
+  }
+
+  /** Returns the state at the target, once, so that its memory can be freed. */
+  KvCapture takeState() {
+    KvCapture taken = Check.present(state, "the chain reaches the target");
+    state = null;
+    return taken;
+  }
+
+  /** The position of the target. */
+  LogPosition position() {
+    return position;
+  }
+
+  AuthState targetAuth() {
+    return targetAuth;
+  }
+
+  AuthState newestAuth() {
+    return newestAuth;
+  }
+
+  byte[] valueOf(ValueHandle handle) {
+    return scratch.read(handle);
+  }
+
+  @Override
+  public void close() {
+    scratch.close();
+  }
+}

@@ -1,0 +1,139 @@
+package raftkv.admin;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.StringJoiner;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.archive.Archive;
+import raftkv.archive.Chain;
+import raftkv.archive.Mark;
+import raftkv.archive.Problem;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
+import raftkv.raft.Check;
+import raftkv.units.PointInTime;
+
+/**
+ * The indexes of an archive that a restore uses. It never picks another target than the one that
+ * was asked for.
+ *
+ * @param target where the keys come from
+ * @param newest where users and roles come from: the last restorable index up to the end
+ * @param end where the index gap is counted from. It lies after {@code newest} if the last files
+ *     are damaged, or follow a gap
+ */
+record RestorePoint(Archive archive, long target, long newest, long end) {
+  /** Checks all files, warns of the bad ones, and resolves the options. */
+  static RestorePoint choose(
+      Path directory, ArchiveOptions options, Progress progress, Consumer<String> notes)
+      throws IOException {
+    Archive archive = check(directory, progress);
+    for (Problem problem : archive.problems()) {
+      if (problem.kind() != Problem.Kind.NOTE) {
+        notes.accept("warning: " + Printer.printable(problem.message()));
+      }
+    }
+    if (archive.chains().isEmpty()) {
+      throw new StorageFailure(exitCode(archive), "nothing in " + directory + " can be restored");
+    }
+    long end = options.end() == 0 ? archive.highestIndex() : options.end();
+    if (end > archive.highestIndex()) {
+      throw new StorageFailure(
+          ExitCode.USAGE,
+          ("this copy of the archive ends at index " + archive.highestIndex() + ", before ")
+              + (ArchiveOptions.END + " " + end + ": copy it again"));
+    }
+    long newest =
+        archive.chains().stream()
+            .filter(chain -> chain.base().index() <= end)
+            .mapToLong(chain -> Math.min(chain.lastIndex(), end))
+            .reduce(0, Math::max);
+    RestorePoint point =
+        new RestorePoint(archive, indexOf(options.until(), archive, end), newest, end);
+    point.requireRestorable();
+    return point;
+  }
+
+  /** Reads an archive, and checks every byte of it. */
+  static Archive check(Path directory, Progress progress) throws IOException {
+    progress.begin("checking the archive", Archive.sizeBytes(directory));
+    return Archive.verify(directory, progress::advance);
+  }
+
+  private static long indexOf(@Nullable PointInTime until, Archive archive, long end)
+      throws IOException {
+    if (!(until instanceof PointInTime.At time)) {
+      return until instanceof PointInTime.Index index ? index.index() : end;
+    }
+    Archive.Moment moment = archive.at(time.instant().toEpochMilli());
+    Mark before = moment.before();
+    if (before == null || !moment.covered()) {
+      throw new StorageFailure(
+          ExitCode.USAGE,
+          ("the archive does not know the state at " + time.instant() + " (")
+              + (describe(before, moment.after()) + "): choose an index with ")
+              + ArchiveOptions.UNTIL);
+    }
+    return before.index();
+  }
+
+  private void requireRestorable() throws IOException {
+    if (target > end && end < archive.highestIndex()) {
+      throw new StorageFailure(
+          ExitCode.USAGE, "index " + target + " is after " + ArchiveOptions.END + " " + end);
+    }
+    if (archive.chainFor(target) != null) {
+      return;
+    }
+    StringJoiner ranges = new StringJoiner(", ", "; the restorable indexes are ", "");
+    archive.ranges().forEach(range -> ranges.add(range.firstIndex() + " to " + range.lastIndex()));
+    if (target == end && newest > 0) {
+      throw new StorageFailure(
+          exitCode(archive),
+          ("the archive's end, index " + end + ", cannot be restored" + ranges)
+              + (". Copy the files above again, or accept the loss with " + ArchiveOptions.UNTIL)
+              + (" " + newest));
+    }
+    throw new StorageFailure(
+        target > end ? ExitCode.USAGE : exitCode(archive),
+        "index " + target + " cannot be restored" + ranges);
+  }
+
+  /** The exit code of the first bad file. Without one, the request is at fault. */
+  private static ExitCode exitCode(Archive archive) {
+    return archive.problems().stream()
+        .map(RestorePoint::exitCode)
+        .filter(code -> code != ExitCode.CLEAN)
+        .findFirst()
+        .orElse(ExitCode.USAGE);
+  }
+
+  static ExitCode exitCode(Problem problem) {
+    return switch (problem.kind()) {
+      case MISSING, DAMAGED, FOREIGN -> ExitCode.DAMAGED;
+      case NEWER_FORMAT -> ExitCode.NEWER_FORMAT;
+      case UNREADABLE -> ExitCode.UNAVAILABLE;
+      case NOTE -> ExitCode.CLEAN;
+    };
+  }
+
+  /** The chain with the shortest replay to a restorable index. */
+  Chain chainFor(long index) {
+    return Check.present(archive.chainFor(index), "the index is restorable");
+  }
+
+  /** Describes the time marks around a point. */
+  static String describe(@Nullable Mark before, @Nullable Mark after) {
+    return "last mark: " + describe(before) + "; next mark: " + describe(after);
+  }
+
+  private static String describe(@Nullable Mark mark) {
+    return mark == null ? "none" : "index " + mark.index() + " at " + timeOf(mark);
+  }
+
+  static String timeOf(Mark mark) {
+    return Instant.ofEpochMilli(mark.timeMillis()).toString();
+  }
+}

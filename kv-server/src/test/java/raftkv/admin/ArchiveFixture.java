@@ -1,0 +1,53 @@
+package raftkv.admin;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.state.KvStateMachine;
+import raftkv.state.model.KvEntry;
+
+/** The base of tests that archive a cluster and restore it. */
+abstract class ArchiveFixture {
+  static final long GAP = RestoreRequest.DEFAULT_GAP;
+
+  OldCluster old = new OldCluster();
+
+  @TempDir Path temporary;
+  Path archive;
+
+  /** The data directory of the last restore. */
+  Path directory;
+
+  private int restores;
+
+  @BeforeEach
+  void nameTheArchive() {
+    archive = temporary.resolve("archive");
+  }
+
+  ToolRun restore(Object... options) {
+    directory = temporary.resolve("node" + ++restores);
+    return ToolRun.restore(archive, directory, options);
+  }
+
+  KvStateMachine restored() {
+    return ToolRun.stateOf(directory);
+  }
+
+  /** Equal entries have the same value and versions. */
+  static List<KvEntry> entriesOf(KvStateMachine machine) {
+    List<KvEntry> entries = new ArrayList<>();
+    machine.now().scan(entries::add);
+    return entries;
+  }
+
+  static void flipABit(Path file) throws IOException {
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length / 2] ^= 4;
+    Files.write(file, bytes);
+  }
+}
