@@ -51,6 +51,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The certificate of node {{ $labels.member }} expires within 30 days"
+      - alert: RaftkvBackupOverdue
+        expr: max without (instance, problem) (raftkv_cluster_problem{problem="backup_overdue"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup is too old: check the backup job"
+      - alert: RaftkvArchiveBehind
+        expr: max without (instance, problem) (raftkv_cluster_problem{problem="archive_behind"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archiver is down, or more than a minute behind"
 
       # The remaining rules use each node's own metrics.
       - alert: RaftkvNoLeader

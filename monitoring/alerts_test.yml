@@ -309,3 +309,21 @@ tests:
         exp_alerts:
           - exp_labels: {job: "raftkv", member: "2", severity: "warning"}
             exp_annotations: {summary: "The certificate of node 2 expires within 30 days"}
+  # The backup job is dead. The archiver is down for three minutes, and later for good.
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_cluster_problem{problem="backup_overdue",instance="kv1:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_cluster_problem{problem="backup_overdue",instance="kv2:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_cluster_problem{problem="archive_behind",instance="kv1:9101",job="raftkv"}', values: '1x2 stale _x6 1x10'}
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: RaftkvBackupOverdue
+        exp_alerts:
+          - exp_labels: {job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "The last backup is too old: check the backup job"}
+      - {eval_time: 8m, alertname: RaftkvArchiveBehind, exp_alerts: []}
+      - eval_time: 16m
+        alertname: RaftkvArchiveBehind
+        exp_alerts:
+          - exp_labels: {job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "The archiver is down, or more than a minute behind"}

@@ -7,16 +7,22 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.BackupReports;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.RemainingTime;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
 import raftkv.client.session.CopyFailure;
+import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
+import raftkv.proto.kv.v1.ReportBackupRequest;
 
 /** Receives a backup from any node, and writes it to a file. */
 final class BackupTransfer {
+  private static final BackupRequest REQUEST =
+      BackupRequest.newBuilder().setClientReports(true).build();
+
   private final RootCommand root;
   private final Path target;
   private final boolean replace;
@@ -54,8 +60,23 @@ final class BackupTransfer {
   private void receive(ClusterCalls cluster, int endpoint, Duration timeout) throws IOException {
     try (BackupFile file = BackupFile.beside(target);
         Messages messages = new Messages(root, file)) {
-      BackupResponse last = Futures.on(cluster.backup(endpoint, timeout, messages));
+      BackupResponse last = Futures.on(cluster.backup(endpoint, REQUEST, timeout, messages));
       report(messages.first, file.sizeBytes(), file.finish(last.getSha256(), replace));
+    }
+    reportSaved(cluster, endpoint);
+  }
+
+  /** The backup is good even if this fails. A node of an earlier release has counted it already. */
+  private void reportSaved(ClusterCalls cluster, int endpoint) {
+    ReportBackupRequest saved = ReportBackupRequest.newBuilder().setBackupSaved(true).build();
+    try {
+      BackupReports.send(cluster, endpoint, saved, BackupReports.TIMEOUT);
+    } catch (KvException refused) {
+      if (!BackupReports.isUnsupported(refused)) {
+        root.note(
+            "warning: the backup is saved, but the cluster does not know of it: "
+                + refused.getMessage());
+      }
     }
   }
 

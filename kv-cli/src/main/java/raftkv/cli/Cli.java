@@ -180,6 +180,7 @@ public final class Cli {
     commands.put("watch", WatchCommand::new);
     commands.put("export", ExportCommand::new);
     commands.put("backup", BackupCommand::new);
+    commands.put("backup-alerts", BackupAlertsCommand::new);
     commands.put("count", CountCommand::new);
     commands.put("lease", LeaseCommand::new);
     commands.put("lock", LockCommand::new);

@@ -1,6 +1,7 @@
 package raftkv.cli;
 
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.IntPredicate;
@@ -11,6 +12,7 @@ import raftkv.proto.kv.v1.HealthMember;
 import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.HealthState;
+import raftkv.units.Ages;
 
 /**
  * Presents the cluster's health. The nodes judge it; kv-cli only passes it on (ADR 71).
@@ -70,6 +72,25 @@ record HealthReport(HealthResponse health, boolean hasFailed) {
       String label = problem.getWarning() ? "  warning: " : "  problem: ";
       out.println(label + problem.getDescription() + "; see " + problem.getRunbook());
     }
+    // Earlier releases do not report backups.
+    if (health.hasBackups()) {
+      out.println(backups());
+    }
+  }
+
+  private String backups() {
+    String backup = health.hasBackupAgeMs() ? age(health.getBackupAgeMs()) + " ago" : "none known";
+    String archive =
+        "; archive lag: "
+            + age(health.getArchiveLagMs())
+            + " (durable up to index "
+            + health.getBackups().getArchiveIndex()
+            + ")";
+    return "Last backup: " + backup + (health.hasArchiveLagMs() ? archive : "");
+  }
+
+  private static String age(long millis) {
+    return Ages.format(Duration.ofMillis(millis));
   }
 
   private String state() {
@@ -88,6 +109,17 @@ record HealthReport(HealthResponse health, boolean hasFailed) {
     }
     if (health.getLastBackupMs() > 0) {
       json.with("last_backup_ms", health.getLastBackupMs());
+    }
+    if (health.hasBackupAgeMs()) {
+      json.with("backup_age_ms", health.getBackupAgeMs());
+    }
+    if (health.getBackups().getMaxAgeSetMs() > 0) {
+      json.with("backup_max_age_ms", health.getBackups().getMaxAgeMs());
+    }
+    if (health.hasArchiveLagMs()) {
+      json.with("archive_lag_ms", health.getArchiveLagMs())
+          .with("archive_index", health.getBackups().getArchiveIndex())
+          .with("archive_reported_ms", health.getBackups().getArchiveReportedMs());
     }
     List<Json> problems = health.getProblemsList().stream().map(HealthReport::json).toList();
     List<Json> members = health.getMembersList().stream().map(HealthReport::json).toList();

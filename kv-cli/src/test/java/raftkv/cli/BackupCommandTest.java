@@ -3,6 +3,7 @@ package raftkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.Status;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.client.KvValue;
 import raftkv.client.fake.FakeCluster.BackupFlaw;
+import raftkv.proto.kv.v1.ReportBackupRequest;
 
 /** A backup is there as a whole, or not at all. */
 class BackupCommandTest {
@@ -89,6 +91,44 @@ class BackupCommandTest {
       assertThat(names()).containsExactly("backup");
       assertThat(Path.of(file())).hasContent("the last good one");
     }
+    assertThat(fixture.cluster().backupReports).isEmpty();
+  }
+
+  @Test
+  void savedBackupIsReportedAndStaysGoodIfThatFails() {
+    assertThat(fixture.call("backup", file()).err()).doesNotContain("warning");
+    assertThat(fixture.cluster().backupReports)
+        .singleElement()
+        .matches(ReportBackupRequest::getBackupSaved);
+
+    fixture.cluster().backupReportStatus = Status.UNIMPLEMENTED;
+    assertThat(fixture.call("backup", "--force", file()).err()).doesNotContain("warning");
+
+    fixture.cluster().backupReportStatus = Status.UNAVAILABLE;
+    Call unreported = fixture.call("backup", "--force", file());
+    assertThat(unreported.code()).isZero();
+    assertThat(unreported.err()).contains("the cluster does not know of it");
+  }
+
+  @Test
+  void alertsAreSetOnAnyNodeThatIsUp() {
+    fixture.cluster().node(1).stop();
+
+    assertThat(fixture.call("backup-alerts", "--max-age", "2h").out()).contains("older than 2h");
+    assertThat(fixture.call("backup-alerts", "--max-age", "off").code()).isZero();
+    assertThat(fixture.call("backup-alerts", "--retire-archiver").code()).isZero();
+    assertThat(fixture.call("backup-alerts").code()).isEqualTo(2);
+    assertThat(fixture.call("backup-alerts", "--max-age", "soon").code()).isEqualTo(2);
+
+    assertThat(fixture.cluster().backupReports)
+        .containsExactly(
+            ReportBackupRequest.newBuilder().setMaxAgeMs(7_200_000).build(),
+            ReportBackupRequest.newBuilder().setMaxAgeMs(0).build(),
+            ReportBackupRequest.newBuilder().setArchiveIndex(0).build());
+    fixture.cluster().backupReportStatus = Status.UNIMPLEMENTED;
+    Call tooOld = fixture.call("backup-alerts", "--retire-archiver");
+    assertThat(tooOld.code()).isEqualTo(5);
+    assertThat(tooOld.err()).contains("upgrade them");
   }
 
   @Test

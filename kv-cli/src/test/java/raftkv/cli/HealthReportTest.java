@@ -11,6 +11,7 @@ import raftkv.cli.common.ExitCode;
 import raftkv.cli.member.MemberText;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
+import raftkv.proto.kv.v1.BackupStatus;
 import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.HealthState;
@@ -82,6 +83,24 @@ class HealthReportTest {
             "Cluster health: degraded (so-so)", "  problem: node 3 is odd; see the runbook");
     assertThat(fixture.call("status", "-o", "json").out())
         .contains("\"health\":{\"state\":\"degraded\"", "{\"kind\":\"odd\",\"node_id\":3,");
+  }
+
+  @Test
+  void backupAgeAndArchiveLagFollowTheVerdict() {
+    report(HEALTHY.toBuilder().setBackups(BackupStatus.getDefaultInstance()).build());
+    assertThat(fixture.call("status").err().lines()).endsWith("Last backup: none known");
+
+    report(
+        HEALTHY.toBuilder()
+            .setBackups(BackupStatus.newBuilder().setArchiveIndex(42))
+            .setBackupAgeMs(7_200_000)
+            .setArchiveLagMs(1_500)
+            .build());
+
+    assertThat(fixture.call("status").err().lines())
+        .endsWith("Last backup: 2 h ago; archive lag: 1 s (durable up to index 42)");
+    assertThat(fixture.call("status", "-o", "json").out())
+        .contains("\"backup_age_ms\":7200000,\"archive_lag_ms\":1500,\"archive_index\":42,");
   }
 
   @Test

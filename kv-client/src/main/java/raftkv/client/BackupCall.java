@@ -32,21 +32,25 @@ final class BackupCall extends ClientCall.Listener<BackupResponse> {
 
   /** A backup is requested again after a login only if none of it has been delivered. */
   static CompletableFuture<BackupResponse> start(
-      Engine engine, NodeChannel node, Duration timeout, Consumer<BackupResponse> messages) {
+      Engine engine,
+      NodeChannel node,
+      BackupRequest request,
+      Duration timeout,
+      Consumer<BackupResponse> messages) {
     AtomicBoolean untouched = new AtomicBoolean(true);
     Consumer<BackupResponse> noting = messages.andThen(message -> untouched.set(false));
     return DirectCall.start(
         engine,
         node,
         timeout,
-        (token, timeoutNanos) -> new BackupCall(node, timeoutNanos, noting).send(token),
+        (token, timeoutNanos) -> new BackupCall(node, timeoutNanos, noting).send(request, token),
         untouched::get);
   }
 
-  private CompletableFuture<BackupResponse> send(Token token) {
+  private CompletableFuture<BackupResponse> send(BackupRequest request, Token token) {
     call.start(this, token.headers());
     call.request(1);
-    call.sendMessage(BackupRequest.getDefaultInstance());
+    call.sendMessage(request);
     call.halfClose();
     return result;
   }

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import raftkv.client.session.RequestKind;
 import raftkv.proto.kv.v1.AdjustableLimits;
+import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.DiagnoseRequest;
@@ -22,6 +23,8 @@ import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.PrefixUsageRequest;
 import raftkv.proto.kv.v1.PrefixUsageResponse;
+import raftkv.proto.kv.v1.ReportBackupRequest;
+import raftkv.proto.kv.v1.ReportBackupResponse;
 import raftkv.proto.kv.v1.SetLimitsRequest;
 import raftkv.proto.kv.v1.SetLimitsResponse;
 import raftkv.proto.kv.v1.SnapshotRequest;
@@ -172,7 +175,26 @@ public final class ClusterCalls {
    */
   public CompletableFuture<BackupResponse> backup(
       int endpoint, Duration timeout, Consumer<BackupResponse> messages) {
-    return BackupCall.start(engine, engine.configured().get(endpoint), timeout, messages);
+    return backup(endpoint, BackupRequest.getDefaultInstance(), timeout, messages);
+  }
+
+  /** Like {@link #backup(int, Duration, Consumer)}, with the options in {@code request}. */
+  public CompletableFuture<BackupResponse> backup(
+      int endpoint, BackupRequest request, Duration timeout, Consumer<BackupResponse> messages) {
+    return BackupCall.start(engine, engine.configured().get(endpoint), request, timeout, messages);
+  }
+
+  /**
+   * Tells one node of a saved backup, of the archive's progress, or how old backups may get. The
+   * other members learn of it from that node. Earlier releases do not serve this call.
+   */
+  public CompletableFuture<ReportBackupResponse> reportBackup(
+      int endpoint, ReportBackupRequest report, Duration timeout) {
+    return once(
+        engine.configured().get(endpoint),
+        ClusterServiceGrpc.getReportBackupMethod(),
+        report,
+        timeout);
   }
 
   /**

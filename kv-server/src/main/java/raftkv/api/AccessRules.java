@@ -87,6 +87,7 @@ enum AccessRules {
           ClusterServiceGrpc.getSetLimitsMethod(),
           ClusterServiceGrpc.getDiagnoseMethod(),
           ClusterServiceGrpc.getTopMethod(),
+          ClusterServiceGrpc.getReportBackupMethod(),
           MaintenanceGrpc.getDefragmentMethod(),
           MaintenanceGrpc.getMoveLeaderMethod(),
           MaintenanceGrpc.getDowngradeMethod())),

@@ -6,6 +6,7 @@ import raftkv.monitoring.html.Html;
 import raftkv.monitoring.html.Units;
 import raftkv.node.contract.NodeStatus.LeaderChange;
 import raftkv.node.turn.TextFormat;
+import raftkv.units.Ages;
 
 /** The recent elections on the status page, each with the first sign of it that this node saw. */
 final class ElectionList {
@@ -19,7 +20,7 @@ final class ElectionList {
     }
     page.open("ul", "elections");
     for (LeaderChange election : elections) {
-      String ago = Units.age(Duration.ofNanos(facts.nowNanos() - election.atNanos())) + " ago";
+      String ago = Ages.format(Duration.ofNanos(facts.nowNanos() - election.atNanos())) + " ago";
       page.open("li", "").open("div", "spread").open("span", "");
       page.add("b", "", "Node " + election.leader());
       page.text("won term " + TextFormat.count(election.term())).end();

@@ -1,5 +1,7 @@
 package raftkv.monitoring;
 
+import java.time.Duration;
+import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.ClusterHealth;
 import raftkv.monitoring.health.HealthState;
 import raftkv.monitoring.health.Problem;
@@ -26,9 +28,25 @@ final class HealthMetrics {
               "raftkv_cluster_spare_voters", "Further voter failures that the cluster tolerates.")
           .value(health.spareVoters().longValue());
     }
-    if (health.lastBackupMillis() > 0) {
+    addBackups(text, health);
+  }
+
+  private static void addBackups(PrometheusText text, ClusterHealth health) {
+    BackupStatus backups = health.backups();
+    if (backups.lastBackupMillis() > 0) {
       text.gauge("raftkv_last_backup_timestamp_seconds", "Time of the last backup, in Unix time.")
-          .value(health.lastBackupMillis() / 1_000);
+          .value(backups.lastBackupMillis() / 1_000);
+    }
+    Duration lag = health.archiveLag();
+    if (lag != null) {
+      text.gauge("raftkv_archive_lag_seconds", "How far the archive is behind the cluster.")
+          .value(lag.toSeconds());
+      text.gauge("raftkv_archive_index", "The last index that is durable in the archive.")
+          .value(backups.archive().index());
+      text.gauge(
+              "raftkv_archive_report_timestamp_seconds",
+              "Time of the archiver's last report, in Unix time.")
+          .value(backups.archive().reportedMillis() / 1_000);
     }
   }
 }

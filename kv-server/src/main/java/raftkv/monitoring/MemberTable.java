@@ -18,6 +18,7 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.raft.NodeId;
+import raftkv.units.Ages;
 import raftkv.units.ByteSizes;
 
 /** The members on the status page (safety rule 13.22). On a phone, each row becomes a block. */
@@ -76,7 +77,7 @@ final class MemberTable {
         member.isLeader() ? "leader" : member.role().word());
     cell("Address", "double", member.address());
     cell("Version", "", report == null ? "" : report.version());
-    cell("Uptime", "", report == null ? "" : Units.age(Duration.ofMillis(report.uptimeMillis())));
+    cell("Uptime", "", report == null ? "" : Ages.format(Duration.ofMillis(report.uptimeMillis())));
     cell("Lag", "", lag == null ? "" : TextFormat.count(lag) + (lag == 1 ? " entry" : " entries"));
     cell("Link", "", isSelf ? "this node" : member.link());
     addDisk(report == null ? null : report.capacity());

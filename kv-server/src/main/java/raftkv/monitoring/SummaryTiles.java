@@ -13,6 +13,7 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.raft.NodeId;
 import raftkv.state.model.Limit;
+import raftkv.units.Ages;
 import raftkv.units.ByteSizes;
 
 /** The row of headline figures on the status page. */
@@ -36,8 +37,8 @@ final class SummaryTiles {
     long retentionMillis = facts.limit(Limit.HISTORY_MILLIS);
     tile(
         "History age",
-        Units.age(Duration.ofNanos(status.store().historyAgeNanos())),
-        retentionMillis == 0 ? "" : "retention " + Units.age(Duration.ofMillis(retentionMillis)));
+        Ages.format(Duration.ofNanos(status.store().historyAgeNanos())),
+        retentionMillis == 0 ? "" : "retention " + Ages.format(Duration.ofMillis(retentionMillis)));
     addBackup();
     addCertificate(facts.certificateEndMillis() > 0);
     page.end();
@@ -62,15 +63,20 @@ final class SummaryTiles {
     tile("Leader", leader, "term " + TextFormat.count(term));
   }
 
+  /** With an archiver, its lag says how much a restore would lose, so it is the headline. */
   private void addBackup() {
-    long millis = health.lastBackupMillis();
-    if (millis == 0) {
+    Duration age = health.backupAge();
+    Duration lag = health.archiveLag();
+    if (lag != null) {
+      String backup = age == null ? "no other backup" : "last backup " + Ages.format(age) + " ago";
+      tile("Archive lag", Ages.format(lag), backup);
+    } else if (age == null) {
       tile("Last backup", "None known", "run kv-cli backup");
     } else {
       tile(
           "Last backup",
-          Units.age(Duration.ofMillis(nowMillis - millis)) + " ago",
-          Units.date(millis));
+          Ages.format(age) + " ago",
+          Units.date(health.backups().lastBackupMillis()));
     }
   }
 
@@ -95,7 +101,7 @@ final class SummaryTiles {
       page.icon(Tone.WARNING);
     }
     Duration left = Duration.ofMillis(expiry - nowMillis);
-    page.text(left.isNegative() ? "Expired" : "in " + Units.age(left)).end();
+    page.text(left.isNegative() ? "Expired" : "in " + Ages.format(left)).end();
     page.add("small", "", "node " + owner + ", " + Units.date(expiry)).end().end();
   }
 

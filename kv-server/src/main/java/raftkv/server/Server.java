@@ -107,6 +107,8 @@ public final class Server {
     warnIfOpen(config);
     warnIfUnreachable(config.joining());
     DiskProbe.run(monitoring.disk);
+    BackupStatusFile backups = new BackupStatusFile(config.dataDirectory(), LOG::warn);
+    monitoring.health.local().backups().resume(backups.read(), backups::write);
     HealthFile health =
         new HealthFile(
             config.dataDirectory(), dependencies.startWorker(config, "health"), MachineClock::now);

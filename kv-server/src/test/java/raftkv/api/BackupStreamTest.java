@@ -82,12 +82,13 @@ class BackupStreamTest {
     final List<BackupResponse> messages = new ArrayList<>();
     final ClientCall<BackupRequest, BackupResponse> call =
         service.channel.newCall(ClusterServiceGrpc.getBackupMethod(), CallOptions.DEFAULT);
+    BackupRequest request = BackupRequest.getDefaultInstance();
     @Nullable Status end;
 
     void start(int messagesWanted) {
       call.start(this, new Metadata());
       call.request(messagesWanted);
-      call.sendMessage(BackupRequest.getDefaultInstance());
+      call.sendMessage(request);
       call.halfClose();
     }
 
@@ -106,11 +107,20 @@ class BackupStreamTest {
   void onlyACompleteFileCountsAsTheLastBackup() {
     damaged = true;
     client.start(100);
-    assertThat(service.local.lastBackupMillis()).isZero();
+    assertThat(service.local.backups().status().lastBackupMillis()).isZero();
 
     damaged = false;
     new Client().start(100);
-    assertThat(service.local.lastBackupMillis()).isPositive();
+    assertThat(service.local.backups().status().lastBackupMillis()).isPositive();
+  }
+
+  @Test
+  void sendingDoesNotCountIfTheClientReportsTheFileItself() {
+    client.request = BackupRequest.newBuilder().setClientReports(true).build();
+    client.start(100);
+
+    assertThat(client.end).extracting(Status::getCode).isEqualTo(Status.Code.OK);
+    assertThat(service.local.backups().status().lastBackupMillis()).isZero();
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.api.CallMetrics;
+import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.ClusterHealth;
 import raftkv.monitoring.health.HealthState;
 import raftkv.monitoring.health.MemberHealth;
@@ -26,6 +27,8 @@ class StatusPageTest {
   private static final long DAY = Duration.ofDays(1).toMillis();
   private static final long NOW = 365 * DAY;
 
+  private BackupStatus backups =
+      new BackupStatus(NOW - DAY, BackupStatus.NONE.maxAge(), BackupStatus.NONE.archive());
   private final StatusFixture node = new StatusFixture();
   private final StatusPage page =
       new StatusPage(
@@ -80,6 +83,17 @@ class StatusPageTest {
         .contains("Certificate expiry in 6 days node 2, 1971-01-07");
   }
 
+  @Test
+  void showsTheArchivesLagWithTheLastBackup() {
+    node.with(VOTER, 1, 2, 3);
+    backups =
+        new BackupStatus(
+            NOW - DAY, backups.maxAge(), new BackupStatus.Archive(90, NOW, NOW - 7_000));
+
+    assertThat(text(render(health(HealthState.HEALTHY, List.of(), up(1, 0)))))
+        .contains("Archive lag 7 s last backup 24 h ago");
+  }
+
   /** Safety rule 13.22. */
   @Test
   void theLeaderShowsProgressAndWhatBlocksAChange() {
@@ -120,9 +134,8 @@ class StatusPageTest {
         .doesNotContain("http-equiv");
   }
 
-  private static ClusterHealth health(
-      HealthState state, List<Problem> problems, MemberHealth... members) {
-    return new ClusterHealth(state, "summary", problems, 0, 100L, List.of(members), NOW - DAY);
+  private ClusterHealth health(HealthState state, List<Problem> problems, MemberHealth... members) {
+    return new ClusterHealth(state, "summary", problems, 0, 100L, List.of(members), backups, NOW);
   }
 
   /** A responsive member; node 2 leads. */
@@ -136,7 +149,7 @@ class StatusPageTest {
             "http://kv" + id + ":9101",
             new NodeReport.Capacity(0, 0, 0, 0, 1 << 10, 3 << 10, 0),
             certificateEndMillis,
-            0,
+            BackupStatus.NONE,
             false);
     return new MemberHealth(
         new NodeId(id), "kv" + id + ":9001", VOTER, id == 2, CONNECTED, report, 7L);

@@ -19,14 +19,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.Problem;
 import raftkv.tls.TestCertificates;
 
 /** What a running node shows on its port for monitoring. */
 class MonitoringTest {
+  private static final String REPORT = "kv.v1.ClusterService/ReportBackup";
   private static final String PUT = "kv.v1.KvService/Put";
 
   private final MonitoringClient monitoring = new MonitoringClient();
@@ -69,6 +72,8 @@ class MonitoringTest {
     String alerts = Files.readString(files.resolve("alerts.yml"));
     String manual = Files.readString(Path.of("../docs/monitoring.md"));
     String used = alerts + Files.readString(files.resolve("dashboard.json"));
+    new BackupStatusFile(Files.createDirectory(directory.resolve("node1")), Assertions::fail)
+        .write(new BackupStatus(1, BackupStatus.NONE.maxAge(), new BackupStatus.Archive(1, 1, 1)));
     Path certificate = TestCertificates.directory().resolve("node1");
     try (LocalCluster cluster = new LocalCluster(directory, 1)) {
       cluster.start(
@@ -88,7 +93,7 @@ class MonitoringTest {
           .hasSizeGreaterThan(15)
           .allMatch(name -> metrics.contains("# TYPE " + name.replace("_bucket", "") + " "));
       assertThat(matches("(?<=alert: )\\w+", alerts))
-          .hasSize(24)
+          .hasSize(26)
           .allMatch(alert -> manual.contains("| " + alert + " |"));
     }
   }
@@ -151,6 +156,32 @@ class MonitoringTest {
       Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> successfulPolls() > polls + 1);
       assertThat(monitoring.page("/metrics"))
           .contains("raftkv_cluster_problem{problem=\"auth_without_tls\"} 1");
+    }
+  }
+
+  @Tag("long")
+  @Test
+  void reportedBackupSurvivesTheLossOfItsNodeAndARestartOfTheOther() throws Exception {
+    try (LocalCluster cluster = new LocalCluster(directory, 2).start()) {
+      assertThat(awaitHealth(cluster, 2, "HEALTH_STATE_HEALTHY")).doesNotContain("backupAgeMs");
+      cluster.client(1).call(REPORT, "{\"archive_index\":4711}");
+      cluster.client(1).call(REPORT, "{\"backup_saved\":true}");
+      awaitHealth(cluster, 2, "backupAgeMs");
+
+      cluster.stop(1);
+      cluster.stop(2);
+      cluster.start(2);
+
+      assertThat(awaitHealth(cluster, 2, "backupAgeMs")).contains("\"4711\"", "archiveLagMs");
+      cluster.client(2).call(REPORT, "{\"archive_index\":0}");
+      cluster.stop(2);
+      cluster.start(2);
+      assertThat(awaitHealth(cluster, 2, "backupAgeMs")).doesNotContain("archiveLagMs");
+      for (String invalid :
+          List.of("{}", "{\"backup_saved\":false}", "{\"max_age_ms\":315360000001}")) {
+        assertThatThrownBy(() -> cluster.client(2).call(REPORT, invalid))
+            .hasMessageContaining("INVALID_ARGUMENT");
+      }
     }
   }
 

@@ -7,6 +7,7 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
+import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.HealthRules;
 import raftkv.monitoring.health.NodeReport;
 import raftkv.monitoring.health.Observation;
@@ -167,7 +168,7 @@ final class OutageDrill {
     Integer spare =
         HealthRules.evaluate(
                 new Observation(observer.id(), own.condition(), members),
-                new HealthRules.Context(0, 0, 0))
+                new HealthRules.Context(0, 0, BackupStatus.NONE))
             .spareVoters();
     return spare == null ? 0 : spare;
   }
@@ -185,7 +186,8 @@ final class OutageDrill {
             raft.commitIndex(),
             Math.min(raft.appliedIndex(), raft.durableIndex()),
             raft.counts());
-    return new NodeReport("", 0, status.condition(), replication, "", null, 0, 0, false);
+    return new NodeReport(
+        "", 0, status.condition(), replication, "", null, 0, BackupStatus.NONE, false);
   }
 
   private void repair() {

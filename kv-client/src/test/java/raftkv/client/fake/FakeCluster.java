@@ -1,11 +1,19 @@
 package raftkv.client.fake;
 
+import io.grpc.Status;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import raftkv.client.ClientConfig;
+import raftkv.proto.kv.v1.ReportBackupRequest;
 
 /** A fake cluster of three nodes with a shared store. The test decides which node leads. */
 public final class FakeCluster implements AutoCloseable {
+  /** The reports about backups that any node has accepted. */
+  public final List<ReportBackupRequest> backupReports = new CopyOnWriteArrayList<>();
+
+  /** How the nodes respond to such a report. */
+  public volatile Status backupReportStatus = Status.OK;
+
   private final FakeStore store = new FakeStore();
   private final FakeAuth auth = new FakeAuth();
   private final List<FakeNode> nodes = new CopyOnWriteArrayList<>();

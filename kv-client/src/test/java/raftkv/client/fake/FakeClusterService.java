@@ -28,6 +28,8 @@ import raftkv.proto.kv.v1.RemoveMemberRequest;
 import raftkv.proto.kv.v1.RemoveMemberResponse;
 import raftkv.proto.kv.v1.ReplaceMemberRequest;
 import raftkv.proto.kv.v1.ReplaceMemberResponse;
+import raftkv.proto.kv.v1.ReportBackupRequest;
+import raftkv.proto.kv.v1.ReportBackupResponse;
 import raftkv.proto.kv.v1.Role;
 import raftkv.proto.kv.v1.SnapshotRequest;
 import raftkv.proto.kv.v1.SnapshotResponse;
@@ -283,6 +285,19 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
           observer.onNext(BackupResponse.newBuilder().setSha256(sha256(new byte[0])).build());
       case NO_END -> {}
     }
+    observer.onCompleted();
+  }
+
+  @Override
+  public void reportBackup(
+      ReportBackupRequest request, StreamObserver<ReportBackupResponse> observer) {
+    Status status = node.cluster().backupReportStatus;
+    if (!status.isOk()) {
+      observer.onError(status.asRuntimeException());
+      return;
+    }
+    node.cluster().backupReports.add(request);
+    observer.onNext(ReportBackupResponse.newBuilder().setHeader(node.header()).build());
     observer.onCompleted();
   }
 

@@ -31,7 +31,8 @@ public final class EtcdServices {
             new WatchCalls(node, shared).bindService(),
             new LeaseCalls(node).bindService(),
             new ClusterCalls(node, server.endpoints().requireTls()).bindService(),
-            new MaintenanceCalls(node, server.loop(), server.health().local()::backupSent)
+            new MaintenanceCalls(
+                    node, server.loop(), server.health().local().backups()::backupCompleted)
                 .bindService(),
             new AuthCalls(node, shared.users()).bindService(),
             new LockCalls(node, locks).bindService(),

@@ -44,6 +44,8 @@ import raftkv.proto.kv.v1.RemoveMemberRequest;
 import raftkv.proto.kv.v1.RemoveMemberResponse;
 import raftkv.proto.kv.v1.ReplaceMemberRequest;
 import raftkv.proto.kv.v1.ReplaceMemberResponse;
+import raftkv.proto.kv.v1.ReportBackupRequest;
+import raftkv.proto.kv.v1.ReportBackupResponse;
 import raftkv.proto.kv.v1.SetLimitsRequest;
 import raftkv.proto.kv.v1.SetLimitsResponse;
 import raftkv.proto.kv.v1.SnapshotRequest;
@@ -298,6 +300,27 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
         observer,
         new BackupMessages(() -> endpoints.header(requests.header()).build()),
         refusal -> errors.of(refusal, requests::header),
-        health.local()::backupSent);
+        request.getClientReports() ? () -> {} : health.local().backups()::backupCompleted);
+  }
+
+  /** Responds after a health check, which saves the report. */
+  @Override
+  public void reportBackup(
+      ReportBackupRequest request, StreamObserver<ReportBackupResponse> observer) {
+    Call<ReportBackupResponse> call = data.call(request, observer);
+    try {
+      HealthMessages.record(request, health.local().backups());
+    } catch (InvalidRequest invalid) {
+      call.fail(invalid);
+      return;
+    }
+    Runnable respond =
+        () -> call.succeed(ReportBackupResponse.newBuilder().setHeader(data.header()).build());
+    if (request.getArchiveIndex() != 0) {
+      // The next report follows in seconds, so this one need not wait for an extra poll.
+      call.run(respond);
+    } else {
+      health.refresh(saved -> loop.execute(() -> call.run(respond)));
+    }
   }
 }

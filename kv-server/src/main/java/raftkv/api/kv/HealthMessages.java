@@ -1,5 +1,9 @@
 package raftkv.api.kv;
 
+import java.time.Duration;
+import raftkv.api.InvalidRequest;
+import raftkv.monitoring.health.BackupStatus;
+import raftkv.monitoring.health.BackupTracker;
 import raftkv.monitoring.health.ClusterHealth;
 import raftkv.monitoring.health.MemberHealth;
 import raftkv.monitoring.health.NodeReport;
@@ -9,12 +13,15 @@ import raftkv.proto.kv.v1.HealthMember;
 import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.HealthState;
+import raftkv.proto.kv.v1.ReportBackupRequest;
 import raftkv.proto.kv.v1.Role;
 import raftkv.proto.kv.v1.StatusResponse;
 import raftkv.proto.kv.v1.Usage;
 
 /** Converts the members' status to reports, and the cluster's health to {@code kv.v1}. */
 final class HealthMessages {
+  private static final long MAX_AGE_MILLIS = Duration.ofDays(3_650).toMillis();
+
   private HealthMessages() {}
 
   static NodeReport report(StatusResponse status) {
@@ -31,8 +38,42 @@ final class HealthMessages {
         status.getMonitoringUrl(),
         status.hasDiskFreeBytes() ? capacity(status) : null,
         status.getCertificateEndMs(),
-        status.getLastBackupMs(),
+        backups(status),
         status.getAuthEnabled() && !status.getTlsRequired());
+  }
+
+  private static BackupStatus backups(StatusResponse status) {
+    var known = status.getBackups();
+    return new BackupStatus(
+        status.getLastBackupMs(),
+        new BackupStatus.MaxAge(known.getMaxAgeMs(), known.getMaxAgeSetMs()),
+        new BackupStatus.Archive(
+            known.getArchiveIndex(), known.getArchiveReportedMs(), known.getArchiveCompleteMs()));
+  }
+
+  static raftkv.proto.kv.v1.BackupStatus message(BackupStatus backups) {
+    return raftkv.proto.kv.v1.BackupStatus.newBuilder()
+        .setMaxAgeMs(backups.maxAge().millis())
+        .setMaxAgeSetMs(backups.maxAge().setMillis())
+        .setArchiveIndex(backups.archive().index())
+        .setArchiveReportedMs(backups.archive().reportedMillis())
+        .setArchiveCompleteMs(backups.archive().completeMillis())
+        .build();
+  }
+
+  static void record(ReportBackupRequest report, BackupTracker backups) {
+    if (report.getBackupSaved()) {
+      backups.backupCompleted();
+    } else if (report.hasArchiveIndex()) {
+      InvalidRequest.unlessNumber(report.getArchiveIndex(), "archive_index");
+      backups.archived(report.getArchiveIndex());
+    } else if (!report.hasMaxAgeMs()) {
+      throw new InvalidRequest("REPORT_INVALID", "report", "the report is empty");
+    } else if (Long.compareUnsigned(report.getMaxAgeMs(), MAX_AGE_MILLIS) > 0) {
+      throw new InvalidRequest("REPORT_INVALID", "max_age_ms", "the maximum is 3650 days");
+    } else {
+      backups.setMaxAge(report.getMaxAgeMs());
+    }
   }
 
   private static NodeReport.Capacity capacity(StatusResponse status) {
@@ -53,7 +94,16 @@ final class HealthMessages {
         HealthResponse.newBuilder()
             .setState(state(health))
             .setSummary(health.summary())
-            .setLastBackupMs(health.lastBackupMillis());
+            .setLastBackupMs(health.backups().lastBackupMillis());
+    if (!health.members().isEmpty()) {
+      response.setBackups(message(health.backups()));
+    }
+    if (health.backupAge() != null) {
+      response.setBackupAgeMs(health.backupAge().toMillis());
+    }
+    if (health.archiveLag() != null) {
+      response.setArchiveLagMs(health.archiveLag().toMillis());
+    }
     if (health.spareVoters() != null) {
       response.setSpareVoters(health.spareVoters());
     }

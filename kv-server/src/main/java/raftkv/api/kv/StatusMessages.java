@@ -1,6 +1,7 @@
 package raftkv.api.kv;
 
 import raftkv.api.ApiServer;
+import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.LocalFacts;
 import raftkv.node.contract.NodeStatus;
 import raftkv.ports.ConnectionLimit;
@@ -70,6 +71,7 @@ record StatusMessages(ApiServer.Node node) {
 
   private void addLocalFacts(StatusResponse.Builder response) {
     LocalFacts local = node.health().local();
+    BackupStatus backups = local.backups().status();
     ConnectionLimit connections = node.connections();
     response
         .setClientConnections(connections.clients())
@@ -79,7 +81,8 @@ record StatusMessages(ApiServer.Node node) {
         .setTlsRequired(node.endpoints().requireTls())
         .setMonitoringUrl(local.monitoringUrl())
         .setDiskFreeBytes(local.freeDiskBytes())
-        .setLastBackupMs(local.lastBackupMillis());
+        .setLastBackupMs(backups.lastBackupMillis())
+        .setBackups(HealthMessages.message(backups));
   }
 
   private static Role role(NodeView.RoleName role) {

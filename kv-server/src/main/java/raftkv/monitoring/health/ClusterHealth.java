@@ -1,5 +1,6 @@
 package raftkv.monitoring.health;
 
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param spareVoters how many more voters may fail before writes stop; null if the state is unknown
  * @param commitIndex the leader's commit index; null if no leader responded
  * @param members in ascending order; empty while the observer is starting or not a member
- * @param lastBackupMillis when a member last finished sending a backup, in Unix time; 0 if no
- *     running member knows of one
+ * @param wallMillis when this was observed, in Unix time
  */
 public record ClusterHealth(
     HealthState state,
@@ -22,12 +22,24 @@ public record ClusterHealth(
     @Nullable Integer spareVoters,
     @Nullable Long commitIndex,
     List<MemberHealth> members,
-    long lastBackupMillis) {
+    BackupStatus backups,
+    long wallMillis) {
 
   /** The health until the node runs. */
   public static final ClusterHealth STARTING = unknown("this node is starting");
 
   static ClusterHealth unknown(String reason) {
-    return new ClusterHealth(HealthState.UNKNOWN, reason, List.of(), null, null, List.of(), 0);
+    return new ClusterHealth(
+        HealthState.UNKNOWN, reason, List.of(), null, null, List.of(), BackupStatus.NONE, 0);
+  }
+
+  /** The age of the last backup; null if none is known. */
+  public @Nullable Duration backupAge() {
+    return backups.backupAge(wallMillis);
+  }
+
+  /** How far the archive is behind; null without an archiver. */
+  public @Nullable Duration archiveLag() {
+    return backups.archiveLag(wallMillis, commitIndex);
   }
 }

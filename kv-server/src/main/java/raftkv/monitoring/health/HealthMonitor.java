@@ -93,7 +93,10 @@ public final class HealthMonitor implements Supplier<ClusterHealth> {
       ClusterHealth health = observe(members);
       latest = new Result(health, local.nanos());
     }
+    local.backups().save();
     for (var waiter = waiters.poll(); waiter != null; waiter = waiters.poll()) {
+      // The waiter may have changed the status a moment ago, and expects it to be saved.
+      local.backups().save();
       waiter.accept(get());
     }
   }
@@ -112,11 +115,14 @@ public final class HealthMonitor implements Supplier<ClusterHealth> {
   }
 
   private ClusterHealth evaluate(Observation observation) {
-    observation.reports().forEach(report -> local.learnOfBackup(report.lastBackupMillis()));
+    observation.reports().forEach(report -> local.backups().merge(report.backups()));
     Long commitIndex = observation.commitIndex();
+    if (commitIndex != null) {
+      local.backups().sample(commitIndex);
+    }
     long dueIndex = commitIndex == null ? 0 : commits.dueIndex(local.nanos(), commitIndex);
     return HealthRules.evaluate(
         observation,
-        new HealthRules.Context(dueIndex, local.wallMillis(), local.lastBackupMillis()));
+        new HealthRules.Context(dueIndex, local.wallMillis(), local.backups().status()));
   }
 }

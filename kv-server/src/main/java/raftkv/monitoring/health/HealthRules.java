@@ -1,5 +1,6 @@
 package raftkv.monitoring.health;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -14,6 +15,7 @@ import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Transport;
 import raftkv.raft.NodeId;
+import raftkv.units.Ages;
 
 /** Derives the cluster's health from one observation. The only place that judges health. */
 public final class HealthRules {
@@ -32,7 +34,7 @@ public final class HealthRules {
    *
    * @param dueIndex members that have not reached this index are lagging
    */
-  public record Context(long dueIndex, long wallMillis, long lastBackupMillis) {}
+  public record Context(long dueIndex, long wallMillis, BackupStatus backups) {}
 
   private HealthRules(Observation observation, Context context) {
     this.observation = observation;
@@ -55,6 +57,10 @@ public final class HealthRules {
     boolean available = checkQuorum();
     observation.members().forEach(member -> check(member, available));
     checkClusterWide();
+    checkBackupAge();
+    if (available) {
+      checkArchive();
+    }
     problems.sort(Comparator.comparing(Problem::kind));
     HealthState state = problems.isEmpty() ? HealthState.HEALTHY : problems.get(0).kind().state();
     int working = countVoters(report -> report.isWorking() && !lags(report));
@@ -66,7 +72,8 @@ public final class HealthRules {
         spare,
         commitIndex,
         observation.members().stream().map(member -> describe(member, available)).toList(),
-        context.lastBackupMillis());
+        context.backups(),
+        context.wallMillis());
   }
 
   /** A stalled loop also stops the node's network, so nothing is known about the other members. */
@@ -83,7 +90,8 @@ public final class HealthRules {
                 old ->
                     new MemberHealth(old.node(), old.address(), old.role(), false, "", null, null))
             .toList(),
-        before.lastBackupMillis());
+        before.backups(),
+        before.wallMillis());
   }
 
   private String summary(int working, int spare) {
@@ -214,6 +222,34 @@ public final class HealthRules {
       String risk = "passwords and tokens can be read on the network";
       problems.add(
           new Problem(Kind.AUTH_WITHOUT_TLS, null, "authentication is on without TLS: " + risk));
+    }
+  }
+
+  private void checkBackupAge() {
+    Duration limit = context.backups().exceededMaxAge(context.wallMillis());
+    if (limit != null) {
+      Duration age = context.backups().backupAge(context.wallMillis());
+      String last =
+          age == null ? "no backup is known" : "the last backup is " + Ages.format(age) + " old";
+      problems.add(
+          new Problem(
+              Kind.BACKUP_OVERDUE, null, last + ", but one is due every " + Ages.format(limit)));
+    }
+  }
+
+  /** An idle cluster has no lag, so only the missing reports show that its archiver is dead. */
+  private void checkArchive() {
+    Duration silence = context.backups().archiverSilence(context.wallMillis());
+    Duration lag = context.backups().archiveLag(context.wallMillis(), commitIndex);
+    if (silence.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
+      problems.add(
+          new Problem(
+              Kind.ARCHIVE_BEHIND,
+              null,
+              "the archiver has not reported for " + Ages.format(silence)));
+    } else if (lag != null && lag.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
+      problems.add(
+          new Problem(Kind.ARCHIVE_BEHIND, null, "the archive is " + Ages.format(lag) + " behind"));
     }
   }
 

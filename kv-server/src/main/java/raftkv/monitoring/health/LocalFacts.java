@@ -1,6 +1,5 @@
 package raftkv.monitoring.health;
 
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /** What a node reports about itself beyond the state of its event loop. Thread-safe. */
@@ -9,7 +8,7 @@ public final class LocalFacts {
   private final LongSupplier disk;
   private final LongSupplier nanos;
   private final LongSupplier wallMillis;
-  private final AtomicLong lastBackupMillis = new AtomicLong();
+  private final BackupTracker backups;
   private volatile long freeDiskBytes;
 
   /**
@@ -24,6 +23,7 @@ public final class LocalFacts {
     this.disk = disk;
     this.nanos = nanos;
     this.wallMillis = wallMillis;
+    this.backups = new BackupTracker(wallMillis);
     this.freeDiskBytes = disk.getAsLong();
   }
 
@@ -36,19 +36,8 @@ public final class LocalFacts {
     return freeDiskBytes;
   }
 
-  /** The cluster's last backup that this node knows of, in Unix time; 0 if none. */
-  public long lastBackupMillis() {
-    return lastBackupMillis.get();
-  }
-
-  /** Records that this node has just sent a complete backup. */
-  public void backupSent() {
-    learnOfBackup(wallMillis());
-  }
-
-  /** Members pass the time on to each other, so that it survives a rolling restart. */
-  void learnOfBackup(long millis) {
-    lastBackupMillis.accumulateAndGet(millis, Math::max);
+  public BackupTracker backups() {
+    return backups;
   }
 
   void measureDisk() {

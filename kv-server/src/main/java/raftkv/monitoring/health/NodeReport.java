@@ -9,7 +9,7 @@ import raftkv.node.contract.Condition;
  * @param monitoringUrl its status page, such as "http://10.0.0.2:9102"; empty if none is known
  * @param capacity null if its release does not report it
  * @param certificateEndMillis when its certificate expires, in Unix time; 0 if none is known
- * @param lastBackupMillis the cluster's last backup that it knows of, in Unix time; 0 if none
+ * @param backups what it knows about the cluster's backups
  * @param acceptsPlaintextPasswords whether authentication is on, but clients need not use TLS
  */
 public record NodeReport(
@@ -20,7 +20,7 @@ public record NodeReport(
     String monitoringUrl,
     @Nullable Capacity capacity,
     long certificateEndMillis,
-    long lastBackupMillis,
+    BackupStatus backups,
     boolean acceptsPlaintextPasswords) {
 
   /** Whether it serves and can append to its log, so that it can stand in for a failed voter. */

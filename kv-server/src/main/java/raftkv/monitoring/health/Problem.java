@@ -28,6 +28,9 @@ public record Problem(Kind kind, @Nullable NodeId member, String description) {
     /** The member works, but not at the address that the membership records. */
     MEMBER_MOVED(HealthState.HEALTHY),
     CERTIFICATE_EXPIRING(HealthState.HEALTHY),
+    /** The archiver does not report, or does not keep up. */
+    ARCHIVE_BEHIND(HealthState.HEALTHY),
+    BACKUP_OVERDUE(HealthState.HEALTHY),
     AUTH_WITHOUT_TLS(HealthState.HEALTHY);
 
     private final HealthState state;

@@ -2,7 +2,6 @@ package raftkv.monitoring.html;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -38,16 +37,6 @@ public final class Units {
 
   private static String twoDigits(double value) {
     return BigDecimal.valueOf(value).round(new MathContext(2)).stripTrailingZeros().toPlainString();
-  }
-
-  /** "45 s", "12 min", "5 h" or "30 days", rounded down. Negative durations count as zero. */
-  public static String age(Duration age) {
-    if (age.toMinutes() < 2) {
-      return Math.max(0, age.toSeconds()) + " s";
-    } else if (age.toHours() < 2) {
-      return age.toMinutes() + " min";
-    }
-    return age.toDays() < 2 ? age.toHours() + " h" : age.toDays() + " days";
   }
 
   /** "2026-03-01 14:05:09 UTC". */

@@ -105,10 +105,10 @@ class HealthMonitorTest {
     checkAfter(0);
     cluster.node(3).lastBackupMillis = 0;
     checkAfter(1_000);
-    assertThat(monitor.get().lastBackupMillis()).isEqualTo(500);
+    assertThat(monitor.get().backups().lastBackupMillis()).isEqualTo(500);
 
-    local.backupSent();
+    local.backups().backupCompleted();
     checkAfter(1_000);
-    assertThat(monitor.get().lastBackupMillis()).isEqualTo(900);
+    assertThat(monitor.get().backups().lastBackupMillis()).isEqualTo(900);
   }
 }

@@ -22,7 +22,8 @@ class HealthRulesTest {
   private ObservationFixture cluster = new ObservationFixture(3);
 
   private ClusterHealth health() {
-    return HealthRules.evaluate(cluster.observation(), new HealthRules.Context(DUE, NOW, 0));
+    return HealthRules.evaluate(
+        cluster.observation(), new HealthRules.Context(DUE, NOW, BackupStatus.NONE));
   }
 
   private void assertHealth(HealthState state, int spareVoters, String... problems) {
@@ -179,7 +180,7 @@ class HealthRulesTest {
         new Observation(
             ObservationFixture.OBSERVER, new Condition(Condition.Kind.REMOVED), List.of());
 
-    assertThat(HealthRules.evaluate(removed, new HealthRules.Context(0, NOW, 0)))
+    assertThat(HealthRules.evaluate(removed, new HealthRules.Context(0, NOW, BackupStatus.NONE)))
         .isEqualTo(ClusterHealth.unknown("this node is not a member: removed"));
   }
 }

@@ -52,7 +52,8 @@ final class ObservationFixture {
               "",
               null,
               certificateEndMillis,
-              lastBackupMillis,
+              new BackupStatus(
+                  lastBackupMillis, BackupStatus.NONE.maxAge(), BackupStatus.NONE.archive()),
               acceptsPlaintextPasswords)
           : null;
     }

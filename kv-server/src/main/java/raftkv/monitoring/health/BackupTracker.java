@@ -1,0 +1,131 @@
+package raftkv.monitoring.health;
+
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import raftkv.monitoring.health.BackupStatus.Archive;
+import raftkv.monitoring.health.BackupStatus.MaxAge;
+
+/**
+ * Keeps this node's {@link BackupStatus} up to date, from the reports of clients and from the other
+ * members. Thread-safe. Only {@link #save} does I/O, and it holds no lock meanwhile.
+ */
+public final class BackupTracker {
+  /** Times further in the future come from a wrong clock, and would hide a dead job. */
+  static final long MAX_SKEW_MILLIS = 60_000;
+
+  static final int MAX_SAMPLES = 4_096;
+
+  private final LongSupplier wallMillis;
+
+  /** For commit indexes that the leader reported, the last time at which it did. */
+  private final TreeMap<Long, Long> samples = new TreeMap<>();
+
+  private BackupStatus status = BackupStatus.NONE;
+  private volatile Consumer<BackupStatus> store = unsaved -> {};
+
+  BackupTracker(LongSupplier wallMillis) {
+    this.wallMillis = wallMillis;
+  }
+
+  /**
+   * Continues from the status before a restart.
+   *
+   * @param store is given the current status after each health check, on the checking thread
+   */
+  public synchronized void resume(BackupStatus saved, Consumer<BackupStatus> store) {
+    this.status = saved;
+    this.store = store;
+  }
+
+  /** The current status. After the clock was set back, times in the future become the present. */
+  public synchronized BackupStatus status() {
+    long now = wallMillis.getAsLong();
+    Archive archive = status.archive();
+    status =
+        new BackupStatus(
+            plausible(status.lastBackupMillis(), now),
+            new MaxAge(status.maxAge().millis(), plausible(status.maxAge().setMillis(), now)),
+            new Archive(
+                archive.index(),
+                plausible(archive.reportedMillis(), now),
+                plausible(archive.completeMillis(), now)));
+    return status;
+  }
+
+  private static long plausible(long millis, long now) {
+    return millis > now + MAX_SKEW_MILLIS ? now : millis;
+  }
+
+  /** Records that a backup has just been completed. */
+  public synchronized void backupCompleted() {
+    BackupStatus old = status();
+    long millis = Math.max(old.lastBackupMillis(), wallMillis.getAsLong());
+    status = new BackupStatus(millis, old.maxAge(), old.archive());
+  }
+
+  /** Sets the limit on the last backup's age; 0 for none. */
+  public synchronized void setMaxAge(long millis) {
+    BackupStatus old = status();
+    MaxAge maxAge = new MaxAge(millis, after(old.maxAge().setMillis()));
+    status = new BackupStatus(old.lastBackupMillis(), maxAge, old.archive());
+  }
+
+  /** Records the archive's last durable index; 0 retires the archiver. */
+  public synchronized void archived(long index) {
+    BackupStatus old = status();
+    long reported = after(old.archive().reportedMillis());
+    Map.Entry<Long, Long> covered = samples.floorEntry(index);
+    long complete =
+        Math.max(old.archive().completeMillis(), covered == null ? 0 : covered.getValue());
+    // Without any sample, a new archiver's lag counts from its first report.
+    Archive archive =
+        new Archive(index, reported, index == 0 ? 0 : complete == 0 ? reported : complete);
+    status = new BackupStatus(old.lastBackupMillis(), old.maxAge(), archive);
+  }
+
+  /** A change must win over the version that it replaces, even if that came from a faster clock. */
+  private long after(long millis) {
+    return Math.max(wallMillis.getAsLong(), millis + 1);
+  }
+
+  /** Records the leader's commit index. Older samples get sparser, so that all ages are covered. */
+  synchronized void sample(long commitIndex) {
+    samples.put(commitIndex, wallMillis.getAsLong());
+    if (samples.size() > MAX_SAMPLES) {
+      var indexes = samples.keySet().iterator();
+      for (int i = 0; i < MAX_SAMPLES / 4; i++) {
+        indexes.next();
+        indexes.next();
+        indexes.remove();
+      }
+    }
+  }
+
+  synchronized int sampleCount() {
+    return samples.size();
+  }
+
+  /** Adopts the parts of another member's status that are newer. */
+  synchronized void merge(BackupStatus other) {
+    BackupStatus own = status();
+    status =
+        new BackupStatus(
+            (isNewer(other.lastBackupMillis(), own.lastBackupMillis()) ? other : own)
+                .lastBackupMillis(),
+            (isNewer(other.maxAge().setMillis(), own.maxAge().setMillis()) ? other : own).maxAge(),
+            (isNewer(other.archive().reportedMillis(), own.archive().reportedMillis())
+                    ? other
+                    : own)
+                .archive());
+  }
+
+  private boolean isNewer(long otherMillis, long ownMillis) {
+    return otherMillis > ownMillis && otherMillis <= wallMillis.getAsLong() + MAX_SKEW_MILLIS;
+  }
+
+  void save() {
+    store.accept(status());
+  }
+}
