@@ -17,6 +17,7 @@ import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
 import raftkv.service.activity.Activity;
+import raftkv.service.activity.Cost;
 import raftkv.service.auth.Credentials;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;

@@ -5,6 +5,7 @@ import java.util.function.Supplier;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
+import raftkv.service.activity.Cost;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.ReadView;

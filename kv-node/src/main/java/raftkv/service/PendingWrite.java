@@ -5,6 +5,7 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.Written;
+import raftkv.service.activity.Cost;
 import raftkv.service.auth.AuthRefusals;
 import raftkv.service.auth.Credentials;
 import raftkv.state.KvStateMachine;

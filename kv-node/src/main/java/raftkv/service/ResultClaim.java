@@ -6,6 +6,7 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Written;
+import raftkv.service.activity.Cost;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Txn;
 import raftkv.values.ValueUnavailable;

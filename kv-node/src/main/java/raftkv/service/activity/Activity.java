@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.identity.Client;
 import raftkv.ports.EventLoop;
-import raftkv.service.Cost;
 import raftkv.service.auth.Credentials;
 import raftkv.state.model.KeyRange;
 

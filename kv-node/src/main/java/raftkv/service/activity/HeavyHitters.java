@@ -108,7 +108,7 @@ public final class HeavyHitters<N> {
 
   /** Returns the sums of the rows of two tables, costliest first. */
   static <N> List<Row<N>> merge(HeavyHitters<N> one, HeavyHitters<N> other) {
-    Map<N, Row<N>> sums = new LinkedHashMap<>();
+    LinkedHashMap<N, Row<N>> sums = new LinkedHashMap<>();
     for (HeavyHitters<N> table : List.of(one, other)) {
       for (Row<N> row : table.rows) {
         Row<N> sum = sums.computeIfAbsent(row.name, Row::new);

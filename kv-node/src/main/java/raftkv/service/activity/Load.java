@@ -29,7 +29,7 @@ public final class Load {
     return requests;
   }
 
-  /** In the units of {@link raftkv.service.Cost}. */
+  /** In the units of {@link Cost}. */
   public long cost() {
     return cost;
   }

@@ -32,6 +32,7 @@ public class Measurement {
   /** Notes the keys of a read. */
   public final void setRange(@Nullable KeyRange range) {
     this.range = range;
+    keys = range == null ? 0 : 1;
   }
 
   /** Notes the keys of a write, without retaining its values. */

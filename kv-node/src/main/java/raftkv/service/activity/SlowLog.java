@@ -10,7 +10,6 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EventLoop;
-import raftkv.service.Cost;
 import raftkv.service.auth.AuditLog;
 import raftkv.service.auth.Credentials;
 import raftkv.state.model.KeyRange;

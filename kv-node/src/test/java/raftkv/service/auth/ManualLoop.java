@@ -8,7 +8,7 @@ import java.util.Queue;
 import raftkv.ports.EventLoop;
 
 /** A loop whose clock the test advances, and a worker that runs when the test says so. */
-final class ManualLoop implements EventLoop {
+public final class ManualLoop implements EventLoop {
   final Deque<Runnable> worker = new ArrayDeque<>();
 
   private record Scheduled(long atNanos, Runnable task) {}
@@ -37,7 +37,7 @@ final class ManualLoop implements EventLoop {
     return () -> timers.remove(timer);
   }
 
-  void advance(long nanos) {
+  public void advance(long nanos) {
     now += nanos;
     while (!timers.isEmpty() && timers.element().atNanos <= now) {
       timers.remove().task.run();

@@ -1,4 +1,4 @@
-package raftkv.service;
+package raftkv.service.activity;
 
 import java.util.List;
 import raftkv.state.ReadView;
@@ -20,7 +20,7 @@ public final class Cost {
   public static final long NANOS_PER_UNIT = 500;
 
   /** Serializing this many bytes costs about as much as visiting a key. */
-  static final int BYTES_PER_UNIT = 512;
+  public static final int BYTES_PER_UNIT = 512;
 
   private static final int PER_READ = 8;
   private static final int PER_WRITE = 32;
