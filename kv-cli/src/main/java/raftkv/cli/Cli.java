@@ -194,6 +194,8 @@ public final class Cli {
     commands.put("transfer", TransferCommand::new);
     commands.put("limits", LimitsCommand::new);
     commands.put("upgrade", UpgradeCommand::new);
+    commands.put("top", TopCommand::new);
+    commands.put("usage", UsageCommand::new);
     commands.put("diagnose", DiagnoseCommand::new);
     commands.put("hash", HashCommand::new);
     commands.put("snapshot", SnapshotCommand::new);

@@ -304,6 +304,12 @@ final class RootCommand implements Callable<Integer>, CommandContext {
     return used.equals(cluster.endpoints()) ? cluster : clusterAt(used);
   }
 
+  /** The same, with discovery unless --port names one node. */
+  ClusterCalls allMembers() {
+    discover |= port == null;
+    return cluster();
+  }
+
   private ClusterCalls clusterAt(List<String> nodes) {
     return connect(nodes, DEFAULT_TIMEOUT, CallStyle.UNARY, false).cluster();
   }

@@ -63,6 +63,23 @@ public record Terminal(
   }
 
   private static PrintStream escaped(PrintStream stream) {
-    return new PrintStream(new VisibleOutput(stream), false, StandardCharsets.UTF_8);
+    return new Escaped(stream);
+  }
+
+  /** Clears the screen, if stdout is a terminal. */
+  void clearScreen() {
+    if (out instanceof Escaped escaped) {
+      escaped.flush();
+      escaped.plain.print("\033[H\033[J");
+    }
+  }
+
+  private static final class Escaped extends PrintStream {
+    private final PrintStream plain;
+
+    Escaped(PrintStream plain) {
+      super(new VisibleOutput(plain), false, StandardCharsets.UTF_8);
+      this.plain = plain;
+    }
   }
 }

@@ -128,8 +128,7 @@ final class CallFixture implements AutoCloseable {
     return call(out, true, Map.of("KV_ENDPOINTS", String.join(",", cluster.endpoints())), args);
   }
 
-  private Call call(
-      PrintStream out, boolean isPipe, Map<String, String> environment, String... args) {
+  Call call(PrintStream out, boolean isPipe, Map<String, String> environment, String... args) {
     Map<String, String> variables = new HashMap<>(environment);
     variables.putIfAbsent("KV_TIMEOUT", BusyMachine.TIMEOUT.toSeconds() + "s");
     ByteArrayOutputStream err = new ByteArrayOutputStream();

@@ -2,6 +2,7 @@ package raftkv.cli.common;
 
 import java.util.Base64;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.Keys;
 
@@ -25,6 +26,13 @@ public final class Json {
   public Json with(String name, long value) {
     name(name);
     text.append(value);
+    return this;
+  }
+
+  /** Adds a number with three decimals. */
+  public Json withDecimal(String name, double value) {
+    name(name);
+    text.append(String.format(Locale.ROOT, "%.3f", value));
     return this;
   }
 

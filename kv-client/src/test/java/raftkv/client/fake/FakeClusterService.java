@@ -22,6 +22,8 @@ import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MemberRole;
 import raftkv.proto.kv.v1.MembersRequest;
 import raftkv.proto.kv.v1.MembersResponse;
+import raftkv.proto.kv.v1.PrefixUsageRequest;
+import raftkv.proto.kv.v1.PrefixUsageResponse;
 import raftkv.proto.kv.v1.PromoteMemberRequest;
 import raftkv.proto.kv.v1.PromoteMemberResponse;
 import raftkv.proto.kv.v1.RemoveMemberRequest;
@@ -37,6 +39,8 @@ import raftkv.proto.kv.v1.StateHashRequest;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusRequest;
 import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.proto.kv.v1.TopRequest;
+import raftkv.proto.kv.v1.TopResponse;
 import raftkv.proto.kv.v1.TransferLeadershipRequest;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 
@@ -219,6 +223,27 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
                 .putTexts("threads.txt", "main RUNNABLE\n")
                 .build(),
         observer);
+  }
+
+  @Override
+  public void top(TopRequest request, StreamObserver<TopResponse> observer) {
+    TopResponse top = node.top();
+    if (top == null) {
+      super.top(request, observer);
+    } else {
+      node.onStatus(() -> top.toBuilder().setHeader(node.header()).build(), observer);
+    }
+  }
+
+  @Override
+  public void prefixUsage(
+      PrefixUsageRequest request, StreamObserver<PrefixUsageResponse> observer) {
+    PrefixUsageResponse usage = node.usage();
+    if (usage == null) {
+      super.prefixUsage(request, observer);
+    } else {
+      node.onStatus(() -> usage, observer);
+    }
   }
 
   @Override

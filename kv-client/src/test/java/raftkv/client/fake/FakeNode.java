@@ -17,7 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.proto.kv.v1.HealthResponse;
+import raftkv.proto.kv.v1.PrefixUsageResponse;
 import raftkv.proto.kv.v1.ResponseHeader;
+import raftkv.proto.kv.v1.TopResponse;
 
 /**
  * A fake node. Each data call is handled by the next {@link Treatment} in the node's script. When
@@ -42,6 +44,8 @@ public final class FakeNode implements AutoCloseable {
   private long lag;
   private String condition = "";
   private @Nullable HealthResponse health;
+  private volatile @Nullable TopResponse top;
+  private volatile @Nullable PrefixUsageResponse usage;
   private boolean failsHealth;
   private boolean old;
   private volatile String clusterId = "00112233445566778899aabbccddeeff";
@@ -162,6 +166,24 @@ public final class FakeNode implements AutoCloseable {
   /** Makes this node serve {@code Health}, unlike an earlier release. */
   public synchronized void report(HealthResponse reported) {
     health = reported;
+  }
+
+  /** Makes this node serve {@code Top}, unlike an earlier release. */
+  public void report(TopResponse reported) {
+    top = reported;
+  }
+
+  /** The same for {@code PrefixUsage}. */
+  public void report(PrefixUsageResponse reported) {
+    usage = reported;
+  }
+
+  @Nullable TopResponse top() {
+    return top;
+  }
+
+  @Nullable PrefixUsageResponse usage() {
+    return usage;
   }
 
   /** Makes {@code Health} fail, while {@code Status} still succeeds. */
