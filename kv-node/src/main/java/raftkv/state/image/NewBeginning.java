@@ -3,8 +3,8 @@ package raftkv.state.image;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.FormatLevel;
 import raftkv.raft.Membership;
@@ -73,7 +73,8 @@ public final class NewBeginning {
 
   /** Returns the leases that have one of the entries, each with its full TTL. */
   public static List<Lease> leasesOf(List<KvEntry> entries, List<Lease> leases) {
-    Set<Long> used = entries.stream().map(KvEntry::lease).collect(Collectors.toSet());
+    Set<Long> used = new TreeSet<>();
+    entries.forEach(entry -> used.add(entry.lease()));
     return leases.stream()
         .filter(lease -> used.contains(lease.id()))
         .map(old -> Lease.granted(old.id(), old.ttlMillis(), old.grantIndex(), old.ofOneKey()))
