@@ -127,6 +127,25 @@ class LaunchersIT {
     assertThat(javaArguments(launcher, Map.of())).contains("-Xmx750m");
   }
 
+  @Test
+  void heapIsElasticUnlessItIsSmallOrTheUserSizesIt() {
+    Path launcher = Installation.launcher("kv-server");
+    for (String heap : List.of("512m", "2G", "1048576k", "1073741824")) {
+      assertThat(javaArguments(launcher, Map.of("KV_HEAP", heap, "KV_JAVA_OPTS", "")))
+          .contains("-Xms16m", "-Xmx" + heap, "-XX:MaxNewSize=128m");
+    }
+    for (String heap : List.of("511m", "1.5g", "m")) {
+      assertThat(javaArguments(launcher, Map.of("KV_HEAP", heap, "KV_JAVA_OPTS", "")))
+          .contains("-Xms" + heap, "-Xmx" + heap)
+          .noneMatch(argument -> argument.contains("NewSize"));
+    }
+    for (String own : List.of("-Xms1g", "-Xmn1g", "-XX:-UseG1GC")) {
+      assertThat(javaArguments(launcher, Map.of("KV_HEAP", "2g", "KV_JAVA_OPTS", own)))
+          .containsSubsequence("-XX:+UseG1GC", "-Xms2g", own)
+          .noneMatch(argument -> argument.contains("NewSize"));
+    }
+  }
+
   /** Only the build for the long tests makes archives. */
   @Test
   @Tag("long")
