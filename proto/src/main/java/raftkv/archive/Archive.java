@@ -245,7 +245,7 @@ public final class Archive {
     String entries = "entries " + firstIndex + " to " + lastIndex;
     if (next.startsLog()) {
       report(Problem.Kind.NOTE, entries + " were never archived: the archiver was too far behind");
-      if (endIndex() < lastIndex) {
+      if (!hasBase(next)) {
         report(
             Problem.Kind.MISSING,
             "the base backup for the log from " + next.path() + " on is missing or unfinished");
@@ -257,6 +257,18 @@ public final class Archive {
               + (" is missing: no file has " + entries)
               + (", between " + previous.getFileName() + " and " + next.path().getFileName()));
     }
+  }
+
+  /** Whether a base was taken for the log that starts with this segment. */
+  private boolean hasBase(Segment start) {
+    long nextStart =
+        log.stream()
+            .filter(segment -> segment.startsLog() && segment.firstIndex() > start.firstIndex())
+            .mapToLong(segment -> segment.firstIndex() - 1)
+            .findFirst()
+            .orElse(Long.MAX_VALUE);
+    return files.bases.stream()
+        .anyMatch(base -> base.index() >= start.firstIndex() - 1 && base.index() < nextStart);
   }
 
   /** Whether files that were already reported account for the whole gap. */
