@@ -165,6 +165,16 @@ public final class ClusterCalls {
   }
 
   /**
+   * Streams the log entries that one node has applied, for a continuous backup. Earlier releases do
+   * not serve this call.
+   *
+   * @param afterIndex the last index that the caller has; 0 to start at the cluster's current index
+   */
+  public LogStream followLog(int endpoint, long afterIndex) {
+    return LogStream.start(engine, engine.configured().get(endpoint), afterIndex);
+  }
+
+  /**
    * Streams a backup for {@code kv-server restore}. Any member can serve it; it contains every
    * write that was acknowledged before.
    *

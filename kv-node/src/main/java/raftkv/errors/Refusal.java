@@ -282,6 +282,12 @@ public record Refusal(
         .with("current_index", applied);
   }
 
+  /** The log begins at this index. */
+  public static Refusal logCompacted(long oldest) {
+    return notApplied(Reason.COMPACTED, "the log before index " + oldest + " has been compacted")
+        .with("oldest_index", oldest);
+  }
+
   /** No member can take over leadership, or the named one cannot. */
   public static Refusal noTarget() {
     return notApplied(

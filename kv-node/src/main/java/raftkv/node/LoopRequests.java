@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.node.contract.AppliedEntries;
 import raftkv.node.contract.Backup;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
@@ -91,6 +92,13 @@ final class LoopRequests implements Requests {
   @Override
   public void finishUpgrade(Consumer<Outcome<String>> answer) {
     inbox.submit(SMALL_BYTES, answer, () -> answer.accept(report.finishUpgrade()));
+  }
+
+  @Override
+  public void readLog(
+      long afterIndex, long throughIndex, Consumer<Outcome<AppliedEntries>> answer) {
+    inbox.submit(
+        SMALL_BYTES, answer, () -> snapshots.applied.read(afterIndex, throughIndex, answer));
   }
 
   @Override

@@ -54,6 +54,7 @@ enum AccessRules {
       Permit.ROOT,
       List.of(
           ClusterServiceGrpc.getBackupMethod(),
+          ClusterServiceGrpc.getFollowLogMethod(),
           ClusterServiceGrpc.getAddMemberMethod(),
           ClusterServiceGrpc.getRemoveMemberMethod(),
           ClusterServiceGrpc.getReplaceMemberMethod(),

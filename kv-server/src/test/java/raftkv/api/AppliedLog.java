@@ -1,8 +1,10 @@
 package raftkv.api;
 
+import java.util.ArrayList;
 import java.util.List;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.node.contract.AppliedEntries;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EntryCodec;
@@ -12,6 +14,7 @@ import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
 import raftkv.raft.EntryKind;
 import raftkv.raft.Incarnation;
+import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 import raftkv.raft.Settings;
@@ -23,6 +26,9 @@ import raftkv.state.model.KvLimits;
 /** Applies the writes of a test to a state machine, as a cluster of one node does. */
 final class AppliedLog {
   private final KvStateMachine machine;
+  private final List<LogEntry> entries = new ArrayList<>();
+
+  boolean hasLeader = true;
 
   /** Applies SETTINGS to the empty state machine. */
   AppliedLog(KvStateMachine machine) {
@@ -47,12 +53,23 @@ final class AppliedLog {
 
   private Written apply(EntryKind kind, Bytes body) {
     LogPosition position = new LogPosition(machine.appliedIndex() + 1, 5);
-    return new Written(
-        position, machine.apply(new EntryCodec().encode(position, kind, body)), false);
+    LogEntry entry = new EntryCodec().encode(position, kind, body);
+    entries.add(entry);
+    return new Written(position, machine.apply(entry), false);
+  }
+
+  /** Pages have at most two entries, and no hash. */
+  Outcome<AppliedEntries> page(long afterIndex, long throughIndex) {
+    int end = (int) Math.min(throughIndex, afterIndex + 2);
+    return Outcome.of(
+        new AppliedEntries(List.copyOf(entries.subList((int) afterIndex, end)), null));
   }
 
   /** A read of an index that does not come is refused at once. */
   Outcome<Long> read(ReadRequest request) {
+    if (!hasLeader && request.consistency() instanceof ReadRequest.Linearizable) {
+      return Outcome.refused(Refusal.noLeader());
+    }
     long applied = machine.appliedIndex();
     return request.consistency() instanceof ReadRequest.Stale stale && stale.minIndex() > applied
         ? Outcome.refused(Refusal.futureIndex(stale.minIndex(), applied))

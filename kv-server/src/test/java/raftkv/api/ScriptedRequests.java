@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.node.contract.AppliedEntries;
 import raftkv.node.contract.Backup;
 import raftkv.node.contract.HashAnswer;
 import raftkv.node.contract.HashRequest;
@@ -122,6 +123,17 @@ final class ScriptedRequests implements Requests {
   @Override
   public void finishUpgrade(Consumer<Outcome<String>> answer) {
     answer.accept(Outcome.of(""));
+  }
+
+  @Override
+  public void readLog(
+      long afterIndex, long throughIndex, Consumer<Outcome<AppliedEntries>> answer) {
+    give(
+        () ->
+            answer.accept(
+                log == null
+                    ? Outcome.refused(Refusal.noLeader())
+                    : log.page(afterIndex, throughIndex)));
   }
 
   @Override

@@ -46,6 +46,9 @@ public interface Requests {
   /** Opens a snapshot that contains every write that was acknowledged before this call. */
   void backup(SnapshotRequest request, Consumer<Outcome<Backup>> answer);
 
+  /** Returns the first entries of an applied range: at least one, unless the range is empty. */
+  void readLog(long afterIndex, long throughIndex, Consumer<Outcome<AppliedEntries>> answer);
+
   /**
    * Changes the membership through the leader, on this or another node, and waits until the change
    * is committed. Its outcome follows safety rule 3.1, and repeating it is safe.

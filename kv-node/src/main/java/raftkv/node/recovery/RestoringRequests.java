@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.node.contract.AppliedEntries;
 import raftkv.node.contract.Backup;
 import raftkv.node.contract.Condition;
 import raftkv.node.contract.ConfigurationStatus;
@@ -88,6 +89,12 @@ final class RestoringRequests implements Requests {
 
   @Override
   public void snapshot(SnapshotRequest request, Consumer<Outcome<SnapshotFile>> answer) {
+    refuse(answer, RECOVERING);
+  }
+
+  @Override
+  public void readLog(
+      long afterIndex, long throughIndex, Consumer<Outcome<AppliedEntries>> answer) {
     refuse(answer, RECOVERING);
   }
 

@@ -25,6 +25,7 @@ public final class Snapshots {
   public final Backups backups;
   public final LogLoads loads;
   public final LogPages pages;
+  public final AppliedLog applied;
   private final SnapshotReceiving receiving;
   private final Inbox inbox;
   private final NodePorts ports;
@@ -43,6 +44,7 @@ public final class Snapshots {
     this.loads = new LogLoads(context, ports, inbox, retention, own);
     this.sending = new SnapshotSending(context, ports, own, catchUps, routers.writes);
     this.pages = new LogPages(LogReader.of(context.raft), ports.snapshots(), loads, sending);
+    this.applied = new AppliedLog(context, loads, routers.hashes);
     this.backups = new Backups(context, ports, routers.reads, own);
     this.receiving = new SnapshotReceiving(context, ports, inbox, own, replicas, routers);
   }

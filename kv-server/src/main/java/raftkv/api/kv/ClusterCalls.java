@@ -1,6 +1,7 @@
 package raftkv.api.kv;
 
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
 import raftkv.api.ApiServer;
@@ -30,6 +31,8 @@ import raftkv.proto.kv.v1.DiagnoseRequest;
 import raftkv.proto.kv.v1.DiagnoseResponse;
 import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
+import raftkv.proto.kv.v1.FollowLogRequest;
+import raftkv.proto.kv.v1.FollowLogResponse;
 import raftkv.proto.kv.v1.GetLimitsRequest;
 import raftkv.proto.kv.v1.GetLimitsResponse;
 import raftkv.proto.kv.v1.HealthRequest;
@@ -69,6 +72,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   private final Endpoints endpoints;
   private final DataRequests data;
   private final MemberCalls members;
+  private final LogStreams logs;
   private final ActivityCalls activity;
   private final Errors errors;
   private final EventLoop loop;
@@ -80,6 +84,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     this.data = data;
     this.requests = node.requests();
     this.members = new MemberCalls(node.requests(), data);
+    this.logs = new LogStreams(node, data);
     this.activity = new ActivityCalls(data);
     this.machine = node.machine();
     this.endpoints = node.endpoints();
@@ -290,6 +295,11 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
                     .setSizeBytes(file.sizeBytes())
                     .setStateHash(file.hash().toString())
                     .build()));
+  }
+
+  @Override
+  public void followLog(FollowLogRequest request, StreamObserver<FollowLogResponse> observer) {
+    logs.open(request, (ServerCallStreamObserver<FollowLogResponse>) observer);
   }
 
   @Override

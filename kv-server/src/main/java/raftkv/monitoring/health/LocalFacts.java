@@ -48,7 +48,7 @@ public final class LocalFacts {
     return nanos.getAsLong();
   }
 
-  long wallMillis() {
+  public long wallMillis() {
     return wallMillis.getAsLong();
   }
 }

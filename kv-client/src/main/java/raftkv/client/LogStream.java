@@ -1,0 +1,126 @@
+package raftkv.client;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import raftkv.client.session.Outcome;
+import raftkv.proto.kv.v1.ClusterServiceGrpc;
+import raftkv.proto.kv.v1.FollowLogRequest;
+import raftkv.proto.kv.v1.FollowLogResponse;
+
+/**
+ * The log of one node, from {@link ClusterCalls#followLog}. The node sends only as fast as {@link
+ * #next} is called. Thread-safe.
+ */
+public final class LogStream implements AutoCloseable {
+  private static final int BUFFERED_MESSAGES = 2;
+  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(10);
+
+  private final NodeChannel node;
+  private final long afterIndex;
+  private final Queue<FollowLogResponse> received = new ArrayDeque<>();
+  private @Nullable ClientCall<FollowLogRequest, FollowLogResponse> call;
+  private @Nullable KvException failure;
+  private boolean started;
+
+  private LogStream(NodeChannel node, long afterIndex) {
+    this.node = node;
+    this.afterIndex = afterIndex;
+  }
+
+  static LogStream start(Engine engine, NodeChannel node, long afterIndex) {
+    LogStream stream = new LogStream(node, afterIndex);
+    var unused =
+        DirectCall.start(
+                engine, node, LOGIN_TIMEOUT, (token, nanos) -> stream.send(token), stream::isUnused)
+            .whenComplete((none, failure) -> stream.end(failure));
+    return stream;
+  }
+
+  /**
+   * Returns the next message, or null if none arrives in time. A healthy node sends several a
+   * second.
+   *
+   * @throws KvException if the stream has ended, after all its messages were returned
+   */
+  public synchronized @Nullable FollowLogResponse next(Duration timeout)
+      throws InterruptedException {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    while (received.isEmpty()) {
+      long left = deadline - System.nanoTime();
+      if (failure != null) {
+        throw failure;
+      }
+      if (left <= 0) {
+        return null;
+      }
+      TimeUnit.NANOSECONDS.timedWait(this, left);
+    }
+    if (call != null && failure == null) {
+      call.request(1);
+    }
+    return received.remove();
+  }
+
+  @Override
+  public synchronized void close() {
+    end(null);
+    if (call != null) {
+      call.cancel("the stream was closed", null);
+    }
+  }
+
+  private synchronized boolean isUnused() {
+    return !started && failure == null;
+  }
+
+  private synchronized CompletableFuture<Void> send(Token token) {
+    if (failure != null) {
+      return CompletableFuture.failedFuture(failure);
+    }
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    NodeChannel.ConnectionTracer tracer = new NodeChannel.ConnectionTracer();
+    ClientCall<FollowLogRequest, FollowLogResponse> opened =
+        node.newCall(ClusterServiceGrpc.getFollowLogMethod(), CallOptions.DEFAULT, tracer);
+    call = opened;
+    opened.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onMessage(FollowLogResponse message) {
+            add(message);
+          }
+
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            Status error =
+                status.isOk() ? Status.UNAVAILABLE.withDescription("the stream ended") : status;
+            ended.completeExceptionally(node.errorOf(error, trailers, tracer).asException());
+          }
+        },
+        token.headers());
+    opened.request(BUFFERED_MESSAGES);
+    opened.sendMessage(FollowLogRequest.newBuilder().setAfterIndex(afterIndex).build());
+    opened.halfClose();
+    return ended;
+  }
+
+  private synchronized void add(FollowLogResponse message) {
+    started = true;
+    received.add(message);
+    notifyAll();
+  }
+
+  private synchronized void end(@Nullable Throwable cause) {
+    if (failure == null) {
+      failure = cause instanceof KvException why ? why : Engine.closed(Outcome.NOT_APPLIED, null);
+      notifyAll();
+    }
+  }
+}

@@ -1,0 +1,13 @@
+package raftkv.node.contract;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.StateHash;
+import raftkv.raft.LogEntry;
+
+/**
+ * Consecutive entries that this node has applied.
+ *
+ * @param hash the hash of the state after them, unless the node no longer has it
+ */
+public record AppliedEntries(List<LogEntry> entries, @Nullable StateHash hash) {}
