@@ -8,20 +8,25 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.archive.ArchiveWriter;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.UsageError;
+import raftkv.client.ClusterCalls;
 
 /** Writes a copy of the whole state to a file. */
 @Command(
     name = "backup",
     description = {
-      "Back up the cluster to FILE.",
+      "Back up the cluster to FILE, or continuously with --follow.",
       "The backup contains every write acknowledged before it started. Restore it"
           + " with 'kv-server restore'.",
     },
@@ -29,9 +34,14 @@ import raftkv.cli.common.UsageError;
       "",
       "FILE appears only once the backup is complete and verified.",
       "Exit codes: 0 written; 2 usage error, or FILE exists; 3 not written. Default --timeout: 1h.",
+      "With --follow: 0 stopped by a signal; 3 the directory is unusable or in use; 5 the archive"
+          + " belongs to another cluster, or access is denied.",
     })
 final class BackupCommand implements Callable<Integer> {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofHours(1);
+  private static final Duration DEFAULT_BASE_EVERY = Duration.ofDays(1);
+  private static final int DEFAULT_BASES = 7;
+  private static final int STOP_SECONDS = 10;
 
   @ParentCommand private @Nullable RootCommand root;
 
@@ -46,6 +56,21 @@ final class BackupCommand implements Callable<Integer> {
               + " newest N.")
   private @Nullable Integer keep;
 
+  @Option(
+      names = "--follow",
+      description =
+          "Treat FILE as a directory, and archive every write there until stopped. Restore to any"
+              + " second with 'kv-server restore --until'. --keep counts base backups (default:"
+              + " 7).")
+  private boolean follow;
+
+  @Option(
+      names = "--base-every",
+      paramLabel = "DURATION",
+      converter = DurationText.class,
+      description = "With --follow: the time between base backups. Default: 24h.")
+  private @Nullable Duration baseEvery;
+
   @Parameters(paramLabel = "FILE", description = "The file to write.")
   private Path path = Path.of("");
 
@@ -56,6 +81,12 @@ final class BackupCommand implements Callable<Integer> {
     if (kept != null && (kept < 1 || force)) {
       throw new UsageError(
           force ? "--keep cannot be combined with --force" : "--keep must be at least 1");
+    }
+    if (follow) {
+      return follow(shared, kept == null ? DEFAULT_BASES : kept);
+    }
+    if (baseEvery != null) {
+      throw new UsageError("--base-every needs --follow");
     }
     DatedBackups dated = new DatedBackups(path);
     try {
@@ -75,6 +106,52 @@ final class BackupCommand implements Callable<Integer> {
       }
       throw failed;
     }
+  }
+
+  private int follow(RootCommand shared, int bases) {
+    if (force) {
+      throw new UsageError("--follow cannot be combined with --force");
+    }
+    if (Files.exists(path) && !Files.isDirectory(path)) {
+      throw new UsageError(path + " is not a directory");
+    }
+    Archiver.Settings settings =
+        new Archiver.Settings(
+            bases,
+            Objects.requireNonNullElse(baseEvery, DEFAULT_BASE_EVERY),
+            shared.timeoutOr(DEFAULT_TIMEOUT));
+    ClusterCalls configured = shared.client().cluster();
+    Supplier<ClusterCalls> clusters = shared.discovers() ? shared::cluster : () -> configured;
+    ArchiverLog log = new ArchiverLog(shared.terminal().err());
+    try (ArchiveWriter writer = ArchiveWriter.open(path)) {
+      return runUntilStopped(new Archiver(writer, settings, clusters, log), shared);
+    } catch (IOException unusable) {
+      return notWritten(shared, unusable);
+    }
+  }
+
+  /** A signal is the normal way to stop, so its exit code is the archiver's own. */
+  private int runUntilStopped(Archiver archiver, RootCommand shared) {
+    CompletableFuture<Integer> code = new CompletableFuture<>();
+    AtExit atExit =
+        new AtExit(
+            () -> {
+              archiver.stop();
+              code.completeOnTimeout(ExitCode.UNAVAILABLE, STOP_SECONDS, TimeUnit.SECONDS);
+              Runtime.getRuntime().halt(code.join());
+            });
+    try {
+      archiver.run();
+      code.complete(ExitCode.DONE);
+    } catch (IOException failed) {
+      code.complete(notWritten(shared, failed));
+    } catch (Archiver.WrongCluster wrong) {
+      shared.terminal().err().println("kv-cli: backup: cannot follow " + wrong.getMessage());
+      code.complete(ExitCode.REFUSED);
+    } finally {
+      atExit.forget();
+    }
+    return code.join();
   }
 
   private int notWritten(RootCommand shared, IOException cause) {

@@ -30,7 +30,6 @@ final class BackupFile implements AutoCloseable {
   /** One fsync of gigabytes at the end would stall the WAL of a node on the same device. */
   private static final long SYNC_BYTES = 8 << 20;
 
-  private final Path target;
   private final Path unfinished;
   private final FileChannel channel;
   private final AtExit atExit;
@@ -38,8 +37,7 @@ final class BackupFile implements AutoCloseable {
   private long syncedBytes;
   private boolean complete;
 
-  private BackupFile(Path target, Path unfinished, FileChannel channel) {
-    this.target = target;
+  private BackupFile(Path unfinished, FileChannel channel) {
     this.unfinished = unfinished;
     this.channel = channel;
     this.atExit = new AtExit(this::delete);
@@ -50,8 +48,7 @@ final class BackupFile implements AutoCloseable {
     Path directory = target.toAbsolutePath().getParent();
     // Java gives such a file the mode 0600.
     Path unfinished = Files.createTempFile(directory, target.getFileName() + ".", ".part");
-    return new BackupFile(
-        target, unfinished, FileChannel.open(unfinished, StandardOpenOption.WRITE));
+    return new BackupFile(unfinished, FileChannel.open(unfinished, StandardOpenOption.WRITE));
   }
 
   /** Fails early instead of filling the disk. Some file systems report no size, and pass. */
@@ -82,12 +79,13 @@ final class BackupFile implements AutoCloseable {
   /**
    * Forces the file, reads it back, and gives it its name.
    *
+   * @param target in the same directory
    * @param sha256 the checksum of what the node has sent
    * @param replace whether an existing file may be replaced
    * @return the number of keys in it
    * @throws IOException if the file has other bytes than were sent, or cannot be written
    */
-  long finish(String sha256, boolean replace) throws IOException {
+  long finish(Path target, String sha256, boolean replace) throws IOException {
     channel.force(true);
     channel.close();
     if (!checksum().equals(sha256)) {
@@ -132,7 +130,7 @@ final class BackupFile implements AutoCloseable {
 
   private void forceDirectory() throws IOException {
     try (FileChannel directory =
-        FileChannel.open(target.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
+        FileChannel.open(unfinished.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
       directory.force(true);
     }
   }

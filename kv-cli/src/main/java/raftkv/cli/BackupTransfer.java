@@ -61,7 +61,7 @@ final class BackupTransfer {
     try (BackupFile file = BackupFile.beside(target);
         Messages messages = new Messages(root, file)) {
       BackupResponse last = Futures.on(cluster.backup(endpoint, REQUEST, timeout, messages));
-      report(messages.first, file.sizeBytes(), file.finish(last.getSha256(), replace));
+      report(messages.first, file.sizeBytes(), file.finish(target, last.getSha256(), replace));
     }
     reportSaved(cluster, endpoint);
   }

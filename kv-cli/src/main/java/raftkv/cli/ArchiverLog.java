@@ -1,0 +1,47 @@
+package raftkv.cli;
+
+import java.io.PrintStream;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.Map;
+
+/** The archiver's log: timestamped lines, with a lasting fault once a minute. Thread-safe. */
+final class ArchiverLog {
+  private static final long REPEAT_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final PrintStream err;
+  private final Map<String, Long> lastWarningNanos = new HashMap<>();
+
+  ArchiverLog(PrintStream err) {
+    this.err = err;
+  }
+
+  void info(String message) {
+    write("INFO ", message);
+  }
+
+  void warn(String message) {
+    write("WARN ", message);
+  }
+
+  /** Warns, unless there was a warning about this subject within the last minute. */
+  synchronized void warn(String subject, String message) {
+    Long last = lastWarningNanos.get(subject);
+    if (last == null || System.nanoTime() - last >= REPEAT_NANOS) {
+      lastWarningNanos.put(subject, System.nanoTime());
+      warn(message);
+    }
+  }
+
+  /** Ends the fault of a subject, and returns whether there was one. */
+  synchronized boolean clear(String subject) {
+    return lastWarningNanos.remove(subject) != null;
+  }
+
+  private synchronized void write(String level, String message) {
+    err.println(Instant.now().truncatedTo(ChronoUnit.SECONDS) + " " + level + " " + message);
+    err.flush();
+  }
+}

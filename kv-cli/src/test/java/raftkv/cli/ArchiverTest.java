@@ -1,0 +1,279 @@
+package raftkv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.zip.CRC32C;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.archive.Archive;
+import raftkv.archive.Problem;
+import raftkv.cli.CallFixture.Call;
+import raftkv.client.fake.Refusal;
+import raftkv.proto.kv.v1.BackupRequest;
+import raftkv.proto.kv.v1.BackupResponse;
+import raftkv.proto.kv.v1.ClusterServiceGrpc;
+import raftkv.proto.kv.v1.FollowLogRequest;
+import raftkv.proto.kv.v1.FollowLogResponse;
+import raftkv.proto.kv.v1.ResponseHeader;
+
+/** {@code backup --follow} against members whose logs the test sets. */
+@Timeout(120)
+class ArchiverTest {
+  private final CallFixture fixture = new CallFixture();
+  private final List<Member> members = new ArrayList<>();
+  @TempDir Path directory;
+
+  /** Sends its log, and then ends the stream as a node that stops does. */
+  private final class Member extends ClusterServiceGrpc.ClusterServiceImplBase {
+    final Server server;
+    volatile String cluster = "a1".repeat(16);
+    volatile long history = 1;
+    volatile long compactedIndex;
+    volatile long index;
+    volatile boolean hangs;
+
+    Member(long index) throws IOException {
+      this.index = index;
+      server =
+          NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+              .addService(this)
+              .build()
+              .start();
+      members.add(this);
+    }
+
+    private FollowLogResponse.Builder mark(long at) {
+      return FollowLogResponse.newBuilder()
+          .setIndex(at)
+          .setStateHash("%016x%016x".formatted(history, at));
+    }
+
+    @Override
+    public void followLog(FollowLogRequest request, StreamObserver<FollowLogResponse> client) {
+      ((ServerCallStreamObserver<FollowLogResponse>) client).setOnCancelHandler(() -> {});
+      long last = index;
+      long after = request.getAfterIndex() == 0 ? last : request.getAfterIndex();
+      if (hangs) {
+        return;
+      }
+      if (after > last) {
+        client.onError(Refusal.of(Status.Code.OUT_OF_RANGE, "FUTURE_INDEX").exception());
+        return;
+      }
+      client.onNext(
+          mark(after).setHeader(ResponseHeader.newBuilder().setClusterId(cluster)).build());
+      if (after < compactedIndex) {
+        client.onError(Refusal.of(Status.Code.OUT_OF_RANGE, "COMPACTED").exception());
+        return;
+      }
+      ByteBuffer entries = ByteBuffer.allocate(25 * (int) (last - after));
+      for (int i = 0; i < last - after; i++) {
+        entries.putLong(25 * i, after + 1 + i);
+      }
+      client.onNext(mark(last).setEntries(ByteString.copyFrom(entries)).setTimeMs(last).build());
+      client.onError(Refusal.of(Status.Code.UNAVAILABLE, "NOT_READY").exception());
+    }
+
+    /** Only the header and the footer are those of a backup. */
+    @Override
+    public void backup(BackupRequest request, StreamObserver<BackupResponse> client) {
+      long at = index;
+      ByteBuffer file = ByteBuffer.allocate(200).putInt(0, 0x524b564e).putLong(8, at);
+      file.put(24, HexFormat.of().parseHex(cluster)).putInt(60, checksum(file, 0, 60));
+      file.putInt(160, checksum(file, 0, 152)).putLong(172, history).putLong(180, at);
+      file.putLong(188, 152).putInt(196, checksum(file, 152, 44));
+      ResponseHeader.Builder header = ResponseHeader.newBuilder().setClusterId(cluster);
+      client.onNext(BackupResponse.newBuilder().setHeader(header).setIndex(at).build());
+      client.onNext(BackupResponse.newBuilder().setData(ByteString.copyFrom(file.array())).build());
+      client.onNext(BackupResponse.newBuilder().setSha256(sha256(file.array())).build());
+      client.onCompleted();
+    }
+  }
+
+  private static int checksum(ByteBuffer bytes, int offset, int length) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.slice(offset, length));
+    return (int) crc.getValue();
+  }
+
+  private static String sha256(byte[] bytes) {
+    try {
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new AssertionError(impossible);
+    }
+  }
+
+  @AfterEach
+  void close() {
+    members.forEach(member -> member.server.shutdownNow());
+    fixture.close();
+  }
+
+  private Call follow(String... options) {
+    List<String> endpoints = members.stream().map(m -> "127.0.0.1:" + m.server.getPort()).toList();
+    List<String> args = new ArrayList<>(List.of("backup", "--follow", directory.toString()));
+    args.addAll(List.of(options));
+    return fixture.call(
+        Map.of("KV_ENDPOINTS", String.join(",", endpoints)), args.toArray(String[]::new));
+  }
+
+  /** Runs an archiver until a condition holds, and returns its log. */
+  private String followUntil(Callable<Boolean> condition, String... options) throws Exception {
+    FutureTask<Call> call = new FutureTask<>(() -> follow(options));
+    Thread thread = new Thread(call);
+    thread.start();
+    try {
+      Awaitility.await()
+          .pollInterval(Duration.ofMillis(10))
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> call.isDone() || condition.call());
+    } finally {
+      thread.interrupt();
+      thread.join();
+    }
+    assertThat(call.get().code()).as(call.get().err()).isZero();
+    return call.get().err();
+  }
+
+  private String followUntil(String ranges, String... options) throws Exception {
+    return followUntil(() -> ranges().equals(ranges), options);
+  }
+
+  private Archive archive() throws IOException {
+    return Archive.verify(directory, bytes -> {});
+  }
+
+  private String ranges() throws IOException {
+    return String.join(
+        " ", archive().ranges().stream().map(r -> r.firstIndex() + "-" + r.lastIndex()).toList());
+  }
+
+  private Member archivedFrom10To20() throws Exception {
+    Member member = new Member(10);
+    followUntil("10-10");
+    member.index = 20;
+    followUntil("10-20");
+    return member;
+  }
+
+  @Test
+  void triesTheOtherMembersBeforeItLeavesAGap() throws Exception {
+    Member first = archivedFrom10To20();
+    Member second = new Member(30);
+    first.index = 30;
+    first.compactedIndex = 25;
+    assertThat(followUntil("10-30")).doesNotContain("gap");
+    assertThat(archive().chains()).hasSize(1);
+
+    for (Member member : List.of(first, second)) {
+      member.index = 50;
+      member.compactedIndex = 40;
+    }
+    assertThat(followUntil("10-30 50-50"))
+        .contains("log after index 30: the archive will have a gap");
+
+    members.forEach(member -> member.index = 60);
+    followUntil("10-30 50-60");
+    assertThat(archive().problems()).allMatch(problem -> problem.kind() == Problem.Kind.NOTE);
+  }
+
+  @Test
+  @Tag("long")
+  void leavesAMemberThatHangs() throws Exception {
+    archivedFrom10To20().hangs = true;
+    new Member(20).index = 30;
+
+    followUntil("10-30");
+  }
+
+  @Test
+  void refusesAnotherClusterAndAnotherHistory() throws Exception {
+    Member member = archivedFrom10To20();
+    member.history = 2;
+    Call rewritten = follow();
+    member.index = 15;
+    Call shorter = follow();
+    member.index = 30;
+    member.cluster = "b2".repeat(16);
+    Call foreign = follow();
+
+    assertThat(List.of(rewritten, shorter, foreign))
+        .allMatch(call -> call.code() == 5 && call.err().contains("a new directory"));
+    assertThat(rewritten.err()).contains("history differs from the archive's at index 20");
+    assertThat(foreign.err()).contains("belongs to cluster " + member.cluster);
+    assertThat(ranges()).isEqualTo("10-20");
+  }
+
+  @Test
+  void fetchesADamagedLastSegmentAgainAndTakesABaseAfterAHole() throws Exception {
+    Member member = archivedFrom10To20();
+    Path segment = archive().log().get(0).path();
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[100] ^= 1;
+    Files.write(segment, bytes);
+    followUntil("10-20");
+    member.index = 30;
+    followUntil("10-30");
+    assertThat(archive().chains()).hasSize(1);
+
+    Files.delete(segment);
+
+    followUntil("10-10 30-30");
+  }
+
+  @Test
+  void takesABaseWhenTheNewestIsOldAndKeepsTheGivenNumber() throws Exception {
+    archivedFrom10To20();
+    Files.setLastModifiedTime(archive().chains().get(0).base().path(), FileTime.fromMillis(0));
+    followUntil(() -> archive().chains().size() == 2, "--keep", "1");
+    assertThat(ranges()).as("a copy may still need the old chain").isEqualTo("10-20");
+
+    Files.setLastModifiedTime(archive().chains().get(1).base().path(), FileTime.fromMillis(0));
+
+    followUntil("20-20", "--keep", "1");
+  }
+
+  @Test
+  void saysThatOlderNodesNeedAnUpgrade() {
+    Call refused = fixture.call("backup", "--follow", directory.toString());
+
+    assertThat(refused.code()).isEqualTo(5);
+    assertThat(refused.err()).contains("runs an older version");
+  }
+
+  @Test
+  void rejectsOptionsThatDoNotFit() throws IOException {
+    String file = Files.createFile(directory.resolve("file")).toString();
+
+    assertThat(fixture.call("backup", "--follow", file).err()).contains("is not a directory");
+    assertThat(fixture.call("backup", "--follow", "--force", file).code()).isEqualTo(2);
+    assertThat(fixture.call("backup", "--base-every", "1h", file).err()).contains("needs --follow");
+  }
+}
