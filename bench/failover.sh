@@ -2,7 +2,8 @@
 # How long clients wait when the leader goes. A client writes each millisecond, with retries; the leader
 # is killed, asked to end, stopped, or its cable is pulled; the gap between two answers is measured, and
 # where the time went is read from the nodes' logs. Next to etcd, with its defaults and with a heartbeat
-# of 50 ms and an election timeout of 300 ms.
+# of 50 ms and an election timeout of 300 ms. A leader is stopped or cut off only after the nodes have
+# warmed up, which takes 30 s in each round.
 #
 #   bench/failover.sh [--quick] [--trials N] [--etcd-trials N] [--rounds N] [--faults LIST]
 #                     [--contenders LIST] [--results FILE] [--report]

@@ -41,12 +41,18 @@ record Campaign(Results results, Path data, int rounds, long paceNanos, double s
       cluster.awaitHealthy();
       try (Prober prober = Prober.start(part.contender().newWriter(story::say), paceNanos)) {
         Trial trial = new Trial(cluster, part.contender(), prober, story, hands);
-        for (int number = 1; number <= goal; number++) {
-          for (Fault fault : part.faults()) {
-            if (done(part, fault) < number) {
-              keep(trial.run(fault));
-            }
-          }
+        // Faults that restart nodes come last, so that the others wait for one warm-up only.
+        runTrials(trial, part, goal, false);
+        runTrials(trial, part, goal, true);
+      }
+    }
+  }
+
+  private void runTrials(Trial trial, Part part, int goal, boolean endProcess) throws IOException {
+    for (int number = 1; number <= goal; number++) {
+      for (Fault fault : part.faults()) {
+        if (fault.endsProcess() == endProcess && done(part, fault) < number) {
+          keep(trial.run(fault));
         }
       }
     }

@@ -29,6 +29,11 @@ interface Contender extends AutoCloseable {
   /** The leader's number if all nodes are healthy and agree on it, else 0. */
   int healthyLeader();
 
+  /** Whether that node still has the longer timeouts of a node that warms up under load. */
+  default boolean isWarmingUp(int id) {
+    return false;
+  }
+
   /** Creates a client that is connected to all nodes and reports its attempts. */
   Writer newWriter(Consumer<String> told);
 

@@ -19,6 +19,7 @@ final class KvContender implements Contender {
   private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(1);
   private static final long MAX_CONTACT_AGE_MS = 200;
   private static final long MAX_LAG = 1_000;
+  private static final long WARM_UP_TIMEOUT_MS = 2_300;
 
   private final Launch launch;
   private final KvClient asker;
@@ -86,6 +87,17 @@ final class KvContender implements Contender {
       }
     }
     return leader;
+  }
+
+  @Override
+  public boolean isWarmingUp(int id) {
+    return asker
+        .cluster()
+        .status(id - 1, QUESTION_TIMEOUT)
+        .handle(
+            (status, silent) ->
+                silent != null || status.getElectionTimeoutMaxMs() == WARM_UP_TIMEOUT_MS)
+        .join();
   }
 
   @Override

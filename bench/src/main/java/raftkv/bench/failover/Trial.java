@@ -23,6 +23,9 @@ final class Trial {
    */
   private static final long CALM_SECONDS = 10;
 
+  /** A node warms up in 30 s of load, and is replaced later until then (ADR 79). */
+  private static final long WARM_UP_SECONDS = 40;
+
   private static final long STORY_BEFORE_MICROS = TimeUnit.MILLISECONDS.toMicros(60);
   private static final long STORY_AFTER_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
 
@@ -52,6 +55,9 @@ final class Trial {
 
   Outcome run(Fault fault) throws IOException {
     cluster.awaitHealthy();
+    if (!fault.endsProcess()) {
+      awaitWarmUp();
+    }
     boolean calm = Cluster.await(CALM_SECONDS, new Calm()::isCalm);
     prober.forget();
     Cluster.await("writes that flow", prober::isSteady);
@@ -67,6 +73,14 @@ final class Trial {
     Outcome outcome = outcome(fault, strike, calm);
     takeBack(fault, leader);
     return outcome;
+  }
+
+  private void awaitWarmUp() throws IOException {
+    Cluster.await("writes that flow", prober::isSteady);
+    for (int id = 1; id <= contender.launch().nodes(); id++) {
+      int node = id;
+      Cluster.await(WARM_UP_SECONDS, () -> !contender.isWarmingUp(node));
+    }
   }
 
   private Strike strike(Fault fault, int leader) throws IOException {
