@@ -120,6 +120,11 @@ public final class Node {
     runtime.stop(drained);
   }
 
+  /** The same, but also calls back when the clients should be sent to other nodes. */
+  public void stop(Runnable dismissClients, Runnable drained) {
+    runtime.stop(dismissClients, drained);
+  }
+
   /** The disk's failure during the stop, or null. */
   public @Nullable NodeFailure diskFailure() {
     return runtime.diskFailure();

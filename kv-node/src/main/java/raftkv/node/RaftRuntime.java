@@ -172,10 +172,23 @@ public final class RaftRuntime {
    * @param stopped called once, on the loop
    */
   public void stop(Runnable stopped) {
+    beginStop(() -> stopping.begin(stopped));
+  }
+
+  /**
+   * Stops a node that has clients.
+   *
+   * @param dismissClients called once, on the loop, when the clients should go to other nodes
+   */
+  public void stop(Runnable dismissClients, Runnable stopped) {
+    beginStop(() -> stopping.begin(dismissClients, stopped));
+  }
+
+  private void beginStop(Runnable begin) {
     loop.execute(
         () -> {
           context.tick(loop.nowNanos());
-          stopping.begin(stopped);
+          begin.run();
           inbox.wake();
         });
   }

@@ -15,11 +15,24 @@ import raftkv.raft.TransferResult;
  * leadership to a peer that has the whole log, and tries the next peer after 100 ms. Then waits as
  * a follower until all proposed and forwarded writes are decided. Each phase takes at most 500 ms.
  * Owned by the loop.
+ *
+ * <p>A server also has to send its clients away, and then closes its links. Each of these steps
+ * runs cold code on all nodes. They are kept apart from the hand-over and from each other, so that
+ * clients see three short pauses instead of a long one.
  */
 final class StopSequence {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final long PHASE_NANOS = 500_000_000L;
   private static final long NEXT_TARGET_NANOS = 100_000_000L;
+
+  /** The time in which a new leader answers the writes that have waited for it. */
+  private static final long SETTLE_NANOS = 100_000_000L;
+
+  /** Clients are sent away after this time even if no other node has taken over. */
+  private static final long MAX_DISMISS_DELAY_NANOS = 250_000_000L;
+
+  /** The time for requests that clients have sent before they knew that this node stops. */
+  private static final long LINGER_NANOS = 50_000_000L;
 
   private final NodeContext context;
   private final RequestRouters routers;
@@ -27,10 +40,33 @@ final class StopSequence {
   private final List<NodeId> tried = new ArrayList<>();
   private long phaseEndsNanos;
   private boolean draining;
+  private @Nullable Runnable dismissClients;
+  private long earliestEndNanos = Long.MIN_VALUE;
 
   StopSequence(NodeContext context, RequestRouters routers) {
     this.context = context;
     this.routers = routers;
+  }
+
+  /** Begins to stop, and says once when the clients should be sent to other nodes. */
+  void begin(Runnable dismiss, Runnable stopped) {
+    dismissClients = dismiss;
+    begin(stopped);
+    if (draining) {
+      dismiss();
+    } else {
+      context.deadlines.at(context.now() + MAX_DISMISS_DELAY_NANOS, this::dismiss);
+    }
+  }
+
+  private void dismiss() {
+    Runnable task = dismissClients;
+    if (task != null) {
+      dismissClients = null;
+      earliestEndNanos = context.now() + LINGER_NANOS;
+      context.deadlines.at(earliestEndNanos, () -> {});
+      task.run();
+    }
   }
 
   /** Begins to stop. A second call only adds its callback. */
@@ -106,12 +142,19 @@ final class StopSequence {
             context.self(),
             context.raft.term());
       }
+      if (handedOver && dismissClients != null) {
+        context.deadlines.at(context.now() + SETTLE_NANOS, this::dismiss);
+      }
       if (handedOver || over) {
         drain();
       }
-    } else if (over || routers.writes.isIdle()) {
+    } else if (over || (routers.writes.isIdle() && haveClientsLeft())) {
       end();
     }
+  }
+
+  private boolean haveClientsLeft() {
+    return dismissClients == null && context.now() >= earliestEndNanos;
   }
 
   private void end() {

@@ -279,6 +279,10 @@ public abstract class MemoryPlatform implements Platform {
     Objects.requireNonNull(node).stop(drained);
   }
 
+  void stop(Runnable dismissClients, Runnable drained) {
+    Objects.requireNonNull(node).stop(dismissClients, drained);
+  }
+
   boolean isUp() {
     return requests != null && !paused;
   }

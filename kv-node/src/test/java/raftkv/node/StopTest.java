@@ -69,6 +69,58 @@ class StopTest {
     assertThat(write.get()).matches(Outcome::isDone);
   }
 
+  /** Stops the node, and returns the milliseconds until it dismisses its clients and ends. */
+  private static List<Long> stopTimes(FixedCluster cluster, KvNode node, Runnable atDismissal) {
+    long began = cluster.time.nowNanos();
+    List<Long> times = new ArrayList<>();
+    Runnable record = () -> times.add((cluster.time.nowNanos() - began) / VirtualTime.MILLI);
+    node.stop(
+        () -> {
+          record.run();
+          atDismissal.run();
+        },
+        record);
+    cluster.pass(2_000);
+    assertThat(times).hasSize(2);
+    return times;
+  }
+
+  @Test
+  void leaderDismissesItsClientsAfterTheHandOverAndStillAnswersTheirLastWrites() {
+    FixedCluster cluster = FixedCluster.formed(3, 70);
+    KvNode old = cluster.leaderNow();
+    cluster.pass(200);
+    List<Answer<Outcome<Written>>> late = new ArrayList<>();
+    Runnable write = () -> late.add(old.write("x=1"));
+
+    List<Long> times =
+        stopTimes(cluster, old, () -> cluster.time.after(40 * VirtualTime.MILLI, write));
+
+    assertThat(times.get(0)).isBetween(100L, 110L);
+    assertThat(times.get(1)).isEqualTo(times.get(0) + 50);
+    assertThat(late.get(0).get()).matches(Outcome::isDone);
+  }
+
+  @Test
+  void followerDismissesItsClientsAtOnce() {
+    FixedCluster cluster = FixedCluster.formed(3, 71);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
+
+    assertThat(stopTimes(cluster, follower, () -> {})).containsExactly(0L, 50L);
+  }
+
+  @Test
+  void leaderWithoutASuccessorDismissesItsClientsToo() {
+    FixedCluster cluster = FixedCluster.formed(3, 72);
+    KvNode leader = cluster.leaderNow();
+    cluster.cutOff(leader);
+
+    List<Long> times = stopTimes(cluster, leader, () -> {});
+
+    assertThat(times.get(0)).isEqualTo(250);
+    assertThat(times.get(1)).isLessThan(1_100);
+  }
+
   @Test
   void idleLeaderEndsOnlyWhenAnotherNodeLeads() {
     FixedCluster cluster = FixedCluster.formed(3, 67);

@@ -26,8 +26,9 @@ import raftkv.tls.ClusterSecret;
 public final class Server {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
 
-  /** The time for answering requests at a stop; the node itself takes at most one second. */
-  private static final long DRAIN_MILLIS = 1_200;
+  // The waits of a stop, in case the loop hangs. The node itself takes at most one second.
+  private static final long HAND_OVER_MILLIS = 300;
+  private static final long DRAIN_MILLIS = 900;
 
   private final NodeHost host;
   private final Node node;
@@ -183,17 +184,19 @@ public final class Server {
   }
 
   /**
-   * Stops the node: hands over leadership, answers the current requests, closes the connections and
-   * then the log, and releases the directory's lock.
+   * Stops the node: hands over leadership, sends the clients away, answers the current requests,
+   * closes the connections and then the log, and releases the directory's lock.
    *
    * @return the disk's failure during the stop, or null
    */
   @Nullable NodeFailure stop() {
-    host.api().announceStop();
-    host.loop.execute(health::stop);
+    CountDownLatch handedOver = new CountDownLatch(1);
     CountDownLatch drained = new CountDownLatch(1);
-    node.stop(drained::countDown);
+    node.stop(handedOver::countDown, drained::countDown);
+    host.loop.execute(health::stop);
     try {
+      var unused = handedOver.await(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
+      host.api().announceStop();
       if (!drained.await(DRAIN_MILLIS, TimeUnit.MILLISECONDS)) {
         LOG.warn("stopping with requests still in flight");
       }
