@@ -3,6 +3,7 @@ package raftkv.service;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.identity.Client;
 import raftkv.service.activity.Activity;
 import raftkv.service.activity.Measurement;
 import raftkv.service.auth.Permit;
@@ -47,6 +48,10 @@ final class Exchange<A> extends Measurement {
 
   void count(long responseBytes, @Nullable Refusal refusal) {
     activity.end(this, responder.credentials(), responder.requestBytes(), responseBytes, refusal);
+  }
+
+  Client client() {
+    return responder.credentials().client();
   }
 
   /**

@@ -74,6 +74,7 @@ public final class KvService {
   private final OutboundBudget budget;
   private final ReadScheduler scheduler;
   private final WatchStarts watchStarts;
+  private final WriteWindow window;
   private final Activity activity;
   private long lastTicket;
 
@@ -89,6 +90,7 @@ public final class KvService {
     this.budget = budget;
     this.activity = new Activity(loop);
     this.watchStarts = new WatchStarts(machine);
+    this.window = new WriteWindow(requests, loop, watchStarts);
     Worker worker = reads.values.reading(reads.worker);
     ValueLoader loader = new ValueLoader(loop, reads.values, worker, machine.valueCache());
     this.scheduler = new ReadScheduler(requests, loop, worker, loader, reads.workPerTurn);
@@ -179,14 +181,13 @@ public final class KvService {
     exchange.setCommand(command);
     exchange.touch(Cost.keysOf(command));
     boolean identified = command.identity() != null;
-    long ticket = command instanceof Txn txn ? txn.ticket() : Txn.NO_TICKET;
     Runnable propose =
         () -> {
           Bytes encoded = CommandCodec.encode(command, principalOf(exchange));
           WriteRequest request = new WriteRequest(encoded, identified, routing, deadlineNanos);
           long expected = machine.expectedResultBytes(command);
-          new PendingWrite<>(scheduler, machine, request, acknowledge, ticket, exchange, response)
-              .start(Math.min(expected, budget.limits().maxResponseBytes()), watchStarts);
+          new PendingWrite<>(scheduler, machine, request, acknowledge, command, exchange, response)
+              .start(Math.min(expected, budget.limits().maxResponseBytes()), window);
         };
     // Rights are checked at apply. An earlier copy may have been applied (safety rule 14.4).
     Refusal.Fate fate = identified ? Refusal.Fate.UNKNOWN : Refusal.Fate.NOT_APPLIED;

@@ -47,18 +47,23 @@ record PendingScan<H, A>(
     if (!isPermitted()) {
       return;
     }
-    ReadView view = machine.view(scheduler.availableWork());
+    long availableWork = scheduler.availableWork();
+    ReadView view = machine.view(availableWork);
     try {
       Draft<A> draft = scan.read(view, header.get());
       exchange.touch(view.workDone());
-      if (ValueLoader.areCached(draft.entries())) {
+      boolean isGet = draft.entries().size() == 1;
+      if (isGet && view.workDone() + draft.bytes() / Cost.BYTES_PER_UNIT > availableWork) {
+        // On the worker, it would wait for a scan of any length. The loader paces it instead.
+        load(draft);
+      } else if (ValueLoader.areCached(draft.entries())) {
         A response = draft.response().get();
         long bytes = exchange.responder.sizeOf(response);
         view.spend(bytes / Cost.BYTES_PER_UNIT);
         if (exchange.reserve(bytes, this::startOver)) {
           exchange.succeed(response, bytes);
         }
-      } else if (draft.entries().size() == 1 || draft.bytes() <= MAX_SHORT_READ_BYTES) {
+      } else if (isGet || draft.bytes() <= MAX_SHORT_READ_BYTES) {
         load(draft);
       } else {
         queueForWorker();
@@ -79,7 +84,10 @@ record PendingScan<H, A>(
     if (scheduler.loader.isOverloaded()) {
       exchange.refuse(Refusal.overloaded("pending disk reads"));
     } else if (exchange.reserve(draft.bytes(), this::startOver)) {
-      scheduler.loader.load(draft.entries(), values -> exchange.run(() -> onLoaded(draft, values)));
+      scheduler.loader.load(
+          exchange.client(),
+          draft.entries(),
+          values -> exchange.run(() -> onLoaded(draft, values)));
     }
   }
 

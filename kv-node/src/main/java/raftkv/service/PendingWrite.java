@@ -1,5 +1,6 @@
 package raftkv.service;
 
+import java.util.function.Consumer;
 import java.util.function.Function;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -11,40 +12,48 @@ import raftkv.service.auth.Credentials;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.KvAnswer;
+import raftkv.state.model.KvCommand;
 import raftkv.state.model.Txn;
 
 /**
- * A write on its way: reserve memory, propose, wait for the local apply if asked to, respond. The
- * result of a transaction with a ticket may come from this node's own apply.
+ * A write on its way: reserve memory, wait for its turn, propose, wait for the local apply if asked
+ * to, respond. The result of a transaction with a ticket may come from this node's own apply.
  */
 record PendingWrite<A>(
     ReadScheduler scheduler,
     KvStateMachine machine,
     WriteRequest request,
     KvService.Acknowledge acknowledge,
-    long ticket,
+    KvCommand command,
     Exchange<A> exchange,
     Function<KvAnswer, Draft<A>> response) {
 
-  void start(long expectedBytes, WatchStarts watches) {
-    if (exchange.reserve(expectedBytes, () -> proposeUnlessLate(watches))) {
-      propose(watches);
+  void start(long expectedBytes, WriteWindow window) {
+    if (exchange.reserve(expectedBytes, () -> submitUnlessLate(window))) {
+      window.submit(this);
     }
   }
 
-  private void proposeUnlessLate(WatchStarts watches) {
+  private void submitUnlessLate(WriteWindow window) {
     if (scheduler.requests.nowNanos() - request.deadlineNanos() >= 0) {
       exchange.refuse(Refusal.overloaded("memory for unread responses"));
     } else {
-      propose(watches);
+      window.submit(this);
     }
   }
 
-  private void propose(WatchStarts watches) {
-    scheduler.requests.write(
-        request,
-        watches.track(
-            ticket == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome));
+  long ticket() {
+    return command instanceof Txn txn ? txn.ticket() : Txn.NO_TICKET;
+  }
+
+  /** What the write would cost in the present state. */
+  long cost() {
+    return Cost.expected(command, request.command().length(), machine);
+  }
+
+  /** Called once, just before the write is proposed. */
+  Consumer<Outcome<Written>> outcomeHandler() {
+    return ticket() == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome;
   }
 
   void onOutcome(Outcome<Written> outcome) {

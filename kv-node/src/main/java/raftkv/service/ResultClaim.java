@@ -79,7 +79,7 @@ final class ResultClaim<A> {
     if (streamed) {
       scheduler.loader.verify(draft.entries(), values -> onLoaded(draft, values));
     } else if (loading) {
-      scheduler.loader.load(draft.entries(), values -> onLoaded(draft, values));
+      scheduler.loader.load(exchange.client(), draft.entries(), values -> onLoaded(draft, values));
     } else {
       respond(draft, null);
     }

@@ -1,13 +1,13 @@
 package raftkv.service;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.function.Consumer;
+import raftkv.identity.Client;
 import raftkv.ports.EventLoop;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
+import raftkv.service.activity.Cost;
 import raftkv.state.model.KvEntry;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
@@ -15,7 +15,7 @@ import raftkv.values.ValueHandle;
 /**
  * Loads the values of responses and watch events. Loads that arrive together share one trip to the
  * worker, which reads each value once. Only one trip is in flight, which bounds the heap and the
- * time that apply waits for the same worker. Owned by the loop.
+ * time that apply waits for the same worker. Clients share the trips fairly. Owned by the loop.
  */
 public final class ValueLoader {
   /** The most that the loop serializes at once. Larger messages are streamed on the read worker. */
@@ -31,9 +31,21 @@ public final class ValueLoader {
   private static final int MAX_QUEUED_ENTRIES = 1 << 18;
 
   private record Load(
-      List<KvEntry> entries, Consumer<LoadedValues> done, ValueStore.Pin pin, int attempt) {
+      Client client,
+      List<KvEntry> entries,
+      Consumer<LoadedValues> done,
+      ValueStore.Pin pin,
+      int attempt) {
     Load again() {
-      return new Load(entries, done, pin, attempt + 1);
+      return new Load(client, entries, done, pin, attempt + 1);
+    }
+
+    long bytes() {
+      long bytes = 0;
+      for (KvEntry entry : entries) {
+        bytes += entry.sizeBytes();
+      }
+      return bytes;
     }
   }
 
@@ -41,7 +53,8 @@ public final class ValueLoader {
   private final ValueStore store;
   private final Worker readWorker;
   private final ValueCache cache;
-  private final Queue<Load> queue = new ArrayDeque<>();
+  private final FairQueue<Load> queue =
+      new FairQueue<>(load -> Cost.ofRead(load.entries.size(), load.bytes()));
   private long queuedEntries;
   private boolean busy;
 
@@ -73,8 +86,8 @@ public final class ValueLoader {
    *
    * @param done runs on the loop, where it can use all values that have not failed. Must not throw
    */
-  public void load(List<KvEntry> entries, Consumer<LoadedValues> done) {
-    enqueue(new Load(entries, done, store.pin(), 0));
+  public void load(Client client, List<KvEntry> entries, Consumer<LoadedValues> done) {
+    enqueue(new Load(client, entries, done, store.pin(), 0));
   }
 
   /**
@@ -84,7 +97,7 @@ public final class ValueLoader {
    * @param done runs on the loop, and may submit a task to the read worker that reads them again
    */
   public void verify(List<KvEntry> entries, Consumer<LoadedValues> done) {
-    verify(new Load(entries, done, store.pin(), 0));
+    verify(new Load(Client.LOCAL, entries, done, store.pin(), 0));
   }
 
   private void verify(Load load) {
@@ -122,7 +135,7 @@ public final class ValueLoader {
   }
 
   private void enqueue(Load load) {
-    queue.add(load);
+    queue.add(load.client, load);
     queuedEntries += load.entries.size();
     if (!busy) {
       busy = true;
@@ -137,9 +150,7 @@ public final class ValueLoader {
       Load next = queue.remove();
       queuedEntries -= next.entries.size();
       trip.add(next);
-      for (KvEntry entry : next.entries) {
-        bytes += entry.sizeBytes();
-      }
+      bytes += next.bytes();
     }
     busy = !trip.isEmpty();
     if (busy) {

@@ -18,12 +18,14 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.service.Allowance;
+import raftkv.service.Draft;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.service.Responder;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Put;
@@ -73,6 +75,21 @@ class KvServiceTest {
       return scan(
           (view, header) ->
               view.range(query, 0).entries().stream().mapToLong(e -> e.valueArray().length).sum());
+    }
+
+    Client get(String key) {
+      RangeQuery query = RangeQuery.all(KeyRange.only(bytes(key)));
+      service.fetch(
+          READ,
+          FormatLevel.HISTORY,
+          Permit.PUBLIC,
+          this,
+          () -> "header",
+          (view, header) -> {
+            List<KvEntry> found = view.range(query, 0).entries();
+            return Draft.of(found, () -> (long) found.get(0).valueArray().length);
+          });
+      return this;
     }
 
     /** Deletes a key and returns its value. */
@@ -172,6 +189,16 @@ class KvServiceTest {
     requests.turn.forEach(Runnable::run);
 
     assertThat(new Client().list("small/", 100).response).isEqualTo(100);
+  }
+
+  @Test
+  void getOfALargeValueDoesNotWaitForTheWorker() {
+    Client scanning = new Client().list("small/", 0);
+
+    Client getting = new Client().get("large");
+
+    assertThat(scanning.response).isNull();
+    assertThat(getting.response).isEqualTo(500_000);
   }
 
   @Test

@@ -121,7 +121,13 @@ final class LeaderObserver implements Lines.Task, ChangeFeed.Listener {
       return offer(entry);
     }
     loading = true;
-    lines.service.loader().load(entries, values -> onLoaded(entry, values.failureOf(entries)));
+    lines
+        .service
+        .loader()
+        .load(
+            sink.credentials().client(),
+            entries,
+            values -> onLoaded(entry, values.failureOf(entries)));
     return false;
   }
 

@@ -291,7 +291,7 @@ public final class Subscription extends Subscriber {
     } else if (streamed) {
       loader.verify(entries, values -> onLoaded(messages, values));
     } else {
-      loader.load(entries, values -> onLoaded(messages, values));
+      loader.load(credentials.client(), entries, values -> onLoaded(messages, values));
     }
   }
 

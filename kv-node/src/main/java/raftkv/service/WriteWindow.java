@@ -1,0 +1,148 @@
+package raftkv.service;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.identity.Client;
+import raftkv.node.contract.Requests;
+import raftkv.ports.EventLoop;
+import raftkv.ports.Written;
+import raftkv.service.activity.Cost;
+
+/**
+ * Bounds the {@link Cost} of the writes that this node has in flight (ADR 78). Every member applies
+ * the log in order, so nothing can overtake a write once it is proposed. Writes beyond the window
+ * therefore wait here, in a {@link FairQueue}, until there is space or their deadline passes. Owned
+ * by the loop.
+ */
+final class WriteWindow {
+  /** About 3,000 small puts, 8 MiB, or 16,000 keys. The last write may exceed it. */
+  private static final long MAX_COST = 1 << 17;
+
+  /** A write of up to 128 KiB or 256 keys is light. */
+  private static final long LIGHT_COST = MAX_COST / 64;
+
+  /** Light writes need not wait for a full window, up to this total. */
+  private static final long MAX_BYPASS_COST = MAX_COST / 8;
+
+  /** The heap of waiting writes. A client's first one may use an eighth more. */
+  private static final long MAX_WAITING_BYTES = 48 << 20;
+
+  /** The approximate heap of a waiting write without its command. */
+  private static final long OVERHEAD_BYTES = 1 << 10;
+
+  private static final Refusal OVERLOADED = Refusal.overloaded("writes waiting for their turn");
+
+  private final Requests requests;
+  private final EventLoop loop;
+  private final WatchStarts watches;
+  private final FairQueue<Waiting> queue = new FairQueue<>(Waiting::cost);
+  private long inFlight;
+  private long bypassing;
+  private long waitingBytes;
+  private boolean admitting;
+
+  /** A queued write. After its deadline it keeps its place, but costs nothing. */
+  private final class Waiting {
+    final long bytes;
+    final EventLoop.Timer deadline;
+    @Nullable PendingWrite<?> write;
+
+    Waiting(PendingWrite<?> write, long bytes) {
+      this.write = write;
+      this.bytes = bytes;
+      long remaining = write.request().deadlineNanos() - requests.nowNanos();
+      this.deadline = loop.schedule(this::expire, Math.max(0, remaining));
+    }
+
+    long cost() {
+      return write == null ? 0 : write.cost();
+    }
+
+    void expire() {
+      PendingWrite<?> late = write;
+      write = null;
+      if (late != null) {
+        late.exchange().run(() -> late.exchange().refuse(OVERLOADED));
+      }
+    }
+  }
+
+  WriteWindow(Requests requests, EventLoop loop, WatchStarts watches) {
+    this.requests = requests;
+    this.loop = loop;
+    this.watches = watches;
+  }
+
+  /** Proposes the write, after all earlier ones of its client, or refuses it. */
+  void submit(PendingWrite<?> write) {
+    if (inFlight < MAX_COST && queue.isEmpty()) {
+      propose(write, write.cost(), false);
+      return;
+    }
+    Client client = write.exchange().client();
+    boolean first = !queue.contains(client);
+    long cost = first && bypassing < MAX_BYPASS_COST ? write.cost() : Long.MAX_VALUE;
+    long bytes = OVERHEAD_BYTES + write.request().command().length();
+    if (cost <= LIGHT_COST) {
+      propose(write, cost, true);
+    } else if (waitingBytes + bytes > MAX_WAITING_BYTES + (first ? MAX_WAITING_BYTES / 8 : 0)) {
+      write.exchange().refuse(OVERLOADED);
+    } else {
+      waitingBytes += bytes;
+      queue.add(client, new Waiting(write, bytes));
+    }
+  }
+
+  private void propose(PendingWrite<?> write, long cost, boolean bypasses) {
+    Consumer<Outcome<Written>> respond = write.outcomeHandler();
+    if (bypasses) {
+      bypassing += cost;
+    } else {
+      inFlight += cost;
+    }
+    requests.write(
+        write.request(),
+        watches.track(
+            outcome -> {
+              if (bypasses) {
+                bypassing -= cost;
+              } else {
+                releaseWhenApplied(write, cost, outcome.result());
+              }
+              respond.accept(outcome);
+            }));
+  }
+
+  /** A follower must not forward heavy writes faster than it applies them: its reads would lag. */
+  private void releaseWhenApplied(PendingWrite<?> write, long cost, @Nullable Written written) {
+    if (cost > LIGHT_COST
+        && !queue.isEmpty()
+        && written != null
+        && write.machine().appliedIndex() < written.position().index()) {
+      requests.read(KvService.linearizable(write.request().deadlineNanos()), any -> release(cost));
+    } else {
+      release(cost);
+    }
+  }
+
+  private void release(long cost) {
+    inFlight -= cost;
+    // A node that is overloaded refuses at once, and so comes back here.
+    if (admitting) {
+      return;
+    }
+    admitting = true;
+    while (inFlight < MAX_COST && !queue.isEmpty()) {
+      Waiting next = queue.remove();
+      waitingBytes -= next.bytes;
+      next.deadline.cancel();
+      PendingWrite<?> write = next.write;
+      if (write != null) {
+        write.exchange().run(() -> propose(write, write.cost(), false));
+      }
+    }
+    admitting = false;
+  }
+}
