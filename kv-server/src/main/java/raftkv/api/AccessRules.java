@@ -106,6 +106,7 @@ enum AccessRules {
       Permit.USER,
       List.of(
           ClusterServiceGrpc.getStatusMethod(),
+          ClusterServiceGrpc.getTimeMarksMethod(),
           ClusterServiceGrpc.getHealthMethod(),
           ClusterServiceGrpc.getMembersMethod(),
           ClusterServiceGrpc.getGetLimitsMethod(),

@@ -51,6 +51,7 @@ public final class ApiServer {
    * @param endpoints the addresses of the members for clients
    * @param electionNanos the approximate duration of an election
    * @param version the program's version
+   * @param timeMarks when indexes were committed
    * @param diagnostics for an engineer after an incident
    * @param certificateEndMillis when this node's certificate ends; 0 without TLS
    * @param health the health of the whole cluster
@@ -64,6 +65,7 @@ public final class ApiServer {
       Endpoints endpoints,
       long electionNanos,
       String version,
+      TimeMarks timeMarks,
       Diagnostics diagnostics,
       LongSupplier certificateEndMillis,
       HealthMonitor health) {}

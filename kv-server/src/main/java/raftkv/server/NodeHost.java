@@ -204,6 +204,7 @@ final class NodeHost implements Platform.Host {
         NodeSettings.endpoints(config),
         TimeUnit.MILLISECONDS.toNanos(config.times().electionTimeoutMaxMs()),
         version,
+        startup.timeMarks(),
         new DiagnosticTexts(config, version, monitoring.pages::metricsText),
         netty::certificateEndMillis,
         monitoring.health);

@@ -8,6 +8,7 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.api.TimeMarks;
 import raftkv.boot.Node;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
@@ -33,6 +34,7 @@ public final class Server {
   private final NodeHost host;
   private final Node node;
   private final HealthFile health;
+  private final TimeMarks timeMarks;
   private final Monitoring monitoring;
 
   /**
@@ -68,6 +70,7 @@ public final class Server {
     this.host = host;
     this.node = host.node();
     this.health = startup.health();
+    this.timeMarks = startup.timeMarks();
     this.monitoring = startup.monitoring();
   }
 
@@ -110,13 +113,14 @@ public final class Server {
     DiskProbe.run(monitoring.disk);
     BackupStatusFile backups = new BackupStatusFile(config.dataDirectory(), LOG::warn);
     monitoring.health.local().backups().resume(backups.read(), backups::write);
-    HealthFile health =
-        new HealthFile(
-            config.dataDirectory(), dependencies.startWorker(config, "health"), MachineClock::now);
+    ThreadWorker healthWorker = dependencies.startWorker(config, "health");
+    HealthFile health = new HealthFile(config.dataDirectory(), healthWorker, MachineClock::now);
     health.notServing("starting");
     Server server;
     try {
-      Startup startup = new Startup(config, dependencies, directory, health, monitoring, secret);
+      TimeMarks marks = openTimeMarks(config, directory, healthWorker);
+      Startup startup =
+          new Startup(config, dependencies, directory, health, marks, monitoring, secret);
       server = new Server(startup, new RealPlatform(startup).open());
     } catch (StorageFailure | StartFailure failure) {
       health.close();
@@ -130,6 +134,17 @@ public final class Server {
       throw failure;
     }
     return server;
+  }
+
+  private static TimeMarks openTimeMarks(
+      ServerConfig config, DataDirectory directory, ThreadWorker worker) {
+    TimeMarkFile file =
+        new TimeMarkFile(config.dataDirectory(), TimeMarks.CAPACITY, worker, LOG::warn);
+    return new TimeMarks(
+        file.load(directory.clusterId()),
+        file,
+        MachineClock::wallMillis,
+        TimeUnit.MILLISECONDS.toNanos(config.times().heartbeatMs()));
   }
 
   private static void warnIfOpen(ServerConfig config) {
@@ -173,6 +188,7 @@ public final class Server {
     host.listen();
     node.start();
     health.follow(host.loop, node.requests());
+    timeMarks.follow(host.loop, node.requests());
     monitoring.health.follow(host.statusPoller(node.requests()));
     monitoring.pages.follow(
         new NodeSource(
@@ -210,6 +226,7 @@ public final class Server {
   /** Ends the threads and closes the files; releases the lock last. */
   private void close() {
     host.close();
+    timeMarks.flush();
     health.close();
     monitoring.close();
   }

@@ -1,6 +1,7 @@
 package raftkv.server;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.api.TimeMarks;
 import raftkv.storage.DataDirectory;
 import raftkv.tls.ClusterSecret;
 
@@ -10,5 +11,6 @@ record Startup(
     Server.Dependencies dependencies,
     DataDirectory directory,
     HealthFile health,
+    TimeMarks timeMarks,
     Monitoring monitoring,
     @Nullable ClusterSecret secret) {}

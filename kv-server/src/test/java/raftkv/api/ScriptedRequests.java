@@ -63,6 +63,7 @@ final class ScriptedRequests implements Requests {
 
   private boolean ending;
 
+  long nowNanos = NOW;
   long configurationIndex;
   String leaderAddress = "";
   boolean levelRises;
@@ -223,6 +224,6 @@ final class ScriptedRequests implements Requests {
 
   @Override
   public long nowNanos() {
-    return NOW;
+    return nowNanos;
   }
 }

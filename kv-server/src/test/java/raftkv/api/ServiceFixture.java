@@ -146,6 +146,7 @@ final class ServiceFixture implements AutoCloseable {
         endpoints,
         ELECTION_NANOS,
         "test",
+        new TimeMarks(List.of(), new TimeMarksTest.Saved(), () -> 1_000, 0),
         answer -> answer.accept(Map.of()),
         () -> 0,
         new HealthMonitor(new NodeId(1), local, HealthMonitor.STALL, () -> {}));

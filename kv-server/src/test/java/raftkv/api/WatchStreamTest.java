@@ -110,6 +110,20 @@ class WatchStreamTest {
   }
 
   @Test
+  void aWatchReportsAtOnceThatItHasPassedTheProgressIndex() {
+    long first = put("a", "1");
+    long last = put("b", "1");
+    WatchRequest.Builder request = WatchRequest.newBuilder().setFromIndex(first);
+
+    Client some = new Client(request.setKey("a").setProgressIndex(last));
+    Client none = new Client(request.setKey("c"));
+
+    assertThat(some.keys()).containsExactly("a");
+    assertThat(some.messages).last().extracting(WatchResponse::getIndex).isEqualTo(last);
+    assertThat(none.messages).extracting(WatchResponse::getIndex).containsExactly(first - 1, last);
+  }
+
+  @Test
   void aWatchContinuesFromAnIndexAndShowsWhatWasBefore() {
     long first = put("a", "1");
     put("a", "2");

@@ -12,6 +12,7 @@ import raftkv.api.Endpoints;
 import raftkv.api.Errors;
 import raftkv.api.InvalidRequest;
 import raftkv.api.MemberFields;
+import raftkv.api.TimeMarks;
 import raftkv.errors.Refusal;
 import raftkv.monitoring.health.HealthMonitor;
 import raftkv.node.contract.HashRequest;
@@ -57,6 +58,8 @@ import raftkv.proto.kv.v1.StateHashRequest;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusRequest;
 import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.proto.kv.v1.TimeMarksRequest;
+import raftkv.proto.kv.v1.TimeMarksResponse;
 import raftkv.proto.kv.v1.TopRequest;
 import raftkv.proto.kv.v1.TopResponse;
 import raftkv.proto.kv.v1.TransferLeadershipRequest;
@@ -76,6 +79,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   private final ActivityCalls activity;
   private final Errors errors;
   private final EventLoop loop;
+  private final TimeMarks timeMarks;
   private final Diagnostics diagnostics;
   private final StatusMessages statuses;
   private final HealthMonitor health;
@@ -88,6 +92,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     this.activity = new ActivityCalls(data);
     this.machine = node.machine();
     this.endpoints = node.endpoints();
+    this.timeMarks = node.timeMarks();
     this.diagnostics = node.diagnostics();
     this.statuses = new StatusMessages(node);
     this.health = node.health();
@@ -259,6 +264,25 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     } else {
       call.refuse(Refusal.overloaded("memory for responses"));
     }
+  }
+
+  @Override
+  public void timeMarks(TimeMarksRequest request, StreamObserver<TimeMarksResponse> observer) {
+    Call<TimeMarksResponse> call = data.call(request, observer);
+    call.run(
+        () -> {
+          InvalidRequest.unlessNumber(request.getFromIndex(), "from_index");
+          timeMarks.read(
+              request.getFromIndex(), requests, page -> call.run(() -> call.succeed(marks(page))));
+        });
+  }
+
+  private TimeMarksResponse marks(TimeMarks.Page page) {
+    TimeMarksResponse.Builder response = TimeMarksResponse.newBuilder().setHeader(data.header());
+    for (TimeMarks.Mark mark : page.marks()) {
+      response.addMarksBuilder().setIndex(mark.index()).setTimeMs(mark.millis());
+    }
+    return response.setMore(page.more()).setNowMs(page.nowMillis()).build();
   }
 
   @Override

@@ -5,6 +5,8 @@ import raftkv.api.Call;
 import raftkv.api.GuardedCall;
 import raftkv.api.InvalidRequest;
 import raftkv.errors.Refusal;
+import raftkv.node.contract.ReadRequest;
+import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.proto.kv.v1.Entry;
 import raftkv.proto.kv.v1.WatchEvent;
@@ -51,11 +53,26 @@ final class WatchStreams {
     Subscription subscription = registry.subscribe(GuardedCall.current().allowance(), stream);
     responses.setOnCancelHandler(subscription::close);
     responses.setOnCloseHandler(subscription::close);
+    if (request.getProgressIndex() > 0) {
+      stream.onStarted = () -> requestProgress(request.getProgressIndex(), subscription, stream);
+    }
     Refusal refusal =
         subscription.create(watch, Call.answerBy(requests.nowNanos()), stream).refusal();
     if (refusal != null) {
       stream.ended(refusal);
     }
+  }
+
+  /** If this node does not reach the index in time, the periodic notification has to do. */
+  private void requestProgress(long index, Subscription subscription, Stream stream) {
+    long deadline = requests.nowNanos() + RequestDeadline.DEFAULT_NANOS;
+    requests.read(
+        new ReadRequest(new ReadRequest.Stale(index, 0), deadline),
+        applied -> {
+          if (applied.isDone()) {
+            subscription.requestProgress(stream::progress);
+          }
+        });
   }
 
   private ClientWatch.Request parse(WatchRequest request) {
@@ -94,6 +111,7 @@ final class WatchStreams {
     private final Credentials credentials = GuardedCall.current().credentials();
     private long sentThrough;
     private boolean closed;
+    private Runnable onStarted = () -> {};
 
     Stream(WatchRequest request, ServerCallStreamObserver<WatchResponse> responses) {
       this.clusterId = request.getClusterId();
@@ -117,6 +135,7 @@ final class WatchStreams {
       sentThrough = from - 1;
       if (available) {
         progress(sentThrough);
+        onStarted.run();
       }
     }
 

@@ -32,7 +32,7 @@ public final class MachineClock {
     return System.nanoTime();
   }
 
-  /** Milliseconds since 1970, as people count: for dates in certificates alone. */
+  /** Milliseconds since 1970, for dates that people see; never for durations. */
   public static long wallMillis() {
     return System.currentTimeMillis();
   }
