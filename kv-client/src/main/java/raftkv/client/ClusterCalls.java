@@ -33,6 +33,8 @@ import raftkv.proto.kv.v1.StateHashRequest;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusRequest;
 import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.proto.kv.v1.TimeMarksRequest;
+import raftkv.proto.kv.v1.TimeMarksResponse;
 import raftkv.proto.kv.v1.TopRequest;
 import raftkv.proto.kv.v1.TopResponse;
 import raftkv.proto.kv.v1.TransferLeadershipRequest;
@@ -104,6 +106,21 @@ public final class ClusterCalls {
         engine.configured().get(endpoint),
         ClusterServiceGrpc.getMembersMethod(),
         MembersRequest.getDefaultInstance(),
+        timeout);
+  }
+
+  /**
+   * One page of a node's time marks, which relate log indexes to wall-clock time. Earlier releases
+   * do not serve this call.
+   *
+   * @param fromIndex the page starts with the last mark below it
+   */
+  public CompletableFuture<TimeMarksResponse> timeMarks(
+      int endpoint, long fromIndex, Duration timeout) {
+    return once(
+        engine.configured().get(endpoint),
+        ClusterServiceGrpc.getTimeMarksMethod(),
+        TimeMarksRequest.newBuilder().setFromIndex(fromIndex).build(),
         timeout);
   }
 

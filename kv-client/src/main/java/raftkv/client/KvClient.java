@@ -360,6 +360,14 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
+   * Reads past changes, from {@link WatchOptions#fromIndex} up to and including {@code lastIndex},
+   * which must be committed: for example the index of a read.
+   */
+  public History history(KeyRange keys, WatchOptions options, long lastIndex) {
+    return new History(engine, keys, options, lastIndex);
+  }
+
+  /**
    * Creates a lease that the client keeps alive until it is closed.
    *
    * @param ttl how long the lease survives without a keep-alive

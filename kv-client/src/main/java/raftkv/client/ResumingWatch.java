@@ -73,11 +73,17 @@ final class ResumingWatch {
   }
 
   ResumingWatch(Engine engine, KeyRange keys, WatchOptions options, Receiver receiver) {
+    this(engine, keys, options, 0, receiver);
+  }
+
+  /** Creates a watch for a {@link History} that ends at an index; 0 for an ordinary one. */
+  ResumingWatch(
+      Engine engine, KeyRange keys, WatchOptions options, long lastIndex, Receiver receiver) {
     this.engine = engine;
     this.keys = keys;
     this.options = options;
     this.receiver = receiver;
-    this.cursor = new WatchCursor(options.fromIndex());
+    this.cursor = new WatchCursor(options.fromIndex(), lastIndex);
     this.renewals = engine.login().renewals();
   }
 
@@ -159,6 +165,7 @@ final class ResumingWatch {
     WatchRequest.Builder request =
         WatchRequest.newBuilder()
             .setFromIndex(cursor.nextIndex())
+            .setProgressIndex(cursor.lastIndex())
             .setWithPrevious(options.previous() == Previous.RETURNED)
             .setClusterId(cursor.clusterId());
     KeyFields.setKeys(
@@ -190,7 +197,7 @@ final class ResumingWatch {
     failures = 0;
     renewals = engine.login().renewals();
     ready = cursor.take(message);
-    boolean isMark = message.getEventsCount() == 0;
+    boolean isMark = message.getEventsCount() == 0 && ready == null;
     if (isMark && message.getHeader().getLeaderId() == 0 && engine.leaders().size() > 1) {
       resume("it has no leader, so it gets no changes", 0);
       return;

@@ -24,18 +24,32 @@ final class WatchCursor {
 
   private long partIndex;
 
+  private final long lastIndex;
+
+  /** In a history: the events after {@link #index} that this stream has sent. */
+  private long received;
+
+  /** In a history: the events after {@link #index} that were passed on, from any stream. */
+  private long delivered;
+
   /**
    * A watch that has not begun.
    *
    * @param fromIndex log index of the first changes; 0 for those from now on
+   * @param lastIndex where a {@link History} ends, whose messages are not joined; 0 for a watch
    */
-  WatchCursor(long fromIndex) {
+  WatchCursor(long fromIndex, long lastIndex) {
+    this.lastIndex = lastIndex;
     index = fromIndex == 0 ? UNKNOWN : fromIndex - 1;
   }
 
   /** Log index of the next changes; 0 for those from now on. */
   long nextIndex() {
     return index + 1;
+  }
+
+  long lastIndex() {
+    return lastIndex;
   }
 
   /** The cluster to which the index belongs; empty if it is not known. */
@@ -47,6 +61,7 @@ final class WatchCursor {
   void restart() {
     part.clear();
     partIndex = 0;
+    received = 0;
   }
 
   /** Whether the index means the same where this message comes from. */
@@ -71,6 +86,9 @@ final class WatchCursor {
     if (clusterId.isEmpty()) {
       clusterId = message.getHeader().getClusterId();
     }
+    if (lastIndex > 0) {
+      return takePart(message);
+    }
     message.getEventsList().forEach(event -> part.add(WatchEvent.of(event)));
     if (message.getMore()) {
       index = message.getPrevIndex();
@@ -81,6 +99,27 @@ final class WatchCursor {
     List<WatchEvent> events = List.copyOf(part);
     restart();
     return events.isEmpty()
+        ? null
+        : new WatchBatch(index, events, AnsweredBy.of(message.getHeader(), false));
+  }
+
+  /**
+   * Passes on each message at once. All nodes send the same events in the same order, so those that
+   * a failover repeats are skipped by their number.
+   */
+  private @Nullable WatchBatch takePart(WatchResponse message) {
+    List<WatchEvent> events =
+        message.getEventsList().stream().skip(delivered - received).map(WatchEvent::of).toList();
+    delivered += events.size();
+    received += message.getEventsCount();
+    if (message.getMore()) {
+      partIndex = message.getIndex();
+    } else {
+      index = message.getIndex();
+      delivered -= received;
+      restart();
+    }
+    return events.isEmpty() && index < lastIndex
         ? null
         : new WatchBatch(index, events, AnsweredBy.of(message.getHeader(), false));
   }

@@ -39,6 +39,8 @@ import raftkv.proto.kv.v1.StateHashRequest;
 import raftkv.proto.kv.v1.StateHashResponse;
 import raftkv.proto.kv.v1.StatusRequest;
 import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.proto.kv.v1.TimeMarksRequest;
+import raftkv.proto.kv.v1.TimeMarksResponse;
 import raftkv.proto.kv.v1.TopRequest;
 import raftkv.proto.kv.v1.TopResponse;
 import raftkv.proto.kv.v1.TransferLeadershipRequest;
@@ -99,6 +101,16 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
       return;
     }
     node.onStatus(node::health, observer);
+  }
+
+  @Override
+  public void timeMarks(TimeMarksRequest request, StreamObserver<TimeMarksResponse> observer) {
+    TimeMarksResponse marks = node.timeMarks();
+    if (marks == null) {
+      super.timeMarks(request, observer);
+    } else {
+      node.onStatus(() -> marks.toBuilder().setHeader(node.header()).build(), observer);
+    }
   }
 
   @Override

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.PrefixUsageResponse;
 import raftkv.proto.kv.v1.ResponseHeader;
+import raftkv.proto.kv.v1.TimeMarksResponse;
 import raftkv.proto.kv.v1.TopResponse;
 
 /**
@@ -46,6 +47,7 @@ public final class FakeNode implements AutoCloseable {
   private @Nullable HealthResponse health;
   private volatile @Nullable TopResponse top;
   private volatile @Nullable PrefixUsageResponse usage;
+  private @Nullable TimeMarksResponse timeMarks;
   private boolean failsHealth;
   private boolean old;
   private volatile String clusterId = "00112233445566778899aabbccddeeff";
@@ -184,6 +186,15 @@ public final class FakeNode implements AutoCloseable {
 
   @Nullable PrefixUsageResponse usage() {
     return usage;
+  }
+
+  /** Makes this node serve {@code TimeMarks}, unlike an earlier release. */
+  public synchronized void report(TimeMarksResponse reported) {
+    timeMarks = reported;
+  }
+
+  synchronized @Nullable TimeMarksResponse timeMarks() {
+    return timeMarks;
   }
 
   /** Makes {@code Health} fail, while {@code Status} still succeeds. */

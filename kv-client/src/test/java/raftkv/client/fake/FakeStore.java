@@ -104,6 +104,9 @@ public final class FakeStore {
   synchronized void watch(FakeWatch watch) {
     watch.begin(index, oldestIndex);
     history.forEach(watch::tell);
+    if (watch.request().getProgressIndex() > 0) {
+      watch.mark(index);
+    }
     watches.add(watch);
   }
 
