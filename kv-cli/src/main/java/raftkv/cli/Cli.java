@@ -35,6 +35,7 @@ public final class Cli {
           "del",
           "cas",
           "txn",
+          "revert",
           "lease",
           "lock",
           "elect",
@@ -178,6 +179,8 @@ public final class Cli {
     commands.put("txn", TxnCommand::new);
     commands.put("list", ListCommand::new);
     commands.put("watch", WatchCommand::new);
+    commands.put("history", HistoryCommand::new);
+    commands.put("revert", RevertCommand::new);
     commands.put("export", ExportCommand::new);
     commands.put("backup", BackupCommand::new);
     commands.put("backup-alerts", BackupAlertsCommand::new);

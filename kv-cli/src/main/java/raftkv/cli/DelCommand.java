@@ -8,9 +8,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
@@ -33,10 +35,12 @@ import raftkv.client.session.Outcome;
           + " exit code is the highest: 1 if a key was not found.",
       "",
       "A --prefix is deleted atomically up to the 'keys per delete' in 'kv-cli"
-          + " limits', and in several steps beyond that.",
+          + " limits', and in several steps beyond that. The command that undoes it is printed"
+          + " on stderr.",
     })
 final class DelCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
+  @Spec private @Nullable CommandSpec spec;
   @Mixin private WriteFlags flags = new WriteFlags();
 
   @Option(
@@ -99,18 +103,21 @@ final class DelCommand implements Callable<Integer> {
       }
     }
     PrefixDeletion deletion = new PrefixDeletion(shared, begin, options);
+    UndoPrinter undo = new UndoPrinter(shared, Objects.requireNonNull(spec), range);
     try {
       deletion.run(!flags.hasId());
     } catch (KvException failure) {
       if (deletion.count() > 0) {
+        undo.printUndo(deletion.indexBefore());
         printer.note(deletion.count() + " keys were deleted before this failed:");
       }
       throw failure;
     }
-    return printDeleted(printer, begin, deletion);
+    return printDeleted(printer, undo, begin, deletion);
   }
 
-  private int printDeleted(ResultPrinter printer, String begin, PrefixDeletion deletion) {
+  private int printDeleted(
+      ResultPrinter printer, UndoPrinter undo, String begin, PrefixDeletion deletion) {
     DeletedKeys last = deletion.last();
     Json json =
         new Json()
@@ -133,7 +140,10 @@ final class DelCommand implements Callable<Integer> {
                 + deletion.steps()
                 + " steps, not at once, the last one at index "
                 + last.index(),
-        json);
+        json.with("undo", undo.revertCommand(deletion.indexBefore())));
+    if (!printer.isJson()) {
+      undo.printUndo(deletion.indexBefore());
+    }
     return ExitCode.DONE;
   }
 

@@ -128,6 +128,8 @@ final class LoadFile implements AutoCloseable {
     /** Whether the first line of an export was read, but not its last one. */
     private boolean insideExport;
 
+    private boolean hasExport;
+
     /**
      * Starts at the beginning of the file.
      *
@@ -148,6 +150,11 @@ final class LoadFile implements AutoCloseable {
     /** The line number of the last entry, from 1. */
     long number() {
       return number;
+    }
+
+    /** Whether the last entry is part of an export. At the end: whether there was an export. */
+    boolean isExport(boolean atEnd) {
+      return atEnd ? hasExport : insideExport;
     }
 
     /** Returns the hash of the contents in hex. To be called once, at the end. */
@@ -208,6 +215,7 @@ final class LoadFile implements AutoCloseable {
         throw mistake("part of an export is missing before this line: export it again");
       }
       insideExport = begins;
+      hasExport = true;
       return true;
     }
 

@@ -27,6 +27,7 @@ final class PrefixDeletion {
 
   private long count;
   private int steps;
+  private long indexBefore;
   private @Nullable DeletedKeys last;
 
   PrefixDeletion(RootCommand root, String prefix, WriteOptions options) {
@@ -59,6 +60,7 @@ final class PrefixDeletion {
     try {
       DeletedKeys deleted = Futures.on(root.client().async().deleteRange(keys, options));
       last = deleted;
+      indexBefore = count == 0 ? deleted.index() - 1 : indexBefore;
       count += deleted.count();
       steps++;
       return null;
@@ -94,6 +96,11 @@ final class PrefixDeletion {
   /** The number of keys that were deleted. */
   long count() {
     return count;
+  }
+
+  /** The last index at which all deleted keys existed. */
+  long indexBefore() {
+    return indexBefore;
   }
 
   /** The number of requests that did it. */

@@ -115,7 +115,8 @@ final class ResultPrinter {
     }
   }
 
-  private void key(String key) {
+  /** Prints a key without a line end, escaped if that was requested or stdout is a terminal. */
+  void key(String key) {
     if (escapesKeys) {
       out.print(Escapes.ofKey(key));
     } else if (watched) {

@@ -40,7 +40,8 @@ class DeleteCommandTest {
         .contains("delete 2 keys with prefix 'a'? [y/N]", "nothing was deleted");
     assertThat(refused.code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(done.out()).isEqualTo("2 keys deleted at index 4\n");
-    assertThat(fixture.interactive("del", "--prefix", "b", "--yes").err()).isEmpty();
+    assertThat(fixture.interactive("del", "--prefix", "b", "--yes").err())
+        .isEqualTo("kv-cli: to undo: kv-cli revert --prefix b --to 4\n");
     assertThat(fixture.call("del", "--prefix", "b").code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(fixture.call("del").code()).isEqualTo(ExitCode.USAGE);
   }
@@ -56,7 +57,7 @@ class DeleteCommandTest {
 
     Call call = fixture.call("del", "--prefix", "key");
 
-    assertThat(call.err()).isEmpty();
+    assertThat(call.err()).isEqualTo("kv-cli: to undo: kv-cli revert --prefix key --to 5201\n");
     assertThat(call.out()).startsWith("5200 keys deleted in 2 steps, not at once, the last one at");
     assertThat(fixture.call("count").out()).isEqualTo("1\n");
 

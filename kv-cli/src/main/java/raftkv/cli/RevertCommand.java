@@ -1,0 +1,342 @@
+package raftkv.cli;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Json;
+import raftkv.cli.common.UsageError;
+import raftkv.cli.undo.Diff;
+import raftkv.cli.undo.Revert;
+import raftkv.cli.undo.RevertPlan;
+import raftkv.cli.undo.RevertPlan.Action;
+import raftkv.cli.undo.RevertPlan.Change;
+import raftkv.cli.undo.Timeline;
+import raftkv.client.CountResult;
+import raftkv.client.History;
+import raftkv.client.KeyRange;
+import raftkv.client.KvClient;
+import raftkv.client.KvException;
+import raftkv.client.ReadMode;
+import raftkv.client.WatchOptions;
+import raftkv.client.session.Outcome;
+import raftkv.units.PointInTime;
+
+/** Returns keys to an earlier state. */
+@Command(
+    name = "revert",
+    description = "Return a key or prefix to an earlier state, by writing it again.",
+    footer = {
+      "",
+      "Keys created since are deleted. Keys with a lease or TTL are skipped. A key that"
+          + " changes during the revert is not overwritten (exit code 1). Up to 128 keys"
+          + " and 2 MiB are reverted atomically.",
+      "",
+      KeyOrPrefix.WHEN,
+    })
+final class RevertCommand implements Callable<Integer> {
+  /** Unless more is requested, so that the summary does not drown. */
+  private static final int MAX_LISTED = 100;
+
+  /** The largest key and value that a cluster can allow. */
+  private static final LoadEntry.Limits FILE_LIMITS = new LoadEntry.Limits(64 << 10, 7 << 18);
+
+  @ParentCommand private @Nullable RootCommand root;
+  @Spec private @Nullable CommandSpec spec;
+  @Mixin private KeyOrPrefix selection = new KeyOrPrefix();
+
+  @Option(names = "--to", paramLabel = "WHEN", description = "The state to return to.")
+  private @Nullable String to;
+
+  @Option(
+      names = "--from",
+      paramLabel = "FILE",
+      description = "Take the state from 'kv-server extract' or 'kv-cli export'; - for stdin.")
+  private @Nullable String from;
+
+  @Option(names = "--diff", description = "Show how each value will change.")
+  private boolean diff;
+
+  @Option(names = "--dry-run", description = "List all changes, and write nothing.")
+  private boolean dryRun;
+
+  @Option(names = "--yes", description = "Do not ask for confirmation.")
+  private boolean yes;
+
+  @Option(
+      names = "--force",
+      description = "With --from: delete keys even if the file seems to be for another prefix.")
+  private boolean force;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    RootCommand shared = Objects.requireNonNull(root);
+    KeyRange keys = selection.range(shared);
+    if ((to == null) == (from == null)) {
+      throw new UsageError("revert requires either --to WHEN or --from FILE");
+    }
+    if (force && from == null) {
+      throw new UsageError("--force requires --from");
+    }
+    if ("-".equals(from) && !yes && !dryRun && shared.terminal().isErrTerminal()) {
+      throw new UsageError("--from - leaves no stdin for the confirmation: add --yes or --dry-run");
+    }
+    String directory = shared.terminal().environment().getOrDefault("TMPDIR", "");
+    Path temporary =
+        Path.of(directory.isEmpty() ? System.getProperty("java.io.tmpdir") : directory);
+    try (RevertPlan plan = new RevertPlan(temporary, diff)) {
+      return new Run(shared, keys, plan).run();
+    } catch (UncheckedIOException e) {
+      shared.note("revert: cannot keep the changes in " + temporary + ": " + FileError.describe(e));
+      shared.note("set TMPDIR to a directory with room for the values");
+      return ExitCode.UNAVAILABLE;
+    }
+  }
+
+  /** One revert: finds the target, lists the changes, asks, and writes. */
+  private final class Run {
+    private final RootCommand shared;
+    private final KeyRange keys;
+    private final RevertPlan plan;
+    private final ResultPrinter results;
+    private final UndoPrinter printer;
+    private final Json summary = new Json();
+    private long listed;
+
+    Run(RootCommand shared, KeyRange keys, RevertPlan plan) {
+      this.shared = shared;
+      this.keys = keys;
+      this.plan = plan;
+      this.results = new ResultPrinter(shared);
+      this.printer = new UndoPrinter(shared, Objects.requireNonNull(spec), keys);
+    }
+
+    int run() throws IOException, InterruptedException {
+      if (to == null) {
+        planFromFile(Objects.requireNonNull(from));
+      } else if (!planFromHistory(to)) {
+        return ExitCode.REFUSED;
+      }
+      plan.forEach(this::list);
+      describePlan();
+      if (dryRun || plan.writes() == 0) {
+        String text = plan.writes() == 0 ? "nothing to revert" : "dry run: nothing was changed";
+        results.print(text, summary.with("reverted", 0).with("conflicts", 0));
+        return ExitCode.DONE;
+      }
+      if (!yes
+          && shared.terminal().isInteractive()
+          && !shared.terminal().confirm("revert " + keyCount(plan.writes()) + "? [y/N] ")) {
+        results.note("nothing was changed");
+        return ExitCode.NOT_MET;
+      }
+      return apply();
+    }
+
+    private void planFromFile(String name) throws IOException {
+      try (LoadFile file =
+              LoadFile.open(name, shared.terminal().in(), LoadEntry.Style.ESCAPED, FILE_LIMITS);
+          LoadFile.Lines lines = file.lines()) {
+        long entries = file.check().entries();
+        ExportedState target = new ExportedState(lines, file.name(), keys);
+        compare(shared.client().count(keys, ReadMode.LINEARIZABLE), target, entries);
+        plan.forEach(
+            change -> {
+              if (change.action() == Action.DELETE && !force) {
+                target.checkDeletion(change.key());
+              }
+            });
+      }
+    }
+
+    /** Returns false after reporting why the state is not available. */
+    private boolean planFromHistory(String when) throws IOException, InterruptedException {
+      PointInTime point = PointInTime.parse(when, UsageError::new);
+      KvClient client = shared.client();
+      CountResult now = client.count(keys, ReadMode.LINEARIZABLE);
+      try {
+        Long index =
+            point instanceof PointInTime.Index given
+                ? Long.valueOf(given.index())
+                : resolve((PointInTime.Time) point, when, now);
+        if (index == null) {
+          return false;
+        }
+        if (index < 1 || index > now.by().appliedIndex()) {
+          throw new UsageError(
+              "--to " + index + " is not an index from 1 to " + now.by().appliedIndex());
+        }
+        summary.with("to_index", index);
+        long entries = client.count(keys, ReadMode.LINEARIZABLE.at(index)).count();
+        compare(now, RevertPlan.stateAt(client, keys, index), entries);
+        return true;
+      } catch (KvException failure) {
+        if (!failure.reason().equals(KvException.COMPACTED)) {
+          throw failure;
+        }
+        String oldest = "the history, which starts at index " + failure.oldestIndex();
+        refuse(KvException.COMPACTED, when + " is older than " + oldest, when);
+        return false;
+      }
+    }
+
+    /** Returns the index of a time, or null after reporting that it is unknown. */
+    private @Nullable Long resolve(PointInTime.Time time, String when, CountResult now)
+        throws InterruptedException {
+      Timeline times = HistoryCommand.timeline(shared, now, time);
+      Timeline.Bounds bounds = times.around(time);
+      Timeline.Mark before = bounds.before();
+      Timeline.Mark after = bounds.after();
+      String marks = "the mark before it is " + show(before) + "; the next is " + show(after);
+      long nextIndex = after == null ? now.by().appliedIndex() : after.index();
+      if (before != null && (bounds.isTight() || isUnchanged(before.index(), nextIndex))) {
+        // A mark can be later than the read that found the current state.
+        long index = Math.min(before.index(), now.by().appliedIndex());
+        printer.hint(when + " selects index " + index + ": " + marks);
+        return index;
+      }
+      times.problems().forEach(printer::hint);
+      String advice = "give --to an index from 'kv-cli history', or ask all members (--discover)";
+      refuse("TIME_UNKNOWN", "no time mark covers " + when + ": " + marks + "; " + advice, when);
+      return null;
+    }
+
+    /** A gap in the marks does not matter if the keys did not change during it. */
+    private boolean isUnchanged(long afterIndex, long lastIndex) throws InterruptedException {
+      try (History gap =
+          shared.client().history(keys, WatchOptions.from(afterIndex + 1), lastIndex)) {
+        return gap.next() == null;
+      }
+    }
+
+    private void refuse(String reason, String message, String when) {
+      if (results.isJson()) {
+        Json error = new Json().with("reason", reason).with("outcome", Outcome.NOT_APPLIED.name());
+        results.print("", new Json().with("error", error.with("message", message)));
+      }
+      printer.hint("revert: failed: " + reason + ", " + message);
+      printer.printArchiveHint(when);
+    }
+
+    private void compare(CountResult now, RevertPlan.State target, long entries)
+        throws IOException {
+      RevertPlan.State current = RevertPlan.stateAt(shared.client(), keys, now.by().appliedIndex());
+      long total = now.count() + entries;
+      try (Progress bar = progress("entries compared", total)) {
+        plan.compare(current, target, done -> bar.show(Math.min(done, total), System.nanoTime()));
+        bar.end(total, System.nanoTime());
+      }
+    }
+
+    /** Creates a progress bar, which is hidden for short runs. */
+    private Progress progress(String label, long total) {
+      Progress bar = shared.progress(total > Pages.MAX_ENTRIES ? total : 0);
+      if (total > Pages.MAX_ENTRIES) {
+        bar.logWhenHidden("kv-cli: " + label);
+      }
+      return bar;
+    }
+
+    private void list(Change change) {
+      boolean isSkipped = change.action() == Action.SKIP;
+      if (isSkipped || listsAll() || listed++ < MAX_LISTED) {
+        String operation = change.action().name().toLowerCase(Locale.ROOT);
+        printer.printChange(
+            operation,
+            change.key(),
+            new Json().with("operation", operation).withKey("key", change.key()),
+            diff && !isSkipped ? Diff.of(change.current(), change.target()) : null);
+      }
+    }
+
+    private boolean listsAll() {
+      return dryRun || diff || results.isJson();
+    }
+
+    private void describePlan() {
+      if (listed > MAX_LISTED) {
+        printer.hint("and " + (listed - MAX_LISTED) + " more, which --dry-run lists");
+      }
+      for (Action action : Action.values()) {
+        summary.with(action.name().toLowerCase(Locale.ROOT), plan.count(action));
+      }
+      summary.with("atomic", plan.isAtomic()).with("dry_run", dryRun);
+      if (plan.count(Action.SKIP) > 0) {
+        printer.hint("skipping " + keyCount(plan.count(Action.SKIP)) + " with a lease or TTL");
+      }
+      if (plan.writes() > 0) {
+        printer.hint(
+            (plan.count(Action.CREATE) + " to create, " + plan.count(Action.UPDATE))
+                + (" to update, " + plan.count(Action.DELETE) + " to delete, ")
+                + (plan.isAtomic()
+                    ? "in one transaction"
+                    : "not atomically: if the revert is interrupted, repeat it with the same"
+                        + (to == null ? " file" : " index")));
+      }
+    }
+
+    private int apply() {
+      Revert revert = new Revert(shared.client(), plan, this::listConflict);
+      try (Progress bar = progress("keys reverted", plan.writes())) {
+        revert.run(done -> bar.show(done, System.nanoTime()));
+        bar.end(plan.writes(), System.nanoTime());
+      } catch (KvException failure) {
+        if (revert.written() > 0) {
+          printer.hint(keyCount(revert.written()) + " reverted before this failed:");
+        }
+        int code = new FailureReporter(shared).report("revert", failure, "repeat the revert");
+        // If a transaction was applied but its response is lost, its guards may have failed.
+        return failure.outcome() == Outcome.APPLIED ? ExitCode.UNKNOWN : code;
+      }
+      printResult(revert);
+      return revert.conflicts() == 0 ? ExitCode.DONE : ExitCode.NOT_MET;
+    }
+
+    private void listConflict(Change change) {
+      Json json = new Json().with("operation", "conflict").withKey("key", change.key());
+      printer.printChange("conflict", change.key(), json, null);
+    }
+
+    private void printResult(Revert revert) {
+      summary.with("reverted", revert.written()).with("conflicts", revert.conflicts());
+      String text = "nothing was reverted";
+      if (revert.written() > 0) {
+        summary.with("index", revert.lastIndex());
+        summary.with("undo", printer.revertCommand(revert.firstIndex() - 1));
+        String at = plan.isAtomic() ? " reverted at index " : " reverted, the last at index ";
+        text = keyCount(revert.written()) + at + revert.lastIndex();
+      }
+      results.print(text, summary);
+      if (revert.conflicts() > 0) {
+        printer.hint(
+            keyCount(revert.conflicts())
+                + " changed during the revert and kept that change; repeating the revert would"
+                + " overwrite it");
+      }
+      if (revert.written() > 0 && !results.isJson()) {
+        printer.printUndo(revert.firstIndex() - 1);
+      }
+    }
+  }
+
+  private static String keyCount(long count) {
+    return count + (count == 1 ? " key" : " keys");
+  }
+
+  private static String show(Timeline.@Nullable Mark mark) {
+    return mark == null
+        ? "missing"
+        : "index " + mark.index() + " at " + Instant.ofEpochMilli(mark.millis());
+  }
+}

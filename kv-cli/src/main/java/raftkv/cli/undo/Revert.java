@@ -1,0 +1,154 @@
+package raftkv.cli.undo;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.cli.undo.RevertPlan.Change;
+import raftkv.client.Compare;
+import raftkv.client.KeyRange;
+import raftkv.client.Keys;
+import raftkv.client.KvClient;
+import raftkv.client.KvEntry;
+import raftkv.client.KvException;
+import raftkv.client.KvValue;
+import raftkv.client.PageRequest;
+import raftkv.client.Txn;
+import raftkv.client.TxnOperation;
+import raftkv.client.TxnResult;
+
+/**
+ * Applies a plan. Each write requires that its key is as the plan found it, so a concurrent change
+ * is a conflict and is never overwritten. After a conflict, an atomic plan writes nothing, and a
+ * larger one continues without that key.
+ */
+public final class Revert {
+  private static final int MAX_OPERATIONS = 128;
+
+  /** The limit of a request, less room for its other fields. */
+  private static final int MAX_REQUEST_BYTES = (2 << 20) - 1_024;
+
+  private static final int BYTES_PER_OPERATION = 96;
+
+  private final KvClient client;
+  private final RevertPlan plan;
+  private final Consumer<Change> onConflict;
+
+  private List<Change> batch = new ArrayList<>();
+  private long batchBytes;
+  private long written;
+  private long conflicts;
+  private long firstIndex;
+  private long lastIndex;
+
+  /** Prepares a revert. {@code onConflict} receives each change whose key someone else changed. */
+  public Revert(KvClient client, RevertPlan plan, Consumer<Change> onConflict) {
+    this.client = client;
+    this.plan = plan;
+    this.onConflict = onConflict;
+  }
+
+  /** The key occurs in the condition, the write, and both bounds of the read after a conflict. */
+  static long requestBytes(String key, @Nullable KvValue value) {
+    long valueBytes = value == null ? 0 : value.toBytes().length;
+    return BYTES_PER_OPERATION + 4L * Keys.toBytes(key).length + valueBytes;
+  }
+
+  static boolean fitsOneTransaction(long writes, long requestBytes) {
+    return writes <= 1 || (writes <= MAX_OPERATIONS && requestBytes <= MAX_REQUEST_BYTES);
+  }
+
+  /**
+   * Writes the changes.
+   *
+   * @param progress receives the number of keys that were written or had a conflict
+   * @throws KvException if a transaction failed. Those before it have {@link #written} keys
+   */
+  public void run(LongConsumer progress) {
+    plan.forEach(
+        change -> {
+          if (change.action() == RevertPlan.Action.SKIP) {
+            return;
+          }
+          long bytes = requestBytes(change.key(), change.target());
+          if (!fitsOneTransaction(batch.size() + 1L, batchBytes + bytes)) {
+            commit();
+            progress.accept(written + conflicts);
+          }
+          batch.add(change);
+          batchBytes += bytes;
+        });
+    commit();
+  }
+
+  /** Each failed attempt removes at least one key from the batch. */
+  private void commit() {
+    while (!batch.isEmpty()) {
+      TxnResult result = client.txn(transaction());
+      if (result.succeeded()) {
+        firstIndex = written == 0 ? result.index() : firstIndex;
+        lastIndex = result.index();
+        written += batch.size();
+        batch.clear();
+      } else {
+        List<Change> rest = withoutConflicts(result);
+        batch = plan.isAtomic() ? new ArrayList<>() : rest;
+      }
+    }
+    batchBytes = 0;
+  }
+
+  private Txn transaction() {
+    List<Compare> guards = new ArrayList<>();
+    List<TxnOperation> writes = new ArrayList<>();
+    List<TxnOperation> reads = new ArrayList<>();
+    for (Change change : batch) {
+      String key = change.key();
+      KvValue value = change.target();
+      guards.add(Compare.modIndex(key, change.modIndex()));
+      writes.add(value == null ? TxnOperation.delete(key) : TxnOperation.put(key, value));
+      reads.add(
+          new TxnOperation.Read(
+              KeyRange.key(key), 0, PageRequest.Order.ASCENDING, TxnOperation.Content.KEYS, 0));
+    }
+    // A single key needs no read, and the largest key and value leave no room for one.
+    return new Txn(guards, writes, batch.size() == 1 ? List.of() : reads);
+  }
+
+  private List<Change> withoutConflicts(TxnResult failed) {
+    List<Change> rest = new ArrayList<>();
+    for (int i = 0; i < batch.size(); i++) {
+      if (batch.size() > 1 && modIndex(failed.entry(i)) == batch.get(i).modIndex()) {
+        rest.add(batch.get(i));
+      } else {
+        conflicts++;
+        onConflict.accept(batch.get(i));
+      }
+    }
+    return rest;
+  }
+
+  private static long modIndex(@Nullable KvEntry entry) {
+    return entry == null ? 0 : entry.modIndex();
+  }
+
+  /** The number of keys that were created, updated or deleted. */
+  public long written() {
+    return written;
+  }
+
+  public long conflicts() {
+    return conflicts;
+  }
+
+  /** The index of the first transaction that wrote; 0 if none did. */
+  public long firstIndex() {
+    return firstIndex;
+  }
+
+  /** The index of the last transaction that wrote; 0 if none did. */
+  public long lastIndex() {
+    return lastIndex;
+  }
+}

@@ -1,0 +1,228 @@
+package raftkv.cli.undo;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.client.KeyRange;
+import raftkv.client.Keys;
+import raftkv.client.KvClient;
+import raftkv.client.KvEntry;
+import raftkv.client.KvValue;
+import raftkv.client.ListPage;
+import raftkv.client.PageRequest;
+import raftkv.client.ReadMode;
+
+/**
+ * The changes that turn the current state of some keys into a target state.
+ *
+ * <p>They are kept in a private temporary file, with their values. So the heap does not limit their
+ * number, exactly what was shown is applied, and it does not matter if the target state is
+ * compacted meanwhile, which the revert's own writes can cause. Failures of that file are {@link
+ * UncheckedIOException}s.
+ */
+public final class RevertPlan implements AutoCloseable {
+  private static final int PAGE_SIZE = 1_000;
+  private static final int BUFFER_BYTES = 64 << 10;
+
+  private final FileChannel file;
+  private final DataOutputStream out;
+  private final boolean keepsCurrentValues;
+  private final long[] counts = new long[Action.values().length];
+  private long requestBytes;
+
+  /** What happens to a key. */
+  public enum Action {
+    CREATE,
+    UPDATE,
+    DELETE,
+    /** It has or had a lease: a dead lock must not return, nor a live one be taken away. */
+    SKIP
+  }
+
+  /**
+   * The change of one key.
+   *
+   * @param modIndex the key's when the plan was made; 0 if it did not exist
+   * @param current null if the key did not exist, or current values are not kept
+   * @param target null if the key does not exist in the target state
+   */
+  public record Change(
+      Action action,
+      String key,
+      long modIndex,
+      @Nullable KvValue current,
+      @Nullable KvValue target) {}
+
+  /** The entries of a state, in the order of their keys' bytes. */
+  public interface State {
+    /** Returns the next entry, or null after the last one. */
+    @Nullable KvEntry next() throws IOException;
+  }
+
+  /**
+   * Creates an empty plan.
+   *
+   * @param directory for the temporary file
+   * @param keepsCurrentValues whether they are needed, for a diff
+   */
+  public RevertPlan(Path directory, boolean keepsCurrentValues) {
+    this.keepsCurrentValues = keepsCurrentValues;
+    try {
+      // On Unix this unlinks the file at once, so that not even a killed process leaves it behind.
+      file =
+          FileChannel.open(
+              Files.createTempFile(directory, "kv-revert-", null),
+              StandardOpenOption.READ,
+              StandardOpenOption.WRITE,
+              StandardOpenOption.DELETE_ON_CLOSE);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    out =
+        new DataOutputStream(
+            new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES));
+  }
+
+  /** Returns the cluster's state after an index, which is read one page at a time. */
+  public static State stateAt(KvClient client, KeyRange keys, long index) {
+    return new State() {
+      private @Nullable PageRequest request = PageRequest.of(keys).withSize(PAGE_SIZE);
+      private Iterator<KvEntry> entries = Collections.emptyIterator();
+
+      @Override
+      public @Nullable KvEntry next() {
+        while (!entries.hasNext() && request != null) {
+          ListPage page = client.list(request, ReadMode.LINEARIZABLE.at(index));
+          entries = page.entries().iterator();
+          request = page.nextPageToken().isEmpty() ? null : request.after(page);
+        }
+        return entries.hasNext() ? entries.next() : null;
+      }
+    };
+  }
+
+  /**
+   * Fills the plan. The current state must be that of a single index, or a concurrent write would
+   * become part of what is reverted.
+   *
+   * @param progress receives the number of entries read from both states
+   */
+  public void compare(State current, State target, LongConsumer progress) throws IOException {
+    KvEntry wanted = target.next();
+    KvEntry found = current.next();
+    for (long read = 0; found != null || wanted != null; progress.accept(read)) {
+      int order = order(found, wanted);
+      add(order <= 0 ? found : null, order >= 0 ? wanted : null);
+      found = order <= 0 ? current.next() : found;
+      wanted = order >= 0 ? target.next() : wanted;
+      read += order == 0 ? 2 : 1;
+    }
+  }
+
+  private static int order(@Nullable KvEntry one, @Nullable KvEntry other) {
+    if (one == null || other == null) {
+      return one == null ? 1 : -1;
+    }
+    return Arrays.compareUnsigned(Keys.toBytes(one.key()), Keys.toBytes(other.key()));
+  }
+
+  private void add(@Nullable KvEntry found, @Nullable KvEntry wanted) {
+    if (found != null && wanted != null) {
+      if (!found.value().equals(wanted.value()) || found.leaseId() != wanted.leaseId()) {
+        boolean isLeased = found.leaseId() != 0 || wanted.leaseId() != 0;
+        add(isLeased ? Action.SKIP : Action.UPDATE, found.key(), found, wanted.value());
+      }
+    } else if (found != null) {
+      add(found.leaseId() != 0 ? Action.SKIP : Action.DELETE, found.key(), found, null);
+    } else if (wanted != null) {
+      add(wanted.leaseId() != 0 ? Action.SKIP : Action.CREATE, wanted.key(), null, wanted.value());
+    }
+  }
+
+  private void add(Action action, String key, @Nullable KvEntry found, @Nullable KvValue target) {
+    counts[action.ordinal()]++;
+    requestBytes += action == Action.SKIP ? 0 : Revert.requestBytes(key, target);
+    try {
+      out.writeByte(action.ordinal());
+      writeBytes(Keys.toBytes(key));
+      out.writeLong(found == null ? 0 : found.modIndex());
+      writeValue(found == null || !keepsCurrentValues ? null : found.value());
+      writeValue(target);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void writeValue(@Nullable KvValue value) throws IOException {
+    out.writeBoolean(value != null);
+    if (value != null) {
+      out.writeBoolean(value instanceof KvValue.Text);
+      writeBytes(value.toBytes());
+    }
+  }
+
+  private void writeBytes(byte[] bytes) throws IOException {
+    out.writeInt(bytes.length);
+    out.write(bytes);
+  }
+
+  /** Passes on all changes, in the order of their keys. */
+  public void forEach(Consumer<Change> receiver) {
+    try {
+      out.flush();
+      DataInputStream in =
+          new DataInputStream(
+              new BufferedInputStream(Channels.newInputStream(file.position(0)), BUFFER_BYTES));
+      for (long left = writes() + count(Action.SKIP); left > 0; left--) {
+        Action action = Action.values()[in.readByte()];
+        String key = Keys.of(in.readNBytes(in.readInt()));
+        receiver.accept(new Change(action, key, in.readLong(), readValue(in), readValue(in)));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static @Nullable KvValue readValue(DataInputStream in) throws IOException {
+    if (!in.readBoolean()) {
+      return null;
+    }
+    boolean isText = in.readBoolean();
+    byte[] bytes = in.readNBytes(in.readInt());
+    return isText ? KvValue.of(new String(bytes, StandardCharsets.UTF_8)) : KvValue.of(bytes);
+  }
+
+  public long count(Action action) {
+    return counts[action.ordinal()];
+  }
+
+  /** The number of keys to create, update or delete. */
+  public long writes() {
+    return count(Action.CREATE) + count(Action.UPDATE) + count(Action.DELETE);
+  }
+
+  /** Whether all writes fit one transaction. */
+  public boolean isAtomic() {
+    return Revert.fitsOneTransaction(writes(), requestBytes);
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
+  }
+}
