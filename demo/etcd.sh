@@ -1,4 +1,5 @@
-# Sourced after programs.sh, not run. Runs a real etcd with one member, whose data is then moved to the nodes.
+# Sourced after programs.sh, not run. Finds etcd's programs, runs a real etcd with one member, and moves its data
+# to the nodes.
 
 # Puts etcd, etcdctl and etcdutl on the PATH. Exits with code 3 if they are not available.
 find_etcd() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs a real Kubernetes control plane on three nodes with default settings: stores ConfigMaps, restarts
-# kube-apiserver, kills the leader, and scales a Deployment.
+# kube-apiserver, kills the leader, scales a Deployment, and reverts the deletion of all ConfigMaps.
 #
 #   demo/kubernetes.sh [--megabytes N] [--keep]
 #
@@ -11,10 +11,11 @@
 # Uses kube-apiserver, kube-controller-manager, kube-scheduler and kubectl from the PATH. If one is missing,
 # micromamba installs them from conda-forge into target/kubernetes. Also needs curl and openssl, and about
 # 3 GB plus 12 times --megabytes each of memory and disk.
+# etcd and etcdctl come from the PATH or from where `bench/peers.sh etcd etcdctl` puts them.
 # There is no kubelet, so pods are created and scheduled but do not run.
 #
 # Exits with code 1 at the first check that fails, and with code 3 if a program is not available. The output
-# is also written to demo_step1.log to demo_step5.log in the current directory.
+# is also written to demo_step1.log to demo_step6.log in the current directory.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
@@ -26,6 +27,7 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
 . "$home/demo/lib.sh"
 . "$home/demo/control-plane.sh"
+. "$home/demo/etcd.sh"
 
 while [ $# -gt 0 ]; do
   case $1 in
@@ -44,6 +46,7 @@ timeout_seconds=$((120 + megabytes / 5))
 
 require_disk $((3000 + 12 * megabytes))
 find_kubernetes
+find_etcd
 create_work_directory
 # On a busy machine, a cold kv-cli needs seconds for its first request.
 export KV_TIMEOUT=30s
@@ -106,5 +109,12 @@ scale_deployment $replicas
 eventually "the ConfigMaps of 1 MiB are updated" update_large_maps
 eventually "their values are intact" large_maps_are_intact
 await_config_maps
+
+title 6 "delete all ConfigMaps with etcdctl, and revert that"
+quietly etcdctl --endpoints "$(endpoint_urls http)" --command-timeout 60s del --prefix /registry/configmaps/
+eventually "ConfigMaps listed: 0" lists 0 configmaps --selector demo
+revert_last_delete --prefix /registry/configmaps/
+await_config_maps
+eventually "the values of 1 MiB are intact" large_maps_are_intact
 say "  ok: no other node has exited"
 say "passed in $((SECONDS - started)) s"

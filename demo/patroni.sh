@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs Patroni with two PostgreSQL servers on three nodes, with TLS and a restricted user. Killing the nodes'
 # leader must not disturb PostgreSQL, and killing the primary must cause exactly one failover.
+# Finally etcdctl deletes Patroni's configuration, and kv-cli revert brings it back.
 #
 #   demo/patroni.sh [--kills N] [--from-etcd] [--keep]
 #
@@ -9,10 +10,10 @@
 #   --keep       keep the directory with logs and data
 #
 # Needs openssl, curl and Debian's packages patroni, python3-etcd, python3-idna and postgresql. Under root, Patroni
-# runs as the user postgres. --from-etcd finds etcd on the PATH or where `bench/peers.sh etcd etcdctl` puts it.
+# runs as the user postgres. Finds etcd and etcdctl on the PATH or where `bench/peers.sh etcd etcdctl` puts it.
 #
 # Exits with code 1 at the first check that fails, and with code 3 if a program is not available. The output
-# is also written to demo_step1.log to demo_step4.log in the current directory.
+# is also written to demo_step1.log to demo_step5.log in the current directory.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
@@ -45,7 +46,7 @@ require_disk 2000
 PATH=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1):$PATH
 hash patroni patronictl postgres psql openssl curl 2>/dev/null ||
   die 3 "install openssl, curl, patroni, python3-etcd, python3-idna and postgresql"
-if [ $from_etcd = yes ]; then find_etcd; fi
+find_etcd
 create_work_directory
 # These nodes are killed before the optimizing compiler pays off.
 export KV_JAVA_OPTS=-XX:TieredStopAtLevel=1
@@ -169,7 +170,7 @@ rest() {
 # logged PATTERN: counts the matching lines in the logs of both Patronis.
 logged() { cat "$work"/pg[12].out | grep -c -E "$1" || true; }
 
-renewals() { logged 'I am \(pg1\), the leader with the lock'; }
+renewals() { logged 'I am \(pg[12]\), the leader with the lock'; }
 
 has_renewals() { [ "$(renewals)" -ge "$1" ]; }
 
@@ -265,6 +266,23 @@ check_no_failover() {
   say "  Patroni switched to another node $(logged 'Selected new etcd server') times, including its starts"
 }
 
+# The primary's Patroni would write its own copy back within a second, so it is paused meanwhile. The longer TTL
+# keeps its lease alive.
+delete_and_revert_config() {
+  local config
+  control edit-config --force --set ttl=300
+  eventually "pg2 has the new configuration" has_renewals $(($(renewals) + 3))
+  config=$(as_patroni get ${prefix}config)
+  kill -s STOP "${components[pg2]}"
+  ETCDCTL_ENDPOINTS=$(endpoint_urls https) ETCDCTL_CACERT=$work/ca.crt ETCDCTL_USER=root:$root_password \
+    quietly etcdctl del ${prefix}config --dial-timeout 30s --command-timeout 30s
+  KV_USER=patroni KV_PASSWORD=$patroni_password revert_last_delete ${prefix}config
+  check "the configuration" "$(as_patroni get ${prefix}config)" "$config"
+  kill -s CONT "${components[pg2]}"
+  eventually "the same Patroni still leads" has_renewals $(($(renewals) + 2))
+  eventually "the writer's session is still open, and pg1 replicates" receives_writes 1 "$(now_ms)"
+}
+
 leader_key() { as_patroni get ${prefix}leader --output json || fail "the leader key was not read"; }
 
 # --- the demonstration
@@ -307,4 +325,7 @@ eventually "pg1 replicates the writes of pg2" receives_writes 1 "$(now_ms)"
 check "the leader key" "$(as_patroni get ${prefix}leader)" pg2
 check "timeline" "$(timeline 2)" 2
 check "promotions" "$(logged 'promoted self')" 1
+
+title 5 "delete Patroni's configuration with etcdctl, and revert that"
+delete_and_revert_config
 say "passed in $((SECONDS - started)) s"

@@ -106,6 +106,18 @@ start_nodes() {
   await_healthy
 }
 
+# revert_last_delete KEY | --prefix PREFIX: finds the last deletion in the history, and returns to the index before it.
+# Exit code 1 is no failure: a program has changed one of its keys during the revert, and that change was kept.
+revert_last_delete() {
+  local index code=0
+  index=$(cli history "$@" | awk -F '\t' '$3 == "delete" { last = $1 } END { print last }')
+  [ -n "$index" ] || fail "the history has no deletion"
+  say "  kv-cli revert $* --to $((index - 1)) --yes"
+  cli revert "$@" --to $((index - 1)) --yes >"$work/revert.out" 2>&1 || code=$?
+  tail -n 4 "$work/revert.out" | quote
+  [ $code -le 1 ] || fail "revert exited with code $code"
+}
+
 # Users and membership changes need the newest level. A write before it is reached would delay it by minutes.
 await_newest_level() { eventually "the cluster has the newest level" has_newest_level; }
 
