@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
+import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -94,9 +95,14 @@ class PatienceTest {
   @Test
   void theLeaderWaitsForStalledFollowersUnderLoad() {
     KvNode leader = startCold(4);
-    burst(leader);
     KvNode one = cluster.otherThan(leader);
     KvNode other = cluster.otherThan(leader, one);
+    // Their links break once, and work again.
+    for (KvNode follower : List.of(one, other)) {
+      follower.restart();
+      cluster.pass(100);
+    }
+    burst(leader);
     one.pause();
     other.pause();
     cluster.pass(1_900);
@@ -128,6 +134,18 @@ class PatienceTest {
     burst(leader);
     leader.kill();
     return millisUntilReplaced(leader);
+  }
+
+  @Test
+  void theLeaderIsNotPatientWithKilledFollowers() {
+    KvNode leader = startCold(11);
+    burst(leader);
+    cluster.otherThan(leader).kill();
+    cluster.otherThan(leader).kill();
+
+    cluster.pass(360);
+
+    assertThat(leader.status().raft().leader()).isNull();
   }
 
   @Test

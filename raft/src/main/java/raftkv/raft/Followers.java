@@ -212,6 +212,12 @@ final class Followers {
     return least == NOTHING ? 0 : -least;
   }
 
+  /** Whether a majority remains without the voters whose links have broken. */
+  boolean isMajorityLinked() {
+    long lost = voters.stream().filter(progress -> progress.isLinkLost).count();
+    return values.length - lost >= Quorum.majorityOf(values.length);
+  }
+
   /** The newest round that a majority has echoed. */
   long echoedByMajority() {
     return byMajority(Long.MAX_VALUE, Progress::echoedRound);

@@ -205,6 +205,7 @@ final class Leader extends Role {
         reply.identity(), reply.abilities(), reply.round(), reads.sentNanos(reply.round()));
     progress.silentSince(node.now());
     progress.runsLate(reply.latenessNanos());
+    progress.isLinkLost = false;
     progress.knowsLevel(reply.identity().newestLevel(), node.now());
     Check.that(
         reply.matchIndex() <= node.log().lastIndex(),
@@ -366,6 +367,7 @@ final class Leader extends Role {
     Progress progress = followers.of(peer);
     if (progress != null) {
       progress.probeAgain();
+      progress.isLinkLost = true;
     }
   }
 
@@ -433,7 +435,7 @@ final class Leader extends Role {
   @Override
   void expireTimers() {
     long silence = node.now() - quorumContactNanos();
-    if (silence > node.longestTimeoutNanos()) {
+    if (silence > node.longestTimeoutNanos() && !isPatient(silence)) {
       node.notice(new Notice.QuorumLost(node.term(), silence));
       node.becomeFollower(null);
       return;
@@ -452,6 +454,11 @@ final class Leader extends Role {
         transferTo(null);
       }
     }
+  }
+
+  /** Whether this leader is warming up and still waits for a majority that is only silent. */
+  private boolean isPatient(long silenceNanos) {
+    return silenceNanos <= node.patientTimeoutNanos() && followers.isMajorityLinked();
   }
 
   /**

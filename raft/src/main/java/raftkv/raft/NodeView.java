@@ -124,7 +124,7 @@ public record NodeView(
         contact,
         freshAsOf,
         node.lateness().ownNanos(),
-        node.longestTimeoutNanos(),
+        node.patientTimeoutNanos(),
         leader == null ? List.of() : peersOf(leader, node.now()),
         leader == null ? List.of() : leader.successors(),
         node.configuration(),

@@ -67,6 +67,9 @@ final class Progress {
   private Abilities abilities = Abilities.ALL;
   private long latenessNanos;
 
+  /** Whether the link broke after the last answer. */
+  boolean isLinkLost;
+
   /** The newest level that the peer's program knows, as it last said in this term; 0 before. */
   private int newestLevel;
 

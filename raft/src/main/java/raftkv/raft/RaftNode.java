@@ -427,15 +427,15 @@ public final class RaftNode {
     return log().base();
   }
 
-  /** The longest election timeout, with the extra time for loops that run late or warm up. */
+  /** The longest election timeout, with the extra time for loops that run late. */
   public long longestTimeoutNanos() {
-    return config.elections().timeoutMaxNanos()
-        + lateness.patientExtraNanos(role.awaitedLatenessNanos());
+    return config.elections().timeoutMaxNanos() + lateness.extraNanos(role.awaitedLatenessNanos());
   }
 
-  /** The same without this node's patience. On a leader, it depends on measured delays only. */
-  public long longestMeasuredTimeoutNanos() {
-    return config.elections().timeoutMaxNanos() + lateness.extraNanos(role.awaitedLatenessNanos());
+  /** The same with this node's patience, which only postpones the end of a leadership. */
+  long patientTimeoutNanos() {
+    return config.elections().timeoutMaxNanos()
+        + lateness.patientExtraNanos(role.awaitedLatenessNanos());
   }
 
   /** Returns a copy of this node's state, for status. */

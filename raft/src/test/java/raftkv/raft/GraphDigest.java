@@ -30,6 +30,7 @@ final class GraphDigest {
   private static final Set<String> LEFT_OUT_NAMES =
       Set.of(
           "now",
+          "isLinkLost",
           "incarnations",
           "applied",
           "starts",

@@ -240,7 +240,7 @@ class LatenessTest {
 
     assertThat(node.last(2, RaftMessage.AppendEntries.class).latenessNanos())
         .isEqualTo(300 * MILLI);
-    assertThat(node.core().longestMeasuredTimeoutNanos()).isEqualTo(300 * MILLI);
+    assertThat(node.core().longestTimeoutNanos()).isEqualTo(300 * MILLI);
   }
 
   // A leader.

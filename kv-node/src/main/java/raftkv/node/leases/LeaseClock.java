@@ -133,7 +133,7 @@ final class LeaseClock {
    * have: that leader's margin has to cover a renewal that this one acknowledges late.
    */
   long marginNanos() {
-    return context.raft.longestMeasuredTimeoutNanos();
+    return context.raft.longestTimeoutNanos();
   }
 
   void onApplied(long index) {
