@@ -1,15 +1,18 @@
 package raftkv.bench.micro;
 
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
 import raftkv.identity.Client;
 import raftkv.ports.EventLoop;
 import raftkv.raft.Bytes;
@@ -45,6 +48,8 @@ public class AttributionBenchmark {
   private final Activity activity = new Activity(new PacedLoop());
   private long now;
   private int turn;
+  private long requests;
+  private long startCpuNanos;
 
   private record Caller(Client client) implements Credentials {
     @Override
@@ -92,6 +97,20 @@ public class AttributionBenchmark {
     activity.logSlowRequests(100_000_000, line -> {});
   }
 
+  /** Notes where the iteration starts. */
+  @Setup(Level.Iteration)
+  public void startCpuTime() {
+    requests = 0;
+    startCpuNanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+  }
+
+  /** Prints the thread's CPU time, which unlike JMH's score is usable on a busy machine. */
+  @TearDown(Level.Iteration)
+  public void printCpuTime() {
+    long cpuNanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - startCpuNanos;
+    System.out.print("CPU " + cpuNanos / requests + " ns/op, elapsed ");
+  }
+
   /** A get. In the node, the measurement is part of an object that exists anyway. */
   @Benchmark
   public Measurement get() {
@@ -112,7 +131,7 @@ public class AttributionBenchmark {
   }
 
   private Measurement begin(Activity.Operation operation) {
-    turn = (turn + 1) % KEYS;
+    turn = (int) (requests++ % KEYS);
     now += 1_000_000_000 / requestsPerSecond;
     Measurement request = new Measurement();
     activity.begin(request, operation, callers[turn]);
