@@ -25,15 +25,17 @@ class DiagnoseIT {
 
   /** The package, the image and the Helm chart all log to the console only. */
   @Test
-  void includesTheLogOfANodeWithoutALogFile() throws IOException {
+  void includesTheLogOfANodeWithoutALogFileButNoKeys() throws IOException {
     try (Cluster cluster = Cluster.of(1, directory)) {
       NodeProcess node = cluster.node(1);
-      node.install(null, "--log-to", "console");
+      node.install(null, "--log-to", "console", "--slow-request-ms", "1");
       cluster.startAll();
       cluster.awaitHealthy();
       Files.writeString(node.dataDirectory().resolve("node.log"), "from an earlier run\n");
 
       try (KvClient client = cluster.connect()) {
+        // The first write of a process takes far more than a millisecond.
+        client.put("private-key", "v".repeat(1 << 20));
         await()
             .atMost(LIMIT)
             .untilAsserted(
@@ -45,8 +47,8 @@ class DiagnoseIT {
                                 .join()
                                 .getTextsMap()
                                 .get("node.log"))
-                        .contains("starting kv-server", " ready: ")
-                        .doesNotContain("from an earlier run"));
+                        .contains("starting kv-server", " ready: ", "slow requests: ")
+                        .doesNotContain("from an earlier run", "private-key"));
       }
     }
   }
