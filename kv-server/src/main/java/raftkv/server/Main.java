@@ -82,8 +82,10 @@ public final class Main {
             version(), new SecureRandom().nextLong(), Main::fail, MachineClock::wallMillis);
     try {
       ForeignInput.rejectEtcdDirectory(config.dataDirectory());
-      RUNNING.set(
-          Server.start(config, dependencies, () -> logs.toDirectory(config.dataDirectory())));
+      Server server =
+          Server.start(config, dependencies, () -> logs.toDirectory(config.dataDirectory()));
+      RUNNING.set(server);
+      server.releaseUnusedHeap();
     } catch (StorageFailure failure) {
       refuse(failure.exitCode(), failure);
     } catch (StartFailure failure) {

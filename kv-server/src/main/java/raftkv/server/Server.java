@@ -179,6 +179,11 @@ public final class Server {
     }
   }
 
+  /** Changes options of the JVM, so it is only for a node that has the process to itself. */
+  void releaseUnusedHeap() {
+    HeapRelease.start(host.loop, host.machine::heapBytes);
+  }
+
   /** The requests to this node, for tests. */
   Requests requests() {
     return node.requests();
