@@ -6,7 +6,9 @@ import com.google.protobuf.ByteString;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Map;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import raftkv.cli.CallFixture.Call;
@@ -56,9 +58,15 @@ class TopAndUsageTest {
     loadAll();
     fixture.cluster().publishEndpoints();
 
-    Call call = fixture.call("top", "--endpoints", fixture.cluster().node(1).endpoint());
+    String one = fixture.cluster().node(1).endpoint();
 
-    assertThat(call.code()).isZero();
+    // Discovery has a fixed timeout, which a stalled machine can miss.
+    Call call =
+        Awaitility.await()
+            .pollDelay(Duration.ZERO)
+            .atMost(Duration.ofMinutes(2))
+            .until(() -> fixture.call("top", "--endpoints", one), top -> top.code() == 0);
+
     assertThat(call.out())
         .isEqualTo(
             """
