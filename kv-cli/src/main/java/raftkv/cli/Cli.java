@@ -101,7 +101,11 @@ public final class Cli {
   private int withoutOutput(int code, CommandLine.@Nullable ParseResult parsed) {
     String command =
         parsed != null && parsed.hasSubcommand() ? parsed.subcommand().commandSpec().name() : "";
-    boolean changing = CHANGING.contains(command);
+    boolean isDryRun =
+        parsed != null
+            && parsed.hasSubcommand()
+            && parsed.subcommand().hasMatchedOption("--dry-run");
+    boolean changing = CHANGING.contains(command) && !isDryRun;
     if (!changing && !command.equals("export") && terminal.outIsPipe().getAsBoolean()) {
       return code;
     }

@@ -145,6 +145,17 @@ class UndoCommandsTest {
   }
 
   @Test
+  void aDryRunMayBePipedIntoHead() {
+    makeMistakes();
+    PrintStream closed = new PrintStream(OutputStream.nullOutputStream());
+    closed.close();
+
+    Call call = fixture.callIntoPipe(closed, "revert", "app/a", "--to", "3", "--dry-run");
+
+    assertThat(call.code()).isZero();
+  }
+
+  @Test
   void leasedKeysAreSkippedAndListed() {
     call("put dead v --ttl 1m");
     call("put taken v");

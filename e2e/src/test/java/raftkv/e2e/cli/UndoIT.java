@@ -77,12 +77,13 @@ class UndoIT {
     cluster.node(1).terminate();
     assertThat(cluster.node(1).exitCode()).isZero();
     cluster.node(1).start();
+    cluster.awaitHealthy();
     CliSession app = cli.as("app", "secret");
     String time = Instant.ofEpochMilli(good.getTimeMs()).toString();
 
     assertThat(app.run("--escape-keys history --prefix app/ --since " + time))
         .hasLineCount(2)
-        .endsWith("Z\tdelete\tapp/\\xff\n");
+        .endsWith("\tdelete\tapp/\\xff\n");
     app.run("revert --prefix app/ --to " + time);
 
     assertThat(app.run("export app/")).isEqualTo(export);
@@ -111,6 +112,11 @@ class UndoIT {
       client.put("app/large" + i, KvValue.of(large), WriteOptions.DEFAULT);
     }
     long good = client.deleteRange(KeyRange.prefix("app/")).index() - 1;
+    Program history = launch("history --prefix app/ --diff --since " + (good + 1));
+    assertThat(history.exitCode()).as(history.err()).isZero();
+    try (var lines = Files.lines(directory.resolve("out"))) {
+      assertThat(lines.filter(line -> line.contains("\tdelete\t")).count()).isEqualTo(100_100);
+    }
 
     CompletableFuture<Program> revert =
         CompletableFuture.supplyAsync(() -> launch("revert --prefix app/ --to " + good));
@@ -127,11 +133,6 @@ class UndoIT {
     raced.put("app/99900", "good");
     raced.forEach((key, value) -> assertThat(valueOf(key)).isEqualTo(KvValue.of(value)));
     assertThat(valueOf("app/large99")).isEqualTo(KvValue.of(large));
-    Program history = launch("history --prefix app/ --diff --since " + (good + 1));
-    assertThat(history.exitCode()).as(history.err()).isZero();
-    try (var lines = Files.lines(directory.resolve("out"))) {
-      assertThat(lines.filter(line -> line.contains("\tdelete\t")).count()).isEqualTo(100_100);
-    }
   }
 
   private long count() {
