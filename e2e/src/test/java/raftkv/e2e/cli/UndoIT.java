@@ -45,6 +45,7 @@ class UndoIT {
   @BeforeEach
   void start() {
     cluster = Cluster.of(1, directory);
+    cluster.node(1).limitHeap("1g");
     cluster.startAll();
     cluster.awaitHealthy();
     cluster.awaitNewestLevel();
