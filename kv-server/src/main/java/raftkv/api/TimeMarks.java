@@ -169,6 +169,11 @@ public final class TimeMarks {
     sample(requests, present -> result.accept(page(fromIndex, present)));
   }
 
+  /** The marks from one index up to another, which is excluded; oldest first. */
+  public List<Mark> between(long fromIndex, long toIndex) {
+    return marks.stream().filter(mark -> mark.index >= fromIndex && mark.index < toIndex).toList();
+  }
+
   private Page page(long fromIndex, @Nullable Mark present) {
     List<Mark> page = new ArrayList<>();
     for (Mark mark : marks) {

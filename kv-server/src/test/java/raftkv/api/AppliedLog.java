@@ -29,6 +29,7 @@ final class AppliedLog {
   private final List<LogEntry> entries = new ArrayList<>();
 
   boolean hasLeader = true;
+  long compactedIndex;
 
   /** Applies SETTINGS to the empty state machine. */
   AppliedLog(KvStateMachine machine) {
@@ -60,9 +61,15 @@ final class AppliedLog {
 
   /** Pages have at most two entries, and no hash. */
   Outcome<AppliedEntries> page(long afterIndex, long throughIndex) {
+    if (afterIndex < Math.min(throughIndex, compactedIndex)) {
+      return Outcome.refused(Refusal.logCompacted(compactedIndex + 1));
+    }
     int end = (int) Math.min(throughIndex, afterIndex + 2);
     return Outcome.of(
-        new AppliedEntries(List.copyOf(entries.subList((int) afterIndex, end)), null));
+        new AppliedEntries(
+            List.copyOf(entries.subList((int) afterIndex, end)),
+            null,
+            afterIndex >= compactedIndex));
   }
 
   /** A read of an index that does not come is refused at once. */

@@ -78,6 +78,27 @@ class LogStreamTest {
   }
 
   @Test
+  void missedEntriesGetTheTimesThatTheNodeNoted() {
+    apply(1);
+    service.timeMarks.follow(service.loop, service.requests);
+    apply(1);
+
+    assertThat(new Client(2, 100).marks()).containsExactly("2", "3*", "4*");
+  }
+
+  @Test
+  void aNodeWithoutTheNextEntrySendsOnlyItsHeader() {
+    service.timeMarks.follow(service.loop, service.requests);
+    apply(2);
+    service.requests.log.compactedIndex = 3;
+
+    Client client = new Client(2, 100);
+
+    assertThat(client.marks()).containsExactly("2");
+    assertThat(client.end).isEqualTo("COMPACTED");
+  }
+
+  @Test
   void startsAtTheCurrentIndexOnRequest() {
     assertThat(new Client(0, 100).marks()).containsExactly("2", "2*");
   }

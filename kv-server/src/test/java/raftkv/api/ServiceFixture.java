@@ -59,6 +59,7 @@ final class ServiceFixture implements AutoCloseable {
   final TestLoop loop = new TestLoop();
   final KvStateMachine machine = new KvStateMachine();
   final OutboundBudget budget = new OutboundBudget(loop, OutboundBudget.Limits.of(32 << 20));
+  final TimeMarks timeMarks = new TimeMarks(List.of(), new TimeMarksTest.Saved(), () -> 1_000, 0);
   final ApiServer.Api api;
   final WatchRegistry watches;
   final KvServiceGrpc.KvServiceBlockingStub kv;
@@ -146,7 +147,7 @@ final class ServiceFixture implements AutoCloseable {
         endpoints,
         ELECTION_NANOS,
         "test",
-        new TimeMarks(List.of(), new TimeMarksTest.Saved(), () -> 1_000, 0),
+        timeMarks,
         answer -> answer.accept(Map.of()),
         () -> 0,
         new HealthMonitor(new NodeId(1), local, HealthMonitor.STALL, () -> {}));

@@ -93,7 +93,8 @@ class FollowLogTest {
               .get()
               .position()
               .index();
-      node.cluster.write(new AuthCommand(new AuthChange.RotateTokenKey(enabled, second)));
+      AuthChange rotation = new AuthChange.RotateTokenKey(enabled, second);
+      long rotated = node.cluster.write(new AuthCommand(rotation)).get().position().index();
       KvStateMachine offline = restored(base);
 
       Iterator<FollowLogResponse> stream = follow(node.operator, offline.appliedIndex());
@@ -102,7 +103,7 @@ class FollowLogTest {
       do {
         last = stream.next();
         log = log.concat(last.getEntries());
-      } while (last.getTimeMs() == 0);
+      } while (last.getIndex() < rotated);
 
       for (Bytes secret : List.of(first, second)) {
         assertThat(text(log.concat(backup(node.operator)).toByteArray()))

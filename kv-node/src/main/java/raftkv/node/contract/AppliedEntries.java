@@ -9,5 +9,6 @@ import raftkv.raft.LogEntry;
  * Consecutive entries that this node has applied.
  *
  * @param hash the hash of the state after them, unless the node no longer has it
+ * @param continues false if the entry after them has been compacted
  */
-public record AppliedEntries(List<LogEntry> entries, @Nullable StateHash hash) {}
+public record AppliedEntries(List<LogEntry> entries, @Nullable StateHash hash, boolean continues) {}

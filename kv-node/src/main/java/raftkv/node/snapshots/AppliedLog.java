@@ -8,6 +8,7 @@ import raftkv.node.contract.AppliedEntries;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.requests.HashQueries;
 import raftkv.node.turn.NodeContext;
+import raftkv.ports.StateHash;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogReader;
 
@@ -69,10 +70,10 @@ public final class AppliedLog {
       List<LogEntry> entries, long lastIndex, Consumer<Outcome<AppliedEntries>> answer) {
     hashes.begin(
         new HashRequest(lastIndex, context.now()),
-        hash ->
-            answer.accept(
-                Outcome.of(
-                    new AppliedEntries(
-                        entries, hash.refusal() == null ? hash.get().hash() : null))));
+        known -> {
+          StateHash hash = known.isDone() ? known.get().hash() : null;
+          boolean continues = lastIndex >= log.base().index();
+          answer.accept(Outcome.of(new AppliedEntries(entries, hash, continues)));
+        });
   }
 }

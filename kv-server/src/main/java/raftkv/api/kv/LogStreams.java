@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
 import raftkv.api.GuardedCall;
 import raftkv.api.InvalidRequest;
+import raftkv.api.TimeMarks;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.AppliedEntries;
@@ -48,23 +49,25 @@ final class LogStreams {
   private static final long READ_NANOS = 1_000_000_000L;
 
   /** While a client is further behind, it gets no new marks. It loses times, but no entries. */
-  private static final int MAX_MARKS = 4_096;
+  private static final int MAX_MARKS = TimeMarks.CAPACITY + 4_096;
 
   private final Requests requests;
   private final KvStateMachine machine;
   private final EventLoop loop;
   private final DataRequests data;
   private final LongSupplier wallMillis;
+  private final TimeMarks pastTimes;
   private int open;
 
   /** The time is 0 if the node could not confirm that it is current. */
-  private record Mark(long index, StateHash hash, long timeMillis) {}
+  private record Mark(long index, @Nullable StateHash hash, long timeMillis) {}
 
   LogStreams(ApiServer.Node node, DataRequests data) {
     this.requests = node.requests();
     this.machine = node.machine();
     this.loop = node.loop();
     this.data = data;
+    this.pastTimes = node.timeMarks();
     this.wallMillis = node.health().local()::wallMillis;
   }
 
@@ -203,12 +206,21 @@ final class LogStreams {
       if (!started) {
         message.setHeader(data.header());
       }
-      if (started && index == mark.index()) {
-        message.setStateHash(mark.hash().toString()).setTimeMs(mark.timeMillis());
-      } else if (page.hash() != null) {
-        message.setStateHash(page.hash().toString());
+      if (!started && page.continues()) {
+        addPastMarks(mark.index());
       }
-      send(message.build(), mark);
+      boolean atMark = started && index == mark.index();
+      StateHash hash = atMark && mark.hash() != null ? mark.hash() : page.hash();
+      message.setStateHash(hash == null ? "" : hash.toString());
+      send(message.setTimeMs(atMark ? mark.timeMillis() : 0).build(), mark);
+    }
+
+    /** Gives times to the entries that the client missed while it was away. */
+    private void addPastMarks(long beforeIndex) {
+      List<TimeMarks.Mark> past = pastTimes.between(sentIndex, beforeIndex);
+      for (int i = past.size() - 1; i >= 0; i--) {
+        marks.addFirst(new Mark(past.get(i).index(), null, past.get(i).millis() + 1));
+      }
     }
 
     private void send(FollowLogResponse message, Mark mark) {
