@@ -69,7 +69,7 @@ final class WatchStreams {
     requests.read(
         new ReadRequest(new ReadRequest.Stale(index, 0), deadline),
         applied -> {
-          if (applied.isDone()) {
+          if (applied.isDone() && stream.isOpen()) {
             subscription.requestProgress(stream::progress);
           }
         });
@@ -150,7 +150,14 @@ final class WatchStreams {
 
     @Override
     public void progress(long through) {
-      send(WatchResponse.newBuilder().setIndex(through));
+      // A requested notification can outlive the watch, and must not cover what it failed to send.
+      if (!closed) {
+        send(WatchResponse.newBuilder().setIndex(through));
+      }
+    }
+
+    boolean isOpen() {
+      return !closed && !responses.isCancelled();
     }
 
     private void send(WatchResponse.Builder message) {
