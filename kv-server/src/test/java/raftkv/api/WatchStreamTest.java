@@ -110,17 +110,19 @@ class WatchStreamTest {
   }
 
   @Test
-  void aWatchReportsAtOnceThatItHasPassedTheProgressIndex() {
+  void aWatchReportsOnRequestThatItHasPassedAnIndex() {
     long first = put("a", "1");
     long last = put("b", "1");
-    WatchRequest.Builder request = WatchRequest.newBuilder().setFromIndex(first);
+    WatchRequest.Builder request = WatchRequest.newBuilder().setKey("a").setFromIndex(first);
+    Client plain = new Client(request);
+    Client asking = new Client(request.setProgressIndex(last));
 
-    Client some = new Client(request.setKey("a").setProgressIndex(last));
-    Client none = new Client(request.setKey("c"));
+    // The periodic notification is skipped after an event.
+    service.loop.runTimers();
 
-    assertThat(some.keys()).containsExactly("a");
-    assertThat(some.messages).last().extracting(WatchResponse::getIndex).isEqualTo(last);
-    assertThat(none.messages).extracting(WatchResponse::getIndex).containsExactly(first - 1, last);
+    assertThat(plain.messages).extracting(WatchResponse::getEventsCount).containsExactly(0, 1);
+    assertThat(asking.messages).extracting(WatchResponse::getEventsCount).containsExactly(0, 1, 0);
+    assertThat(asking.messages.get(2).getIndex()).isEqualTo(last);
   }
 
   @Test

@@ -75,6 +75,7 @@ class UndoIT {
     String export = cli.run("export app/");
     cli.run("del --prefix app/");
     cli.run("auth enable");
+    cluster.useRoot("secret");
     cluster.node(1).terminate();
     assertThat(cluster.node(1).exitCode()).isZero();
     cluster.node(1).start();
