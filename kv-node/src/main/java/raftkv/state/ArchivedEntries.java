@@ -36,7 +36,7 @@ public final class ArchivedEntries {
   }
 
   /** Returns a redacted entry as an ordinary one whose secret is the digest; otherwise null. */
-  static @Nullable LogEntry withDigestAsSecret(LogEntry entry) {
+  public static @Nullable LogEntry withDigestAsSecret(LogEntry entry) {
     return isCommand(entry, AUTH_WITH_DIGEST)
         ? withKind(entry, entry.body().toByteArray(), AUTH)
         : null;

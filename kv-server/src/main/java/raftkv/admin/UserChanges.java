@@ -2,6 +2,7 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import raftkv.archive.Base;
 import raftkv.archive.Chain;
@@ -11,9 +12,11 @@ import raftkv.ports.EntryCodec;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
+import raftkv.state.ArchivedEntries;
 import raftkv.state.auth.AuthState;
 import raftkv.state.auth.Role;
 import raftkv.state.auth.User;
+import raftkv.state.model.AuthChange;
 import raftkv.state.model.AuthCommand;
 import raftkv.state.model.Permission;
 
@@ -121,8 +124,12 @@ final class UserChanges {
   }
 
   private static void describeIfAuth(byte[] encoded, Consumer<String> lines) {
-    LogEntry entry = EntryCodec.decode(Bytes.wrap(encoded));
-    if (entry.kind() == EntryKind.COMMAND && Salvage.decode(entry.body()) instanceof AuthCommand) {
+    LogEntry archived = EntryCodec.decode(Bytes.wrap(encoded));
+    LogEntry entry =
+        Objects.requireNonNullElse(ArchivedEntries.withDigestAsSecret(archived), archived);
+    if (entry.kind() == EntryKind.COMMAND
+        && Salvage.decode(entry.body()) instanceof AuthCommand command
+        && !(command.change() instanceof AuthChange.RotateTokenKey)) {
       lines.accept(
           ("warning: not applied: entry " + entry.index() + ", ")
               + Printer.printable(EntryDescription.of(entry)));

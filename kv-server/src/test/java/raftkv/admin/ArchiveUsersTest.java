@@ -86,6 +86,19 @@ final class ArchiveUsersTest extends ArchiveFixture {
   }
 
   @Test
+  void authenticationThatWasEnabledAfterAGapIsReported() throws IOException {
+    old.archiveBase(archive);
+    old.put("lost", "x");
+    flipABit(old.archiveLog(archive));
+    enableAuthentication();
+    old.archiveLog(archive);
+
+    assertThat(restore("--until=2").expect(CLEAN).err())
+        .contains("where authentication is disabled")
+        .containsPattern("not applied: entry " + old.index() + ", .*Enable");
+  }
+
+  @Test
   void aLevelWithoutUsersNeedsConsent() throws IOException {
     old = new OldCluster(new ClusterId(7, 9), 2);
     old.archiveBase(archive);
@@ -102,6 +115,13 @@ final class ArchiveUsersTest extends ArchiveFixture {
   /** Returns an index at which authentication is on, and there is one key. */
   private long archiveUsers() throws IOException {
     old.archiveBase(archive);
+    enableAuthentication();
+    long target = old.put("wanted", "x");
+    old.archiveLog(archive);
+    return target;
+  }
+
+  private void enableAuthentication() {
     for (String name : List.of("root", "alice", "bob")) {
       old.change(new AuthChange.AddUser(name, bytes("old hash")));
       old.change(new AuthChange.AddRole(name));
@@ -110,8 +130,5 @@ final class ArchiveUsersTest extends ArchiveFixture {
     Permission permission = new Permission(bytes("a"), bytes("b"), Access.READ);
     old.change(new AuthChange.GrantPermission("alice", permission));
     old.change(new AuthChange.Enable(bytes("s".repeat(AuthChange.TOKEN_SECRET_BYTES))));
-    long target = old.put("wanted", "x");
-    old.archiveLog(archive);
-    return target;
   }
 }
