@@ -3,27 +3,14 @@ package raftkv.cli;
 import java.io.ByteArrayOutputStream;
 import raftkv.cli.common.UsageError;
 import raftkv.client.Keys;
+import raftkv.export.ExportFormat;
 
 /**
- * Escapes characters that would break a line or control a terminal: {@code \t \n \r \s} (space)
- * {@code \\} and {@code \xHH} for any byte.
+ * The escapes of {@link ExportFormat}, for strings that may contain the bytes of binary keys, and
+ * their decoding.
  */
 final class Escapes {
-  private static final int BYTE_ORDER_MARK = 0xfeff;
-
   private Escapes() {}
-
-  /**
-   * Whether the character is a control character, another line end, a mark without a width, or
-   * reorders text, or stands for a byte of a binary key.
-   */
-  static boolean isHidden(int character) {
-    return Character.isISOControl(character)
-        || character == BYTE_ORDER_MARK
-        || isByte(character)
-        || (character >= 0x2028 && character <= 0x202e)
-        || (character >= 0x2066 && character <= 0x2069);
-  }
 
   private static boolean isByte(int character) {
     return Character.isBmpCodePoint(character) && Character.isLowSurrogate((char) character);
@@ -39,7 +26,7 @@ final class Escapes {
         .forEach(
             character -> {
               if (isByte(character)) {
-                append(printable, character);
+                ExportFormat.appendBytes(printable, Keys.toBytes(Character.toString(character)));
               } else {
                 printable.appendCodePoint(character);
               }
@@ -47,69 +34,16 @@ final class Escapes {
     return printable.toString();
   }
 
-  /** Escapes text so that {@link #undone} restores it. */
-  static String ofText(String text) {
-    return visible(text.replace("\\", "\\\\"));
-  }
-
   /** Escapes a key so that it is one word, and {@link #undone} restores it. */
   static String ofKey(String key) {
-    return ofText(key).replace(" ", "\\s");
+    return ExportFormat.key(Keys.toBytes(key));
   }
 
-  /** Escapes only the hidden characters, for output to people. */
+  /** Escapes only the hidden characters and the bytes of binary keys, for output to people. */
   static String visible(String text) {
-    if (text.codePoints().noneMatch(Escapes::isHidden)) {
-      return text;
-    }
     StringBuilder visible = new StringBuilder(text.length() + 16);
-    text.codePoints().forEach(character -> appendVisible(visible, character));
+    printable(text).codePoints().forEach(one -> ExportFormat.appendVisible(visible, one));
     return visible.toString();
-  }
-
-  /** Escapes bytes that are not text. Printable ASCII characters stay, except for backslashes. */
-  static String ofBytes(byte[] bytes) {
-    StringBuilder written = new StringBuilder(2 * bytes.length);
-    for (byte one : bytes) {
-      if (one == '\\') {
-        append(written, one);
-      } else if (one >= ' ' && one < 0x7f) {
-        written.append((char) one);
-      } else {
-        appendByte(written, one);
-      }
-    }
-    return written.toString();
-  }
-
-  static void appendVisible(StringBuilder to, int character) {
-    if (isHidden(character)) {
-      append(to, character);
-    } else {
-      to.appendCodePoint(character);
-    }
-  }
-
-  /** Escapes the character in any case. */
-  static void append(StringBuilder to, int character) {
-    switch (character) {
-      case '\t' -> to.append("\\t");
-      case '\n' -> to.append("\\n");
-      case '\r' -> to.append("\\r");
-      case ' ' -> to.append("\\s");
-      case '\\' -> to.append("\\\\");
-      default -> {
-        for (byte one : Keys.toBytes(Character.toString(character))) {
-          appendByte(to, one);
-        }
-      }
-    }
-  }
-
-  static void appendByte(StringBuilder to, byte one) {
-    to.append("\\x")
-        .append(Character.forDigit(one >> 4 & 0xf, 16))
-        .append(Character.forDigit(one & 0xf, 16));
   }
 
   /**

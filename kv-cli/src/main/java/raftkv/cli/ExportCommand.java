@@ -13,6 +13,7 @@ import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
+import raftkv.export.ExportFormat;
 
 /** Writes keys and values in the format that load reads, byte for byte. */
 @Command(
@@ -29,11 +30,6 @@ import raftkv.client.PageRequest;
       "'load' rejects a truncated export. Default --timeout: 5s per page.",
     })
 final class ExportCommand implements Callable<Integer> {
-  /** The first and the last line. If the last one is missing, load detects an incomplete export. */
-  static final String BEGIN = "\\{export}";
-
-  static final String END = "\\{end}";
-
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private ReadFlags flags = new ReadFlags();
 
@@ -56,7 +52,7 @@ final class ExportCommand implements Callable<Integer> {
     PageRequest all = new PageRequest(prefix, Pages.MAX_ENTRIES, "", PageRequest.Part.ENTRIES);
     Pages pages = new Pages(shared, flags.mode(), all);
     // Written first: load detects an incomplete export even if no page arrives.
-    out.println(BEGIN);
+    out.println(ExportFormat.BEGIN);
     try {
       for (ListPage page = pages.next(); page != null; page = pages.next()) {
         write(page, out);
@@ -69,7 +65,7 @@ final class ExportCommand implements Callable<Integer> {
       new ResultPrinter(shared).note("the export is incomplete: 'load' will reject it");
       return code;
     }
-    out.println(END);
+    out.println(ExportFormat.END);
     if (!out.checkError()) {
       new ResultPrinter(shared).note(entries + " entries exported, " + state());
       warnOfLeases(new ResultPrinter(shared));

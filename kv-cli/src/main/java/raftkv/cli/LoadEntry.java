@@ -1,5 +1,7 @@
 package raftkv.cli;
 
+import static raftkv.export.ExportFormat.BYTES;
+
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +13,7 @@ import raftkv.cli.common.UsageError;
 import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
+import raftkv.export.ExportFormat;
 
 /**
  * One line of a file to load: a key, one space or tab, and the value, which is the rest of the
@@ -20,9 +23,6 @@ import raftkv.client.KvValue;
  * @param bytes the size of key and value after decoding
  */
 record LoadEntry(String key, KvValue value, int bytes) {
-  /** Marks a value of bytes that would otherwise be read as text. */
-  private static final String BYTES = "\\{bytes}";
-
   /** The syntax of a file. */
   enum Style {
     /** A backslash starts an escape. */
@@ -147,28 +147,11 @@ record LoadEntry(String key, KvValue value, int bytes) {
   static String line(KvEntry entry) {
     String key = Escapes.ofKey(entry.key());
     String value =
-        entry.value() instanceof KvValue.Text text
-            ? Escapes.ofText(text.text())
-            : BYTES + written(entry.value().toBytes());
-    value = withEscapedEnds(value);
+        ExportFormat.value(entry.value().toBytes(), entry.value() instanceof KvValue.Text);
     String line = key + '\t' + value;
     return OtherFormat.of(line, Style.ESCAPED) == null
         ? line
         : withEscapedBeginning(key) + '\t' + withEscapedBeginning(value);
-  }
-
-  private static String written(byte[] bytes) {
-    String text = Utf8.text(bytes, 0, bytes.length);
-    return text == null ? Escapes.ofBytes(bytes) : Escapes.ofText(text);
-  }
-
-  /**
-   * Escapes spaces at both ends of the value, because editors remove them and people do not see
-   * them.
-   */
-  private static String withEscapedEnds(String value) {
-    String begun = value.startsWith(" ") ? "\\s" + value.substring(1) : value;
-    return begun.endsWith(" ") ? begun.substring(0, begun.length() - 1) + "\\s" : begun;
   }
 
   private static String withEscapedBeginning(String part) {
@@ -177,9 +160,7 @@ record LoadEntry(String key, KvValue value, int bytes) {
     }
     int first = part.codePointAt(0);
     StringBuilder escaped = new StringBuilder(part.length() + 16);
-    for (byte one : Character.toString(first).getBytes(StandardCharsets.UTF_8)) {
-      Escapes.appendByte(escaped, one);
-    }
+    ExportFormat.appendBytes(escaped, Character.toString(first).getBytes(StandardCharsets.UTF_8));
     return escaped.append(part, Character.charCount(first), part.length()).toString();
   }
 }

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.UsageError;
+import raftkv.export.ExportFormat;
 
 /**
  * A file of entries. It is read twice: first to check all lines, then to send them. Input that can
@@ -200,12 +201,12 @@ final class LoadFile implements AutoCloseable {
 
     /** Whether the line is the first or the last one of an export. These are not entries. */
     private boolean isExportMark() {
-      if (length == 0 || line[0] != '\\' || length > ExportCommand.BEGIN.length()) {
+      if (length == 0 || line[0] != '\\' || length > ExportFormat.BEGIN.length()) {
         return false;
       }
       String text = new String(line, 0, length, StandardCharsets.ISO_8859_1);
-      boolean begins = text.equals(ExportCommand.BEGIN);
-      if (!begins && !text.equals(ExportCommand.END)) {
+      boolean begins = text.equals(ExportFormat.BEGIN);
+      if (!begins && !text.equals(ExportFormat.END)) {
         return false;
       }
       if (style != LoadEntry.Style.ESCAPED) {

@@ -9,6 +9,7 @@ import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
 import raftkv.client.WatchEvent;
+import raftkv.export.ExportFormat;
 
 /** Prints results in the chosen format. */
 final class ResultPrinter {
@@ -129,7 +130,7 @@ final class ResultPrinter {
   private static String visible(KvValue value) {
     byte[] bytes = value.toBytes();
     String text = Utf8.text(bytes, 0, bytes.length);
-    return text == null ? Escapes.ofBytes(bytes) : Escapes.visible(text);
+    return text == null ? ExportFormat.ofBytes(bytes) : Escapes.visible(text);
   }
 
   private void bytes(KvValue value) {

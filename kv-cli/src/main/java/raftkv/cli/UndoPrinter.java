@@ -66,7 +66,7 @@ final class UndoPrinter {
 
   private String revertCommand(String target) {
     String text = KeyOrPrefix.text(keys);
-    boolean escapes = root.escapesKeys() || text.codePoints().anyMatch(Escapes::isHidden);
+    boolean escapes = root.escapesKeys() || !Escapes.visible(text).equals(text);
     String word = quote(escapes ? Escapes.ofKey(text) : text);
     String start = "kv-cli" + addressOptions() + (escapes ? " --escape-keys" : "") + " revert ";
     boolean looksLikeOption = text.startsWith("-");

@@ -8,6 +8,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.CoderResult;
 import java.nio.charset.StandardCharsets;
+import raftkv.export.ExportFormat;
 
 /**
  * Escapes all characters that control a terminal, except for line ends and tabs. All output to a
@@ -56,7 +57,7 @@ final class VisibleOutput extends OutputStream {
       characters.codePoints().forEach(character -> append(visible, character));
       characters.clear();
       for (int i = 0; result.isMalformed() && i < result.length(); i++) {
-        Escapes.appendByte(visible, bytes.get());
+        ExportFormat.appendByte(visible, bytes.get());
       }
       out.print(visible);
     } while (!result.isUnderflow());
@@ -67,7 +68,7 @@ final class VisibleOutput extends OutputStream {
     if (character == '\n' || character == '\t') {
       to.append((char) character);
     } else {
-      Escapes.appendVisible(to, character);
+      ExportFormat.appendVisible(to, character);
     }
   }
 

@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.client.KvValue;
+import raftkv.export.ExportFormat;
 
 /** Stored data is visible on a terminal, but cannot control it. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -49,7 +50,7 @@ class VisibleOutputTest {
     Call call = fixture.atTerminal(command.replace("KEY", "no" + TRICKS).split(" "));
 
     assertThat((call.out() + call.err()).codePoints())
-        .noneMatch(c -> Escapes.isHidden(c) && c != '\n' && c != '\t');
+        .noneMatch(c -> ExportFormat.isHidden(c) && c != '\n' && c != '\t');
     assertThat(call.out() + call.err()).contains("title", "gone");
   }
 

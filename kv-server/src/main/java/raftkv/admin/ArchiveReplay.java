@@ -183,13 +183,19 @@ final class ArchiveReplay implements AutoCloseable {
             + (confirmedIndex + ", and can be used if you move this file out of the archive"));
   }
 
-  /** Says which index was chosen, and how far it is verified. */
-  String describe() {
-    return ("chose index " + target + " (" + RestorePoint.describe(before, after) + ")")
-        + (confirmedIndex >= target
-            ? ""
-            : "; warning: the archive has no state hash after index "
-                + (confirmedIndex + ", so only checksums cover the later entries"));
+  /** The last index whose state hash was compared. */
+  long confirmedIndex() {
+    return confirmedIndex;
+  }
+
+  /** The last time mark of the chain at or before the target. */
+  @Nullable Mark markBefore() {
+    return before;
+  }
+
+  /** The first time mark after the target. */
+  @Nullable Mark markAfter() {
+    return after;
   }
 
   /** The machine, which is at or after the newest wanted index. */

@@ -52,7 +52,7 @@ final class ArchiveSource implements RestoreSource {
       UserChanges.describeGap(point, users::add);
     }
     ArchiveSource source = replay(point, withUsers, scratchDirectory(request), progress);
-    notes.accept(source.replay.describe());
+    point.report(source.replay, notes);
     if (withUsers) {
       UserChanges.describe(point, source.replay.targetAuth(), source.auth, source.report::add);
       source.report.addAll(users);

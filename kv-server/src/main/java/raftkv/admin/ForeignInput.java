@@ -11,6 +11,7 @@ import java.util.List;
 import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
+import raftkv.export.ExportFormat;
 import raftkv.storage.io.IoCause;
 
 /**
@@ -33,7 +34,7 @@ public final class ForeignInput {
           compressed("\004\"M\030", "lz4"),
           new Signature(0, "PK\003\004", "a zip archive: extract it with 'unzip' first"),
           new Signature(257, "ustar", "a tar archive: extract it with 'tar -xf' first"),
-          new Signature(0, "\\{export}", "a text export: load it with 'kv-cli load'"));
+          new Signature(0, ExportFormat.BEGIN, "a text export: load it with 'kv-cli load'"));
 
   /** The bytes, one per character, that identify a kind of file. */
   private record Signature(int offset, String bytes, String description) {}

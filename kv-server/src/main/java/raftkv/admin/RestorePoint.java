@@ -10,6 +10,7 @@ import raftkv.archive.Archive;
 import raftkv.archive.Chain;
 import raftkv.archive.Mark;
 import raftkv.archive.Problem;
+import raftkv.archive.Segment;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.raft.Check;
@@ -23,8 +24,10 @@ import raftkv.units.PointInTime;
  * @param newest where users and roles come from: the last restorable index up to the end
  * @param end where the index gap is counted from. It lies after {@code newest} if the last files
  *     are damaged, or follow a gap
+ * @param moment the marks around the time that was asked for, if it was a time
  */
-record RestorePoint(Archive archive, long target, long newest, long end) {
+record RestorePoint(
+    Archive archive, long target, long newest, long end, Archive.@Nullable Moment moment) {
   /** Checks all files, warns of the bad ones, and resolves the options. */
   static RestorePoint choose(
       Path directory, ArchiveOptions options, Progress progress, Consumer<String> notes)
@@ -50,8 +53,12 @@ record RestorePoint(Archive archive, long target, long newest, long end) {
             .filter(chain -> chain.base().index() <= end)
             .mapToLong(chain -> Math.min(chain.lastIndex(), end))
             .reduce(0, Math::max);
+    Archive.Moment moment =
+        options.until() instanceof PointInTime.At time ? momentAt(time.instant(), archive) : null;
+    Mark mark = moment == null ? null : moment.before();
+    long index = options.until() instanceof PointInTime.Index until ? until.index() : end;
     RestorePoint point =
-        new RestorePoint(archive, indexOf(options.until(), archive, end), newest, end);
+        new RestorePoint(archive, mark == null ? index : mark.index(), newest, end, moment);
     point.requireRestorable();
     return point;
   }
@@ -62,21 +69,16 @@ record RestorePoint(Archive archive, long target, long newest, long end) {
     return Archive.verify(directory, progress::advance);
   }
 
-  private static long indexOf(@Nullable PointInTime until, Archive archive, long end)
-      throws IOException {
-    if (!(until instanceof PointInTime.At time)) {
-      return until instanceof PointInTime.Index index ? index.index() : end;
-    }
-    Archive.Moment moment = archive.at(time.instant().toEpochMilli());
-    Mark before = moment.before();
-    if (before == null || !moment.covered()) {
+  private static Archive.Moment momentAt(Instant time, Archive archive) throws IOException {
+    Archive.Moment moment = archive.at(time.toEpochMilli());
+    if (!moment.covered()) {
       throw new StorageFailure(
           ExitCode.USAGE,
-          ("the archive does not know the state at " + time.instant() + " (")
-              + (describe(before, moment.after()) + "): choose an index with ")
+          ("the archive does not know the state at " + time + " (")
+              + (describe(moment.before(), moment.after()) + "): choose an index with ")
               + ArchiveOptions.UNTIL);
     }
-    return before.index();
+    return moment;
   }
 
   private void requireRestorable() throws IOException {
@@ -124,8 +126,34 @@ record RestorePoint(Archive archive, long target, long newest, long end) {
     return Check.present(archive.chainFor(index), "the index is restorable");
   }
 
-  /** Describes the time marks around a point. */
-  static String describe(@Nullable Mark before, @Nullable Mark after) {
+  /** Names the target and the time marks around it, and warns if no state hash confirms it. */
+  void report(ArchiveReplay replay, Consumer<String> notes) throws IOException {
+    String marks =
+        moment == null
+            ? describe(markBefore(replay), replay.markAfter())
+            : describe(moment.before(), moment.after());
+    notes.accept("chose index " + target + " (" + marks + ")");
+    if (replay.confirmedIndex() < target) {
+      notes.accept(
+          ("warning: the archive has no state hash after index " + replay.confirmedIndex())
+              + ", so only checksums cover the later entries");
+    }
+  }
+
+  /** Just after a base, the last mark is in a segment that the replay has not read. */
+  private @Nullable Mark markBefore(ArchiveReplay replay) throws IOException {
+    Segment previous = null;
+    for (Segment segment : archive.log()) {
+      previous = segment.lastIndex() <= target ? segment : previous;
+    }
+    if (replay.markBefore() != null || previous == null) {
+      return replay.markBefore();
+    }
+    Mark last = previous.lastMark();
+    return last.hasTime() ? last : null;
+  }
+
+  private static String describe(@Nullable Mark before, @Nullable Mark after) {
     return "last mark: " + describe(before) + "; next mark: " + describe(after);
   }
 

@@ -18,7 +18,9 @@ import raftkv.storage.io.IoCause;
 /** Runs the tool that the command line names. */
 public final class Tools {
   private static final String RESTORE = "restore";
-  private static final List<String> NAMES = List.of("wal-dump", "snapshot-dump", "verify", RESTORE);
+  private static final String EXTRACT = "extract";
+  private static final List<String> NAMES =
+      List.of("wal-dump", "snapshot-dump", "verify", RESTORE, EXTRACT);
 
   private Tools() {}
 
@@ -63,6 +65,8 @@ public final class Tools {
       out.println(usage(name));
       if (name.equals(RESTORE)) {
         out.print(RestoreRequest.optionsHelp());
+      } else if (name.equals(EXTRACT)) {
+        out.print(ExtractTool.optionsHelp());
       }
       return ExitCode.CLEAN;
     }
@@ -70,6 +74,9 @@ public final class Tools {
         new Progress(line -> err.println("kv-server " + name + ": " + line), nanoClock);
     if (name.equals(RESTORE)) {
       return new RestoreTool(out, err, FileDisk::open, progress, atExit).run(rest, nowMillis);
+    }
+    if (name.equals(EXTRACT)) {
+      return new ExtractTool(out, err, progress).run(rest, nowMillis);
     }
     try {
       Options options = ToolArguments.parse(new Options(), rest);
@@ -142,6 +149,7 @@ public final class Tools {
   private static String usage(String name) {
     return switch (name) {
       case RESTORE -> RestoreRequest.USAGE;
+      case EXTRACT -> ExtractTool.USAGE;
       case "wal-dump" -> "kv-server wal-dump [--json] DIR";
       case "snapshot-dump" -> "kv-server snapshot-dump [--json] FILE";
       default -> "kv-server verify [--json] DIR|FILE";

@@ -7,7 +7,9 @@
  *   kv-server snapshot-dump [--json] FILE    every part of a snapshot, and what is in it
  *   kv-server verify [--json] DIR            whether a node would start from it, and with what
  *   kv-server verify [--json] FILE           whether a backup is intact
+ *   kv-server verify [--json] ARCHIVE        which indexes and times can be restored
  *   kv-server restore FILE ...               a data directory of a new cluster, from a backup
+ *   kv-server extract FILE ...               a prefix of a backup or an archive, as text
  * </pre>
  *
  * <p>{@code verify} runs the code of a start over a disk that keeps changes in memory, so that it

@@ -87,6 +87,9 @@ final class ArchiveRestoreTest extends ArchiveFixture {
     assertThat(restore("--until=2026-12-26T15:00:03+01:00").out()).contains("at index 8:");
     assertThat(restore("--until=5").err())
         .contains("chose index 5 (last mark: index 4 at 2026-12-26T14:00:01Z; next mark: index 6");
+    old.archiveBase(archive);
+    assertThat(restore().err())
+        .contains("chose index 8 (last mark: index 8 at 2026-12-26T14:00:03Z; next mark: none)");
   }
 
   @Test
@@ -204,7 +207,16 @@ final class ArchiveRestoreTest extends ArchiveFixture {
         .contains(wrong + ": state hash mismatch at index 10; the log is verified up to index 8");
     assertThat(directory).doesNotExist();
     Files.delete(wrong);
-    restore().expect(CLEAN);
+    assertThat(restore().expect(CLEAN).err()).doesNotContain("warning");
+  }
+
+  @Test
+  void entriesWithoutALaterHashAreRestoredWithAWarning() throws IOException {
+    threeSegments();
+    old.put("a", "1");
+    old.archiveLog(archive, "");
+
+    assertThat(restore().expect(CLEAN).err()).contains("no state hash after index 8");
   }
 
   @Test

@@ -1,0 +1,112 @@
+package raftkv.export;
+
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Writes an export: {@link #BEGIN}, a line with key, tab and value for each entry, and {@link
+ * #END}. Characters that would break a line or control a terminal are escaped: {@code \t \n \r \s}
+ * (space) {@code \\} and {@code \xHH} for any byte.
+ */
+public final class ExportFormat {
+  public static final String BEGIN = "\\{export}";
+
+  /** Written only on success, so that a reader detects an incomplete export. */
+  public static final String END = "\\{end}";
+
+  /** Marks a value of bytes that would otherwise be read as text. */
+  public static final String BYTES = "\\{bytes}";
+
+  private static final int BYTE_ORDER_MARK = 0xfeff;
+
+  private ExportFormat() {}
+
+  /** Escapes a key so that it is one word. */
+  public static String key(byte[] key) {
+    CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
+    ByteBuffer in = ByteBuffer.wrap(key);
+    CharBuffer text = CharBuffer.allocate(key.length);
+    StringBuilder written = new StringBuilder(key.length);
+    while (decoder.decode(in, text, true).isError()) {
+      written.append(ofText(text.flip().toString()));
+      text.clear();
+      appendByte(written, in.get());
+    }
+    return written.append(ofText(text.flip().toString())).toString().replace(" ", "\\s");
+  }
+
+  /** Escapes a value, including spaces at its ends, which editors remove and people do not see. */
+  public static String value(byte[] value, boolean isText) {
+    String written;
+    try {
+      written =
+          ofText(StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(value)).toString());
+    } catch (CharacterCodingException notText) {
+      written = ofBytes(value);
+    }
+    String marked = isText ? written : BYTES + written;
+    String begun = marked.startsWith(" ") ? "\\s" + marked.substring(1) : marked;
+    return begun.endsWith(" ") ? begun.substring(0, begun.length() - 1) + "\\s" : begun;
+  }
+
+  private static String ofText(String text) {
+    StringBuilder written = new StringBuilder(text.length() + 16);
+    text.replace("\\", "\\\\").codePoints().forEach(character -> appendVisible(written, character));
+    return written.toString();
+  }
+
+  /** Escapes bytes that are not text. Printable ASCII characters stay, except for backslashes. */
+  public static String ofBytes(byte[] bytes) {
+    StringBuilder written = new StringBuilder(2 * bytes.length);
+    for (byte one : bytes) {
+      if (one == '\\') {
+        written.append("\\\\");
+      } else if (one >= ' ' && one < 0x7f) {
+        written.append((char) one);
+      } else {
+        appendByte(written, one);
+      }
+    }
+    return written.toString();
+  }
+
+  /**
+   * Whether the character is a control character, another line end, a mark without a width, or
+   * reorders text.
+   */
+  public static boolean isHidden(int character) {
+    return Character.isISOControl(character)
+        || character == BYTE_ORDER_MARK
+        || (character >= 0x2028 && character <= 0x202e)
+        || (character >= 0x2066 && character <= 0x2069);
+  }
+
+  /** Appends the character, escaped if it is hidden. */
+  public static void appendVisible(StringBuilder to, int character) {
+    if (!isHidden(character)) {
+      to.appendCodePoint(character);
+      return;
+    }
+    switch (character) {
+      case '\t' -> to.append("\\t");
+      case '\n' -> to.append("\\n");
+      case '\r' -> to.append("\\r");
+      default -> appendBytes(to, Character.toString(character).getBytes(StandardCharsets.UTF_8));
+    }
+  }
+
+  public static void appendBytes(StringBuilder to, byte[] bytes) {
+    for (byte one : bytes) {
+      appendByte(to, one);
+    }
+  }
+
+  public static void appendByte(StringBuilder to, byte one) {
+    to.append("\\x")
+        .append(Character.forDigit(one >> 4 & 0xf, 16))
+        .append(Character.forDigit(one & 0xf, 16));
+  }
+}
