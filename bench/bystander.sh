@@ -32,7 +32,7 @@
 # Each round starts three nodes per system with default settings, and the systems take turns in each scenario.
 # Both get the same load: one unmeasured repetition, then the same number on the same schedule. "seconds" shows
 # whether a system kept up. Each second, the bystander sends 200 puts and 100 linearizable gets of 256 bytes;
-# its gets have 100 KB in unread-connections. Latency is in milliseconds, from when a request was due.
+# in unread-connections, 20 gets of 100 KB. Latency is in milliseconds, from when a request was due.
 # The table is also written to bench_bystander.log. Exits with code 1 if a scenario fails.
 set -euo pipefail
 

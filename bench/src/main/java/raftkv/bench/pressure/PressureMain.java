@@ -26,7 +26,6 @@ import raftkv.bench.report.Spread;
  */
 public final class PressureMain {
   private static final Duration PUT_INTERVAL = Duration.ofMillis(5);
-  private static final Duration GET_INTERVAL = Duration.ofMillis(10);
   private static final ByteString VALUE = Bulk.value(256);
   private static final int UNMEASURED_SECONDS = 2;
   private static final long POLL_MILLIS = 200;
@@ -107,13 +106,15 @@ public final class PressureMain {
     node.put("bystander/read", Bulk.value(readBytes)).join();
     Supplier<CompletableFuture<?>> put = () -> node.put("bystander/written", VALUE);
     Supplier<CompletableFuture<?>> get = () -> node.get("bystander/read");
+    // Large responses at the full rate would fill the connection's flow-control window.
+    Duration getInterval = Duration.ofMillis(readBytes > VALUE.size() ? 50 : 10);
     List<Bystander> warmUp =
-        List.of(Bystander.start(PUT_INTERVAL, put), Bystander.start(GET_INTERVAL, get));
+        List.of(Bystander.start(PUT_INTERVAL, put), Bystander.start(getInterval, get));
     nextLine(load);
     // Stopping waits for requests in flight, which must not shift the measured interval.
     warmUp.forEach(each -> new Thread(each::stop).start());
     Bystander putting = Bystander.start(PUT_INTERVAL, put);
-    Bystander getting = Bystander.start(GET_INTERVAL, get);
+    Bystander getting = Bystander.start(getInterval, get);
     String summary = nextLine(load);
     Bystander.Result puts = putting.stop();
     Bystander.Result gets = getting.stop();
