@@ -16,7 +16,9 @@ import raftkv.node.NoValues;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.FormatLevel;
+import raftkv.ports.Written;
 import raftkv.raft.Bytes;
+import raftkv.raft.LogPosition;
 import raftkv.service.Allowance;
 import raftkv.service.Draft;
 import raftkv.service.KvService;
@@ -25,6 +27,7 @@ import raftkv.service.Responder;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
@@ -95,8 +98,13 @@ class KvServiceTest {
     /** Deletes a key and returns its value. */
     Client take(String key, long responseBytes) {
       TxnStep remove = new TxnStep.Remove(KeyRange.only(bytes(key)), true);
+      return write(
+          new Txn(null, new TxnBranches(List.of(), List.of(remove), List.of())), responseBytes);
+    }
+
+    Client write(KvCommand command, long responseBytes) {
       service.write(
-          new Txn(null, new TxnBranches(List.of(), List.of(remove), List.of())),
+          command,
           WriteRequest.Routing.ANY,
           KvService.Acknowledge.COMMITTED,
           DEADLINE,
@@ -286,6 +294,24 @@ class KvServiceTest {
 
     assertThat(writer.response).isEqualTo(500_000);
     assertThat(budget.usedBytes()).isEqualTo(500_000);
+  }
+
+  @Test
+  void aFollowerAdmitsTheNextHeavyWriteOnceItHasAppliedOne() {
+    requests.log = null;
+    requests.held = new ArrayDeque<>();
+    LogPosition ahead = new LogPosition(machine.appliedIndex() + 1, 1);
+    requests.writeOutcome = Outcome.of(new Written(ahead, new Txn.Withheld(1).encode(), false));
+    Put large = new Put(null, bytes("k"), KvValue.bytes(new byte[1 << 20]));
+    List<Client> writers = Stream.generate(() -> new Client().write(large, 1)).limit(9).toList();
+
+    requests.held.remove().run();
+    assertThat(writers.get(0).response).isEqualTo(1);
+    assertThat(requests.writes).isEqualTo(8);
+
+    requests.held.removeLast().run();
+    assertThat(requests.read.consistency()).isInstanceOf(ReadRequest.Linearizable.class);
+    assertThat(requests.writes).isEqualTo(9);
   }
 
   @Test
