@@ -11,7 +11,7 @@ FROM debian:12-slim
 RUN groupadd --gid 10001 kv \
     && useradd --uid 10001 --gid kv --no-create-home --home-dir /data --shell /usr/sbin/nologin kv \
     # A new named volume inherits the ownership of its mount point.
-    && install -d -o kv -g kv /data /certs /secret
+    && install -d -o kv -g kv /data /certs /secret /archive
 COPY --from=build /src/dist/target/raftkv-*/raftkv-*/ /opt/raftkv/
 ENV PATH=/opt/raftkv/bin:$PATH
 # Class data sharing archives are tied to the jar's path, so they are created in the final image.

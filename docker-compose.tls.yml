@@ -69,7 +69,23 @@ services:
       KV_TLS_CA: /certs/node5/ca.crt
     volumes: ["certs:/certs"]
 
+  archiver-certificate:
+    extends: {service: certificates}
+    profiles: [archive]
+    depends_on: {certificates: {condition: service_completed_successfully}}
+    command: [sh, -c, "[ -d /certs/operator-archiver ] || kv-server cert operator archiver --dir /certs"]
+
+  archiver:
+    extends: {file: docker-compose.yml, service: archiver}
+    depends_on: {archiver-certificate: {condition: service_completed_successfully}}
+    environment:
+      KV_TLS_CERT: /certs/operator-archiver/tls.crt
+      KV_TLS_KEY: /certs/operator-archiver/tls.key
+      KV_TLS_CA: /certs/operator-archiver/ca.crt
+    volumes: ["certs:/certs"]
+
 volumes:
+  archive:
   certs:
   secret:
   node1:

@@ -7,6 +7,10 @@
 #
 #   docker compose --profile five up -d --wait
 #
+# The profile "archive" adds a continuous backup, in the volume of that name (docs/backup.md):
+#
+#   docker compose --profile archive up -d --wait
+#
 # Each node has its own port, published under the same number, so that the leader's port in a response is valid
 # both inside and outside Docker. There is no depends_on between nodes: none becomes healthy without the others.
 #
@@ -90,7 +94,24 @@ services:
     ports: ["127.0.0.1:9005:9005"]
     volumes: ["node5:/data", "secret:/secret"]
 
+  archiver:
+    build: .
+    image: raftkv
+    profiles: [archive]
+    restart: unless-stopped
+    command: [kv-cli, backup, --follow, /archive]
+    # The image's check is for nodes. `kv-cli status` shows the archive's lag.
+    healthcheck: {disable: true}
+    environment:
+      KV_ENDPOINTS: node1:9001,node2:9002,node3:9003
+      KV_DISCOVER: "true"
+      # With authentication, a user with the role root. Passed through from the environment, if set.
+      KV_USER:
+      KV_PASSWORD:
+    volumes: ["archive:/archive"]
+
 volumes:
+  archive:
   secret:
   node1:
   node2:

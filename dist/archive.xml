@@ -113,5 +113,10 @@
       <outputDirectory>etc</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>kv-archiver.service</source>
+      <outputDirectory>etc</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
   </files>
 </assembly>

@@ -190,6 +190,11 @@
                   <type>file</type>
                 </data>
                 <data>
+                  <src>${project.basedir}/kv-archiver.service</src>
+                  <dst>/usr/lib/systemd/system/kv-archiver.service</dst>
+                  <type>file</type>
+                </data>
+                <data>
                   <type>link</type>
                   <linkName>/usr/bin/kv-server</linkName>
                   <linkTarget>/usr/lib/raftkv/bin/kv-server</linkTarget>

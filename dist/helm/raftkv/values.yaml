@@ -40,6 +40,9 @@ tls:
 
 backup:
   enabled: false
+  # Runs the archiver instead of the scheduled job. It saves every write to the volume's directory "archive", with a
+  # new base backup each day. The volume then also needs space for everything written in `keep` + 1 days.
+  follow: false
   schedule: "0 3 * * *"
   keep: 7
   # The volume needs space for one backup more than it keeps. It outlives the release.

@@ -1,6 +1,68 @@
-{{- if .Values.backup.enabled }}
+{{- define "raftkv.backupClaim" -}}
+{{ .Values.backup.existingClaim | default (print .Release.Name "-backup") }}
+{{- end }}
+
+{{- /* The pod of the nightly job, or of the archiver. */}}
+{{- define "raftkv.backupPod" -}}
+metadata:
+  labels:
+    {{- include "raftkv.releaseLabels" . | nindent 4 }}
+    app.kubernetes.io/component: backup
+spec:
+  {{- include "raftkv.pod" . | nindent 2 }}
+  restartPolicy: {{ if .Values.backup.follow }}Always{{ else }}Never{{ end }}
+  containers:
+    - name: backup
+      {{- include "raftkv.container" . | nindent 6 }}
+      {{- if .Values.backup.follow }}
+      command: [kv-cli, backup, --follow, /backups/archive, --keep, {{ quote .Values.backup.keep }}]
+      {{- else }}
+      command: [kv-cli, backup, --keep, {{ quote .Values.backup.keep }}, /backups]
+      {{- end }}
+      env:
+        - {name: KV_ENDPOINTS, value: "{{ include "raftkv.endpoints" . }}"}
+        {{- if .Values.tls.enabled }}
+        - {name: KV_TLS_CA, value: /tls/ca.crt}
+        - {name: KV_TLS_CERT, value: /tls/tls.crt}
+        - {name: KV_TLS_KEY, value: /tls/tls.key}
+        {{- end }}
+      resources: {{- toYaml .Values.backup.resources | nindent 8 }}
+      volumeMounts:
+        - {name: backups, mountPath: /backups}
+        - {name: tmp, mountPath: /tmp}
+        {{- if .Values.tls.enabled }}
+        - {name: tls, mountPath: /tls, readOnly: true}
+        {{- end }}
+  volumes:
+    - {name: backups, persistentVolumeClaim: {claimName: {{ include "raftkv.backupClaim" . | quote }}}}
+    - {name: tmp, emptyDir: {}}
+    {{- if .Values.tls.enabled }}
+    - name: tls
+      secret:
+        secretName: {{ .Values.tls.operatorSecret | default (print .Release.Name "-operator") | quote }}
+        defaultMode: 0440
+    {{- end }}
+{{- end }}
+
+{{- if or .Values.backup.enabled .Values.backup.follow }}
 {{- $name := print .Release.Name "-backup" }}
-{{- $claim := .Values.backup.existingClaim | default $name }}
+{{- $claim := include "raftkv.backupClaim" . }}
+{{- if .Values.backup.follow }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}
+  labels: {{- include "raftkv.labels" . | nindent 4 }}
+spec:
+  replicas: {{ if .Values.maintenance }}0{{ else }}1{{ end }}
+  # Two archivers cannot share a directory.
+  strategy: {type: Recreate}
+  selector:
+    matchLabels:
+      {{- include "raftkv.releaseLabels" . | nindent 6 }}
+      app.kubernetes.io/component: backup
+  template: {{- include "raftkv.backupPod" . | nindent 4 }}
+{{- else }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -15,41 +77,8 @@ spec:
       backoffLimit: 2
       # A pod that never starts would otherwise block all later backups. kv-cli gives up after one hour.
       activeDeadlineSeconds: 14400
-      template:
-        metadata:
-          labels:
-            {{- include "raftkv.releaseLabels" . | nindent 12 }}
-            app.kubernetes.io/component: backup
-        spec:
-          {{- include "raftkv.pod" . | nindent 10 }}
-          restartPolicy: Never
-          containers:
-            - name: backup
-              {{- include "raftkv.container" . | nindent 14 }}
-              command: [kv-cli, backup, --keep, {{ quote .Values.backup.keep }}, /backups]
-              env:
-                - {name: KV_ENDPOINTS, value: "{{ include "raftkv.endpoints" . }}"}
-                {{- if .Values.tls.enabled }}
-                - {name: KV_TLS_CA, value: /tls/ca.crt}
-                - {name: KV_TLS_CERT, value: /tls/tls.crt}
-                - {name: KV_TLS_KEY, value: /tls/tls.key}
-                {{- end }}
-              resources: {{- toYaml .Values.backup.resources | nindent 16 }}
-              volumeMounts:
-                - {name: backups, mountPath: /backups}
-                - {name: tmp, mountPath: /tmp}
-                {{- if .Values.tls.enabled }}
-                - {name: tls, mountPath: /tls, readOnly: true}
-                {{- end }}
-          volumes:
-            - {name: backups, persistentVolumeClaim: {claimName: {{ quote $claim }}}}
-            - {name: tmp, emptyDir: {}}
-            {{- if .Values.tls.enabled }}
-            - name: tls
-              secret:
-                secretName: {{ .Values.tls.operatorSecret | default (print .Release.Name "-operator") | quote }}
-                defaultMode: 0440
-            {{- end }}
+      template: {{- include "raftkv.backupPod" . | nindent 8 }}
+{{- end }}
 {{- if not .Values.backup.existingClaim }}
 ---
 apiVersion: v1
