@@ -22,6 +22,7 @@ import raftkv.client.KvValue;
 import raftkv.client.ReadMode;
 import raftkv.e2e.clients.EtcdPrograms;
 import raftkv.e2e.cluster.Installation;
+import raftkv.e2e.cluster.Waiting;
 import raftkv.proto.kv.v1.Member;
 
 /**
@@ -53,8 +54,30 @@ final class ExamplesIT extends ExamplesFixture {
     javaWatch();
     http();
     shell.run(block("backup#back-up").with("0 3 * * *", "").with("/var/backups/kv", "backups"));
+    undo();
     stopWhileWatching(nodes);
     restore();
+  }
+
+  private void undo() throws IOException {
+    String archive = "/var/backups/kv-archive";
+    Job archiver = shell.start(block("backup#continuous-backup").with(archive, "archive"));
+    archiver.awaitOutput("restorable");
+    String index = Long.toString(client().put("app/config", "good").modIndex());
+    client().delete("app/config");
+
+    shell.run(block("undo#within-the-history"));
+    assertThat(shell.run(block("undo#within-the-history/2"))).contains("delete", "app/config");
+    shell.run(block("undo#within-the-history/3").with("INDEX", index));
+    assertThat(valueOf("app/config")).isEqualTo("good");
+
+    long last = client().put("app/config", "bad").modIndex();
+    Waiting.eventually("the archive has index " + last)
+        .until(() -> client().cluster().status(0, Job.PATIENCE).join().getBackups().getArchiveIndex() >= last);
+    archiver.stop();
+    Block extract = block("undo#beyond-the-history").with(archive, "archive");
+    shell.run(extract.with("2026-12-26T14:03:00Z", index));
+    assertThat(valueOf("app/config")).isEqualTo("good");
   }
 
   private void commandLine() throws IOException {

@@ -9,7 +9,8 @@
  * do long ones. {@link raftkv.e2e.kill.UpgradeRun} upgrades a cluster from an earlier release,
  * which {@code demo/upgrade-run.sh} builds. {@link raftkv.e2e.kill.MembersRunIT} exchanges all
  * members, and {@link raftkv.e2e.kill.InterruptedChangesIT} kills nodes in the middle of a
- * membership change.
+ * membership change. {@link raftkv.e2e.kill.ArchiveRunIT} kills leaders and the archiver, and
+ * restores the archive.
  */
 @NullMarked
 package raftkv.e2e.kill;
