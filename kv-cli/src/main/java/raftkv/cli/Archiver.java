@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import raftkv.proto.kv.v1.ReportBackupRequest;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.Archive;
 import raftkv.archive.ArchiveException;
@@ -18,6 +20,7 @@ import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.archive.Segment;
 import raftkv.cli.common.BackupReports;
+import raftkv.cli.common.Futures;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
 import raftkv.client.LogStream;
@@ -53,6 +56,7 @@ final class Archiver {
           KvException.NOT_PERMITTED);
   private static final String MEMBERS = "members";
   private static final String DISK = "disk";
+  private static final String REPORTS = "reports";
 
   private final ArchiveWriter writer;
   private final Supplier<ClusterCalls> clusters;
@@ -70,6 +74,10 @@ final class Archiver {
   /** Whether to continue at the cluster's current index. */
   private boolean skipsAhead;
 
+  /** The last report. At most one is in flight. */
+  private CompletableFuture<?> report = CompletableFuture.completedFuture(null);
+
+  private int failedReports;
   private boolean wasServed;
   private boolean restorable;
   private int nextEndpoint;
@@ -166,6 +174,24 @@ final class Archiver {
               + index
               + (timeMillis == 0 ? ", and catching up" : ""));
     }
+    if (report.isDone()) {
+      sendReport(Objects.requireNonNull(source), index);
+    }
+  }
+
+  /** Tells the cluster's health monitoring, without holding up the log. */
+  private void sendReport(Source member, long index) {
+    try {
+      Futures.on(report);
+      failedReports = 0;
+    } catch (KvException failed) {
+      // One report fails whenever a member does.
+      if (++failedReports >= 3) {
+        log.warn(REPORTS, "cannot report the archive's progress: " + failed.getMessage());
+      }
+    }
+    ReportBackupRequest progress = ReportBackupRequest.newBuilder().setArchiveIndex(index).build();
+    report = member.cluster().reportBackup(member.endpoint(), progress, BackupReports.TIMEOUT);
   }
 
   private static void awaitEnd(Thread thread) {

@@ -23,7 +23,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import raftkv.proto.kv.v1.ReportBackupRequest;
+import raftkv.proto.kv.v1.ReportBackupResponse;
 import java.util.zip.CRC32C;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -57,6 +60,7 @@ class ArchiverTest {
     volatile long compactedIndex;
     volatile long index;
     volatile boolean hangs;
+    final List<ReportBackupRequest> reports = new CopyOnWriteArrayList<>();
 
     Member(long index) throws IOException {
       this.index = index;
@@ -98,6 +102,13 @@ class ArchiverTest {
       }
       client.onNext(mark(last).setEntries(ByteString.copyFrom(entries)).setTimeMs(last).build());
       client.onError(Refusal.of(Status.Code.UNAVAILABLE, "NOT_READY").exception());
+    }
+
+    @Override
+    public void reportBackup(ReportBackupRequest report, StreamObserver<ReportBackupResponse> client) {
+      reports.add(report);
+      client.onNext(ReportBackupResponse.getDefaultInstance());
+      client.onCompleted();
     }
 
     /** Only the header and the footer are those of a backup. */
@@ -164,6 +175,15 @@ class ArchiverTest {
 
   private String followUntil(String ranges, String... options) throws Exception {
     return followUntil(() -> ranges().equals(ranges), options);
+  }
+
+  @Test
+  void reportsItsDurableIndexButNotItsBaseAsABackup() throws Exception {
+    Member member = new Member(7);
+
+    followUntil(() -> !member.reports.isEmpty());
+
+    assertThat(member.reports).containsOnly(ReportBackupRequest.newBuilder().setArchiveIndex(7).build());
   }
 
   private Archive archive() throws IOException {
