@@ -53,7 +53,15 @@ record PendingWrite<A>(
 
   /** Called once, just before the write is proposed. */
   Consumer<Outcome<Written>> outcomeHandler() {
-    return ticket() == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome;
+    Consumer<Outcome<Written>> handler =
+        ticket() == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome;
+    if (!(command instanceof Txn txn) || !machine.isAuthEnabled()) {
+      return handler;
+    }
+    return outcome -> {
+      exchange.run(() -> exchange.responder.credentials().auditDeletions(txn, outcome));
+      handler.accept(outcome);
+    };
   }
 
   void onOutcome(Outcome<Written> outcome) {

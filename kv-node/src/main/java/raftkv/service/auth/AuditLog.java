@@ -4,6 +4,8 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import raftkv.errors.Refusal;
@@ -13,8 +15,8 @@ import raftkv.state.auth.AuthState;
 import raftkv.state.model.AuthChange;
 
 /**
- * One line of ASCII JSON for each change of rights that this node has received, and for some of its
- * refusals. Owned by the loop; lines are written on a worker.
+ * One line of ASCII JSON for each change of rights and each range delete that this node has
+ * received, and for some of its refusals. Owned by the loop; lines are written on a worker.
  */
 public final class AuditLog {
   /** Few enough that a flood of refusals needs more than a week to rotate a change away. */
@@ -24,6 +26,14 @@ public final class AuditLog {
 
   /** The name in a failed login is the caller's to choose, and so is its length. */
   static final int MAX_USER_CHARS = 64;
+
+  /** About 500 lines. One user's flood needs more than a week to rotate a change away. */
+  static final int DELETION_BYTES_PER_USER = 128 << 10;
+
+  static final long DELETION_WINDOW_NANOS = TimeUnit.HOURS.toNanos(1);
+
+  /** Bounds the deletions that wait for a slow disk. */
+  static final int MAX_QUEUED_BYTES = 256 << 10;
 
   /** Where lines go. Called on the worker. */
   public interface Sink {
@@ -38,6 +48,28 @@ public final class AuditLog {
    */
   public record Subject(String method, String user, String address) {}
 
+  /** One user's deletions that got no line of their own. */
+  private static final class Summary {
+    final Subject first;
+    long requests;
+    long deleted;
+    long firstIndex;
+    long lastIndex;
+
+    Summary(Subject first) {
+      this.first = first;
+    }
+
+    void add(RangeDeletion deletion) {
+      requests++;
+      deleted += deletion.deleted();
+      if (deletion.index() != 0) {
+        firstIndex = firstIndex == 0 ? deletion.index() : Math.min(firstIndex, deletion.index());
+        lastIndex = Math.max(lastIndex, deletion.index());
+      }
+    }
+  }
+
   private final EventLoop loop;
   private final Worker worker;
   private final Sink sink;
@@ -45,6 +77,13 @@ public final class AuditLog {
   private long windowStartNanos;
   private int refusalsInWindow;
   private long suppressed;
+
+  /** These two maps have at most one entry for each authenticated user. */
+  private final Map<String, Integer> deletionBytes = new TreeMap<>();
+
+  private final Map<String, Summary> summaries = new TreeMap<>();
+  private long deletionWindowStartNanos;
+  private int queuedBytes;
 
   AuditLog(EventLoop loop, Worker worker, Sink sink, LongSupplier wallMillis) {
     this.loop = loop;
@@ -91,6 +130,54 @@ public final class AuditLog {
       suppressed = 0;
     }
     worker.execute(() -> sink.append(ascii(line)));
+  }
+
+  /** Records a deletion, or adds it to the user's summary. The response does not wait for that. */
+  void deleted(Subject subject, RangeDeletion deletion) {
+    long now = loop.nowNanos();
+    if (deletionBytes.isEmpty() || now - deletionWindowStartNanos >= DELETION_WINDOW_NANOS) {
+      deletionWindowStartNanos = now;
+      deletionBytes.clear();
+    }
+    if (deletionBytes.getOrDefault(subject.user, 0) < DELETION_BYTES_PER_USER
+        && queuedBytes < MAX_QUEUED_BYTES) {
+      JsonObject line = line("delete", subject, subject.user);
+      deletion.addTo(line);
+      deletionBytes.merge(subject.user, enqueue(line), Integer::sum);
+      return;
+    }
+    if (summaries.isEmpty()) {
+      loop.schedule(this::summarize, WINDOW_NANOS);
+    }
+    summaries.computeIfAbsent(subject.user, user -> new Summary(subject)).add(deletion);
+  }
+
+  private void summarize() {
+    for (var each = summaries.values().iterator(); each.hasNext() && queuedBytes < MAX_QUEUED_BYTES; ) {
+      Summary summary = each.next();
+      each.remove();
+      JsonObject line = line("delete_summary", summary.first, summary.first.user);
+      line.addProperty("requests", summary.requests);
+      line.addProperty("deleted", summary.deleted);
+      line.addProperty("first_index", summary.firstIndex);
+      line.addProperty("last_index", summary.lastIndex);
+      enqueue(line);
+    }
+    if (!summaries.isEmpty()) {
+      loop.schedule(this::summarize, WINDOW_NANOS);
+    }
+  }
+
+  /** Returns the length of the line. */
+  private int enqueue(JsonObject line) {
+    String text = ascii(line);
+    queuedBytes += text.length();
+    worker.execute(
+        () -> {
+          sink.append(text);
+          loop.execute(() -> queuedBytes -= text.length());
+        });
+    return text.length();
   }
 
   private JsonObject line(String event, Subject subject, String user) {

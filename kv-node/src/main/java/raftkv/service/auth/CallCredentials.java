@@ -3,7 +3,10 @@ package raftkv.service.auth;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.ports.Written;
+import raftkv.state.model.Txn;
 import raftkv.identity.CallerIdentity;
 import raftkv.identity.Client;
 import raftkv.raft.ClusterId;
@@ -104,6 +107,14 @@ final class CallCredentials implements Credentials {
   public void audit(Refusal refusal) {
     if (AuthRefusals.isDenial(refusal)) {
       audit.refused(subject(), AuthRefusals.causeOf(refusal));
+    }
+  }
+
+  @Override
+  public void auditDeletions(Txn txn, Outcome<Written> outcome) {
+    RangeDeletion deletion = RangeDeletion.of(txn, outcome);
+    if (deletion != null) {
+      audit.deleted(subject(), deletion);
     }
   }
 }

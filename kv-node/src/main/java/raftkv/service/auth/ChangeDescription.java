@@ -46,6 +46,12 @@ final class ChangeDescription {
     return json.fields;
   }
 
+  static JsonObject ofRange(Bytes key, Bytes rangeEnd) {
+    ChangeDescription json = new ChangeDescription();
+    json.putRange(key, rangeEnd);
+    return json.fields;
+  }
+
   /** All users with the root role. Somebody may have added one while authentication was off. */
   static JsonArray roots(AuthState auth) {
     JsonArray names = new JsonArray();

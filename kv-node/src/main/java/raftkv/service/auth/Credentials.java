@@ -1,6 +1,9 @@
 package raftkv.service.auth;
 
+import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.ports.Written;
+import raftkv.state.model.Txn;
 import raftkv.identity.Client;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.Rights;
@@ -55,4 +58,7 @@ public interface Credentials {
 
   /** Records the refusal in the audit log, if it is about the caller's identity or rights. */
   default void audit(Refusal refusal) {}
+
+  /** Records in the audit log which ranges the caller's transaction has deleted, if any. */
+  default void auditDeletions(Txn txn, Outcome<Written> outcome) {}
 }
