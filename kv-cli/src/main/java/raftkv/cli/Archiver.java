@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import raftkv.proto.kv.v1.ReportBackupRequest;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.Archive;
 import raftkv.archive.ArchiveException;
@@ -26,6 +25,7 @@ import raftkv.client.KvException;
 import raftkv.client.LogStream;
 import raftkv.client.session.CopyFailure;
 import raftkv.proto.kv.v1.FollowLogResponse;
+import raftkv.proto.kv.v1.ReportBackupRequest;
 import raftkv.proto.kv.v1.ResponseHeader;
 
 /**

@@ -25,8 +25,6 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
-import raftkv.proto.kv.v1.ReportBackupRequest;
-import raftkv.proto.kv.v1.ReportBackupResponse;
 import java.util.zip.CRC32C;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -43,6 +41,8 @@ import raftkv.proto.kv.v1.BackupResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.FollowLogRequest;
 import raftkv.proto.kv.v1.FollowLogResponse;
+import raftkv.proto.kv.v1.ReportBackupRequest;
+import raftkv.proto.kv.v1.ReportBackupResponse;
 import raftkv.proto.kv.v1.ResponseHeader;
 
 /** {@code backup --follow} against members whose logs the test sets. */
@@ -105,7 +105,8 @@ class ArchiverTest {
     }
 
     @Override
-    public void reportBackup(ReportBackupRequest report, StreamObserver<ReportBackupResponse> client) {
+    public void reportBackup(
+        ReportBackupRequest report, StreamObserver<ReportBackupResponse> client) {
       reports.add(report);
       client.onNext(ReportBackupResponse.getDefaultInstance());
       client.onCompleted();
@@ -183,7 +184,8 @@ class ArchiverTest {
 
     followUntil(() -> !member.reports.isEmpty());
 
-    assertThat(member.reports).containsOnly(ReportBackupRequest.newBuilder().setArchiveIndex(7).build());
+    assertThat(member.reports)
+        .containsOnly(ReportBackupRequest.newBuilder().setArchiveIndex(7).build());
   }
 
   private Archive archive() throws IOException {

@@ -54,7 +54,10 @@ class DeletionAuditTest {
               "ann etcdserverpb.KV/DeleteRange",
               "alice etcdserverpb.KV/DeleteRange");
       assertThat(lines).map(line -> line.get("ranges").toString()).containsOnly(RANGE);
-      assertThat(lines).map(line -> line.get("index").getAsLong()).isSorted().doesNotHaveDuplicates();
+      assertThat(lines)
+          .map(line -> line.get("index").getAsLong())
+          .isSorted()
+          .doesNotHaveDuplicates();
     }
   }
 

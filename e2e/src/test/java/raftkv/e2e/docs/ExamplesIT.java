@@ -73,7 +73,10 @@ final class ExamplesIT extends ExamplesFixture {
 
     long last = client().put("app/config", "bad").modIndex();
     Waiting.eventually("the archive has index " + last)
-        .until(() -> client().cluster().status(0, Job.PATIENCE).join().getBackups().getArchiveIndex() >= last);
+        .until(
+            () ->
+                client().cluster().status(0, Job.PATIENCE).join().getBackups().getArchiveIndex()
+                    >= last);
     archiver.stop();
     Block extract = block("undo#beyond-the-history").with(archive, "archive");
     shell.run(extract.with("2026-12-26T14:03:00Z", index));

@@ -56,8 +56,17 @@ final class ArchiveCopier implements AutoCloseable {
 
   private void copyWithRclone() {
     List<String> command =
-        List.of("rclone", "copy", "--immutable", "--order-by=modtime", "--exclude=*.part", "--exclude=lock", archive.toString(), copy.toString());
-    Program rclone = Program.run(copy, Map.of("RCLONE_CONFIG", "/dev/null"), Waiting.PATIENCE, command);
+        List.of(
+            "rclone",
+            "copy",
+            "--immutable",
+            "--order-by=modtime",
+            "--exclude=*.part",
+            "--exclude=lock",
+            archive.toString(),
+            copy.toString());
+    Program rclone =
+        Program.run(copy, Map.of("RCLONE_CONFIG", "/dev/null"), Waiting.PATIENCE, command);
     assertThat(rclone.exitCode()).as(rclone.err()).isZero();
   }
 

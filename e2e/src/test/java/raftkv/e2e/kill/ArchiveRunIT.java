@@ -74,7 +74,8 @@ class ArchiveRunIT {
     options = new ArrayList<>(Cluster.PATIENT_ELECTIONS);
     options.add("--cluster-secret-file=" + secret);
     Path copy = directory.resolve("copy");
-    try (Cluster cluster = Cluster.started(Files.createDirectory(directory.resolve("old")), options);
+    try (Cluster cluster =
+            Cluster.started(Files.createDirectory(directory.resolve("old")), options);
         KvClient root = enableAuthentication(cluster);
         ArchiveLoad load = new ArchiveLoad(connect(cluster, "app", PASSWORD), SEED);
         ArchiveCopier copier = new ArchiveCopier(Files.createDirectory(archive()), copy)) {
@@ -92,7 +93,12 @@ class ArchiveRunIT {
           Locale.ROOT,
           "archive run: seed %d, %d kills each of the leader and the archiver, %,d counter writes,"
               + " %,d other changes, %d copies with %s%n",
-          SEED, ROUNDS, load.acknowledged(), load.changes(), passes, ArchiveCopier.HAS_RCLONE ? "rclone" : "Java");
+          SEED,
+          ROUNDS,
+          load.acknowledged(),
+          load.changes(),
+          passes,
+          ArchiveCopier.HAS_RCLONE ? "rclone" : "Java");
       assertThat(states).hasSize(ROUNDS * INDEXES_PER_ROUND);
       for (long index : states.keySet()) {
         restore(copy, index, client -> assertHolds(client, index));
@@ -116,7 +122,8 @@ class ArchiveRunIT {
       AuthCalls auth = client.auth();
       List.of("root", "app", "visitor").forEach(user -> auth.addUser(user, PASSWORD).join());
       auth.addRole("app").join();
-      auth.grantPermission("app", Permission.of(Permission.Access.READWRITE, KeyRange.all())).join();
+      auth.grantPermission("app", Permission.of(Permission.Access.READWRITE, KeyRange.all()))
+          .join();
       auth.grantRole("app", "app").join();
       auth.grantRole("visitor", "app").join();
       auth.grantRole("root", "root").join();
@@ -129,10 +136,16 @@ class ArchiveRunIT {
   private void startArchiver(Cluster cluster) throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(
-            Installation.launcher("kv-cli").toString(), "backup", "--follow", archive().toString(), "--base-every=30s", "--keep=1000");
+            Installation.launcher("kv-cli").toString(),
+            "backup",
+            "--follow",
+            archive().toString(),
+            "--base-every=30s",
+            "--keep=1000");
     builder.environment().put("KV_ENDPOINTS", String.join(",", cluster.endpoints()));
     builder.environment().putAll(Map.of("KV_USER", "root", "KV_PASSWORD", PASSWORD));
-    builder.redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("archiver.log").toFile()));
+    builder.redirectOutput(
+        ProcessBuilder.Redirect.appendTo(directory.resolve("archiver.log").toFile()));
     archiver = builder.redirectErrorStream(true).start();
   }
 
@@ -147,11 +160,14 @@ class ArchiveRunIT {
   private static void awaitArchived(KvClient root, long index) {
     eventually("index " + index + " in the archive")
         .ignoreExceptionsInstanceOf(CompletionException.class)
-        .until(() -> root.cluster().status(0, PATIENCE).join().getBackups().getArchiveIndex() >= index);
+        .until(
+            () ->
+                root.cluster().status(0, PATIENCE).join().getBackups().getArchiveIndex() >= index);
   }
 
   /** Kills the leader and the archiver, in some rounds at once, and records states in between. */
-  private void runRound(int round, Cluster cluster, KvClient root, ArchiveLoad load) throws Exception {
+  private void runRound(int round, Cluster cluster, KvClient root, ArchiveLoad load)
+      throws Exception {
     long first = root.put("round", Integer.toString(round)).modIndex();
     load.awaitProgress(WRITES_BETWEEN);
     NodeProcess leader = cluster.awaitLeader();
@@ -188,7 +204,9 @@ class ArchiveRunIT {
       for (KvEntry entry : page.entries()) {
         Object hash = Hashing.sha256().hashBytes(entry.value().toBytes());
         state.add(
-            entry.key() + List.of(hash, entry.createIndex(), entry.modIndex(), entry.version(), entry.leaseId()));
+            entry.key()
+                + List.of(
+                    hash, entry.createIndex(), entry.modIndex(), entry.version(), entry.leaseId()));
       }
       request = request.after(page);
     } while (!page.nextPageToken().isEmpty());
@@ -197,7 +215,9 @@ class ArchiveRunIT {
 
   /** Kills all nodes under load, then stops the archiver. Returns the time of the last write. */
   private long destroy(Cluster cluster, ArchiveLoad load) throws InterruptedException {
-    cluster.nodes().forEach(node -> ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly));
+    cluster
+        .nodes()
+        .forEach(node -> ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly));
     long nanos = System.nanoTime();
     cluster.nodes().forEach(NodeProcess::exitCode);
     load.close();
@@ -210,9 +230,11 @@ class ArchiveRunIT {
 
   /** Restores a single node up to an index, or to the end for 0, and lets root check it. */
   private void restore(Path source, long index, Consumer<KvClient> check) throws IOException {
-    try (Cluster restored = Cluster.of(1, Files.createDirectory(directory.resolve("at" + index)), options)) {
+    try (Cluster restored =
+        Cluster.of(1, Files.createDirectory(directory.resolve("at" + index)), options)) {
       List<String> command = new ArrayList<>();
-      command.addAll(List.of(Installation.launcher("kv-server").toString(), "restore", source.toString()));
+      command.addAll(
+          List.of(Installation.launcher("kv-server").toString(), "restore", source.toString()));
       command.addAll(List.of("--keep-leases", "--id=1", "--members=1", "--cluster=restored"));
       command.add("--data-dir=" + restored.node(1).dataDirectory());
       command.addAll(index == 0 ? List.of() : List.of("--until=" + index));
@@ -239,19 +261,27 @@ class ArchiveRunIT {
     assertThat(found).as("the state at %d", index).isSubsetOf(expected);
     assertThat(found)
         .as("the state at %d", index)
-        .containsAll(expected.stream().filter(key -> !key.startsWith(ArchiveLoad.EXPIRING)).toList());
+        .containsAll(
+            expected.stream().filter(key -> !key.startsWith(ArchiveLoad.EXPIRING)).toList());
     System.out.println("  index " + index + ": equal, " + found.size() + " keys");
   }
 
-  private static void assertLoss(KvClient restored, ArchiveLoad load, int archivedCount, long destroyedNanos) {
+  private static void assertLoss(
+      KvClient restored, ArchiveLoad load, int archivedCount, long destroyedNanos) {
     KvEntry counter = Objects.requireNonNull(restored.get(ArchiveLoad.COUNTER).entry());
     int count = Integer.parseInt(counter.value().toText());
     // The write in flight may be archived, although it was never acknowledged.
     assertThat(count).isBetween(archivedCount, load.acknowledged() + 1);
     assertThat(counter.version()).isEqualTo(count);
     int lost = Math.max(0, load.acknowledged() - count);
-    Duration loss = Duration.ofNanos(lost == 0 ? 0 : Math.max(0, destroyedNanos - load.ackNanos(count + 1)));
-    System.out.println("  all nodes killed: " + lost + " acknowledged counter writes lost, of the last " + loss.toMillis() + " ms");
+    Duration loss =
+        Duration.ofNanos(lost == 0 ? 0 : Math.max(0, destroyedNanos - load.ackNanos(count + 1)));
+    System.out.println(
+        "  all nodes killed: "
+            + lost
+            + " acknowledged counter writes lost, of the last "
+            + loss.toMillis()
+            + " ms");
     if (IS_FULL) {
       assertThat(loss).isLessThanOrEqualTo(MAX_LOSS);
     }

@@ -153,7 +153,8 @@ public final class AuditLog {
   }
 
   private void summarize() {
-    for (var each = summaries.values().iterator(); each.hasNext() && queuedBytes < MAX_QUEUED_BYTES; ) {
+    for (var each = summaries.values().iterator();
+        each.hasNext() && queuedBytes < MAX_QUEUED_BYTES; ) {
       Summary summary = each.next();
       each.remove();
       JsonObject line = line("delete_summary", summary.first, summary.first.user);

@@ -5,13 +5,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
-import raftkv.ports.Written;
-import raftkv.state.model.Txn;
 import raftkv.identity.CallerIdentity;
 import raftkv.identity.Client;
+import raftkv.ports.Written;
 import raftkv.raft.ClusterId;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Principal;
+import raftkv.state.model.Txn;
 
 /**
  * The token and certificate of a call. A token wins over the certificate, even an invalid one, but

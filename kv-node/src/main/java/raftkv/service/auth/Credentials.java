@@ -2,13 +2,13 @@ package raftkv.service.auth;
 
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
-import raftkv.ports.Written;
-import raftkv.state.model.Txn;
 import raftkv.identity.Client;
+import raftkv.ports.Written;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.Rights;
 import raftkv.state.model.Principal;
 import raftkv.state.model.Rejection;
+import raftkv.state.model.Txn;
 
 /** What the caller of one call or stream has presented. Used on the loop. */
 public interface Credentials {

@@ -1,24 +1,24 @@
 package raftkv.service.auth;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import java.util.ArrayList;
-import java.util.List;
-import static org.assertj.core.api.Assertions.within;
 import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
-import raftkv.errors.Outcome;
-import raftkv.state.model.KeyRange;
-import raftkv.state.model.Txn;
-import raftkv.state.model.TxnBranches;
-import raftkv.state.model.TxnStep;
 import org.junit.jupiter.api.Test;
+import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.raft.Bytes;
 import raftkv.state.auth.AuthState;
 import raftkv.state.model.Access;
 import raftkv.state.model.AuthChange;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.Permission;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
 
 class AuditLogTest {
   private final ManualLoop loop = new ManualLoop();
@@ -63,7 +63,8 @@ class AuditLogTest {
       loop.drainWorker();
     }
     int listed = lines.size();
-    assertThat(String.join("", lines).length()).isCloseTo(AuditLog.DELETION_BYTES_PER_USER, within(200));
+    assertThat(String.join("", lines).length())
+        .isCloseTo(AuditLog.DELETION_BYTES_PER_USER, within(200));
     delete("ann", 2_001);
     loop.advance(AuditLog.WINDOW_NANOS);
     loop.advance(AuditLog.DELETION_WINDOW_NANOS);
@@ -75,8 +76,8 @@ class AuditLogTest {
     assertThat(lines.get(listed + 1))
         .contains("\"event\":\"delete_summary\"", "\"user\":\"flood\"")
         .endsWith(
-            "\"requests\":%d,\"deleted\":%d,\"first_index\":%d,\"last_index\":2000}".formatted(
-            2_000 - listed, 2 * (2_000 - listed), listed + 1));
+            "\"requests\":%d,\"deleted\":%d,\"first_index\":%d,\"last_index\":2000}"
+                .formatted(2_000 - listed, 2 * (2_000 - listed), listed + 1));
     assertThat(lines.get(listed + 2)).contains("\"index\":2002");
   }
 
@@ -109,7 +110,8 @@ class AuditLogTest {
     loop.drainWorker();
 
     assertThat(lines.get(0))
-        .endsWith("{\"key\":\"\",\"range_end\":\"\\u0000\"}],\"more_ranges\":4,\"outcome\":\"UNKNOWN\"}");
+        .endsWith(
+            "{\"key\":\"\",\"range_end\":\"\\u0000\"}],\"more_ranges\":4,\"outcome\":\"UNKNOWN\"}");
   }
 
   @Test
