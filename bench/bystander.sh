@@ -26,7 +26,8 @@
 #                 L is the leader, F a follower, O the other follower (default LL)
 #   --rounds      default 1, which takes about five minutes
 #   --seconds     how long a scenario is measured; at least one repetition (default 6)
-#   --warm-up     seconds of small requests on each new cluster, for the JIT compiler (default 30)
+#   --warm-up     seconds of small requests on each new cluster, for the JIT compiler; divided among
+#                 the APIs and nodes in use (default 30)
 #   --percent     scales the numbers of keys and watches down, for a quick check (default 100)
 #
 # Each round starts three nodes per system with default settings, and the systems take turns in each scenario.
@@ -123,7 +124,14 @@ start_system() {
   work=$work/$1 system_up "$1"
   running+=("${system_pids[@]}")
   endpoints_of[$1]=$endpoints
-  client 256m load "${apis[0]}" "$endpoints" LL warm-up 100 "$warm_up" >/dev/null
+  local api node used
+  mapfile -t used < <(printf %s "${placements[@]}" | fold -w 1 | sort -u)
+  local each=$(((warm_up - 1) / (${#apis[@]} * ${#used[@]}) + 1))
+  for api in "${apis[@]}"; do
+    for node in "${used[@]}"; do
+      client 256m load "$api" "$endpoints" "$node$node" warm-up 100 "$each" >/dev/null
+    done
+  done
 }
 
 # measure SCENARIO API PLACEMENT SYSTEM: prints a row and stores it in figures.
