@@ -214,7 +214,10 @@ final class Followers {
 
   /** Whether a majority remains without the voters whose links have broken. */
   boolean isMajorityLinked() {
-    long lost = voters.stream().filter(progress -> progress.isLinkLost).count();
+    int lost = 0;
+    for (Progress progress : voters) {
+      lost += progress.isLinkLost ? 1 : 0;
+    }
     return values.length - lost >= Quorum.majorityOf(values.length);
   }
 
