@@ -1,0 +1,101 @@
+#!/usr/bin/env bash
+# Checks that an archive is restored with KV_HEAP=1g, in time linear in its size.
+#
+#   bench/restore.sh [--megabytes N]
+#
+#   --megabytes  size of the largest base backup, and of the log after it (default 2000). A quarter and a half of that
+#                are restored too
+#
+# One node stores values of 64 kB, and then overwrites each once while 'kv-cli backup --follow' runs. Needs GNU time,
+# and six times the size plus 2 GB of disk. Exits with code 1 if a check fails. The output is also in bench_restore.log.
+set -euo pipefail
+
+home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
+megabytes=2000
+timeout_seconds=180
+value_bytes=64000
+
+usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
+
+. "$home/bench/lib.sh"
+# Replaces finish by one that also stops the archiver.
+. "$home/demo/programs.sh"
+
+while [ $# -gt 0 ]; do
+  case $1 in
+    --megabytes) megabytes=${2:-}; shift $(($# > 1)) ;;
+    -h | --help) usage; exit 0 ;;
+    *) die 2 "unknown option '$1'; see --help" ;;
+  esac
+  shift
+done
+require_count --megabytes "$megabytes"
+[ "$megabytes" -ge 4 ] || die 2 "--megabytes must be at least 4"
+
+require_disk $((2000 + 6 * megabytes)) "$home/bench"
+[ -x /usr/bin/time ] || die 3 "install GNU time"
+begin restore
+archive=$work/archive
+nodes=1
+export KV_HEAP=1g
+
+write_all_keys() {
+  quietly "$home/bench/run.sh" --endpoints "$KV_ENDPOINTS" --keys "$keys" --ops "$keys" --warm-up 0 \
+    --value-bytes $value_bytes --in-flight 4
+}
+
+has_base() { compgen -G "$archive/base-*.snap" >/dev/null; }
+
+# has_log_of INDEX: a segment's name ends with its last index.
+has_log_of() {
+  local last
+  last=$(find "$archive" -name 'log-*.seg' | sed 's/.*-0*\([0-9]*\)\.seg/\1/' | sort -n | tail -n 1)
+  [ "${last:-0}" -ge "$1" ]
+}
+
+# Sets stored_keys.
+make_archive() {
+  local index
+  choose_ports
+  export KV_ENDPOINTS=127.0.0.1:${ports[1]}
+  start_nodes
+  await_newest_level
+  write_all_keys
+  component_start_as archiver "$home/bin/kv-cli" backup --follow "$archive"
+  eventually "the archive has a base" has_base
+  write_all_keys
+  index=$(cli put last write -o json | sed 's/.*"mod_index":\([0-9]*\).*/\1/')
+  stored_keys=$(cli count '' -o json | sed 's/.*"count":\([0-9]*\).*/\1/')
+  eventually "the archive reaches index $index" has_log_of "$index"
+  component_kill archiver
+  cluster_stop
+  pids=()
+  rm -r "$work/node1"
+  check "base backups" "$(find "$archive" -name 'base-*.snap' | wc -l)" 1
+}
+
+# measure MEGABYTES: sets cpu_per_gb.
+measure() {
+  keys=$(($1 * 1000000 / value_bytes))
+  say "a base of $1 MB, and $1 MB of log"
+  make_archive
+  /usr/bin/time --output "$work/time.out" --format '%e %U %S %M' "$home/bin/kv-server" restore "$archive" \
+    --id 1 --members 1 --cluster bench --data-dir "$work/restored" 2>&1 | tee "$work/restore.out" | quote ||
+    fail "the archive was not restored"
+  check "restored keys" "$(sed -n 's/^restored .*: \([0-9,]*\) keys.*/\1/p' "$work/restore.out" | tr -d ,)" "$stored_keys"
+  check "warnings" "$(grep -c warning "$work/restore.out")" 0
+  cpu_per_gb=$(awk -v mb="$1" '{printf "%.1f", ($2 + $3) * 500 / mb}' "$work/time.out")
+  say "$(awk '{printf "  %.1f s, %.1f s of CPU, peak resident memory %d MiB", $1, $2 + $3, $4 / 1024}' "$work/time.out")"
+  say "  $cpu_per_gb s of CPU per GB"
+  rm -r "$archive" "$work/restored"
+}
+
+measure $((megabytes / 4))
+smallest=$cpu_per_gb
+measure $((megabytes / 2))
+measure "$megabytes"
+# CPU time, because the elapsed time depends on what else uses the disk. Quadratic growth would give a ratio of 4.
+ratio=$(ratio_of "$cpu_per_gb" "$smallest")
+awk -v ratio="$ratio" 'BEGIN {exit ratio > 1.5}' || fail "a GB of the largest archive takes $ratio times as long"
+say "ok: a GB of the largest archive takes $ratio times as long as one of the smallest"
+say "took $((SECONDS - begun)) s"
