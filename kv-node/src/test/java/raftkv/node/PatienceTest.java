@@ -63,9 +63,9 @@ class PatienceTest {
   }
 
   @Test
-  void anIdleClusterIsSlightlyPatientForTenSeconds() {
+  void anIdleClusterIsSlightlyPatientForAMinute() {
     KvNode leader = startCold(1);
-    cluster.pass(9_000);
+    cluster.pass(59_000);
     assertTimeouts(700);
     assertThat(leader.status().raft().latenessNanos()).isZero();
 
@@ -224,7 +224,7 @@ class PatienceTest {
   void waitingForTheOtherNodesDoesNotUseUpThePatience() {
     cluster.tuning = config -> config.withColdStart(true);
     cluster.node(1).start();
-    cluster.pass(20_000);
+    cluster.pass(70_000);
 
     assertTimeouts(700);
   }

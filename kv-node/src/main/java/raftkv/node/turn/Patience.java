@@ -11,7 +11,7 @@ import raftkv.raft.RaftConfig;
  *
  * <pre>
  * under load and for 3 s afterwards, during the node's first 30 s of load   2 s
- * otherwise, until 10 s after the node first knew a leader                  400 ms
+ * otherwise, until 60 s after the node first knew a leader                  400 ms
  * otherwise, or with configured election timeouts                           none
  * </pre>
  *
@@ -21,8 +21,10 @@ public final class Patience {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final long SECOND_NANOS = 1_000_000_000L;
 
+  /** Covers the first burst, which can stall a leader before it has announced the load. */
   private static final long AT_START_NANOS = 400_000_000L;
-  private static final long START_NANOS = 10 * SECOND_NANOS;
+
+  private static final long START_NANOS = 60 * SECOND_NANOS;
 
   private static final long UNDER_LOAD_NANOS = 2 * SECOND_NANOS;
   private static final int LOADED_SECONDS = 30;
