@@ -185,7 +185,6 @@ public final class NettyLoop implements AutoCloseable {
         // A restarted node must get its port although old connections are in TIME_WAIT.
         .withOption(ChannelOption.SO_REUSEADDR, true)
         .withChildOption(ChannelOption.TCP_NODELAY, true)
-        .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, new TimedReads(thread.ticker()::nanoTime))
         .directExecutor()
         .maxInboundMessageSize(inboundLimits.messageBytes())
         .maxInboundMetadataSize(METADATA_BYTES)

@@ -10,6 +10,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Ticker;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +46,9 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
   @Override
   public void channelRead(ChannelHandlerContext listener, Object accepted) {
     Channel connection = (Channel) accepted;
+    // gRPC's options would come too late: Netty keeps the allocator of the first read.
+    Ticker clock = listener.executor().ticker();
+    connection.config().setRecvByteBufAllocator(new TimedReads(clock::nanoTime));
     connection.pipeline().addLast(new FirstBytes(listener));
     var unused = listener.channel().eventLoop().register(connection);
   }

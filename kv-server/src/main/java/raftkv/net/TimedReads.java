@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
 final class TimedReads implements RecvByteBufAllocator {
   static final long SLICE_NANOS = 2_000_000;
 
-  private static final int MIN_READ_BYTES = 4 << 10;
+  private static final int MIN_READ_BYTES = 1 << 10;
 
   /** Netty's default for sockets. */
   private static final int MAX_READS_PER_SLICE = 16;

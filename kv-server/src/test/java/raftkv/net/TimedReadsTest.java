@@ -8,6 +8,8 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelConfig;
 import io.grpc.netty.shaded.io.netty.channel.RecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.Test;
+import raftkv.net.inbound.InboundControl;
+import raftkv.net.inbound.InboundLimits;
 
 /** Reads as Netty does, from a socket that always has more data. */
 class TimedReadsTest {
@@ -32,6 +34,18 @@ class TimedReadsTest {
     } while (handle.continueReading(() -> true));
     handle.readComplete();
     return bytes;
+  }
+
+  @Test
+  void aConnectionHasItBeforeItsFirstByte() {
+    InboundControl inbound = new InboundControl(InboundLimits.ofThisProcess(1 << 20), why -> {});
+    EmbeddedChannel listener = new EmbeddedChannel(new ProtocolDetector(inbound, null));
+    EmbeddedChannel accepted = new EmbeddedChannel(false, false);
+
+    listener.writeInbound(accepted);
+
+    RecvByteBufAllocator allocator = accepted.config().getRecvByteBufAllocator();
+    assertThat(allocator).isInstanceOf(TimedReads.class);
   }
 
   @Test
