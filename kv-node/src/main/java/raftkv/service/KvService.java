@@ -17,7 +17,6 @@ import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
 import raftkv.service.activity.Activity;
-import raftkv.service.activity.Cost;
 import raftkv.service.auth.Credentials;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
@@ -179,7 +178,6 @@ public final class KvService {
       Function<KvAnswer, Draft<A>> response) {
     exchange.measure(Activity.Operation.WRITE);
     exchange.setCommand(command);
-    exchange.touch(Cost.keysOf(command));
     boolean identified = command.identity() != null;
     Runnable propose =
         () -> {

@@ -53,6 +53,7 @@ record PendingWrite<A>(
 
   /** Called once, just before the write is proposed. */
   Consumer<Outcome<Written>> outcomeHandler() {
+    exchange.touch(Cost.keysOf(command, machine));
     Consumer<Outcome<Written>> handler =
         ticket() == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome;
     if (!(command instanceof Txn txn) || !machine.isAuthEnabled()) {

@@ -21,6 +21,7 @@ import raftkv.raft.Bytes;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
+import raftkv.service.activity.Activity;
 import raftkv.service.auth.Credentials;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Compare;
@@ -180,6 +181,19 @@ final class FairnessTest extends ValueCluster {
     pass(2_000);
 
     assertThat(queued).allMatch(Answer::isThere);
+  }
+
+  @Test
+  void theLoadOfATransactionIncludesTheRangeThatItCompares() {
+    fill("put/data/", MANY_KEYS, 0);
+    Activity activity = services.computeIfAbsent(leader, this::serviceOf).activity();
+    activity.start();
+
+    indexOf(send(leader, HEAVY, compareAll("put/data/")));
+
+    var row = activity.report(1, false).prefixes().get(0);
+    assertThat(row.load.keys()).isEqualTo(MANY_KEYS + 1);
+    assertThat(row.mainKey()).as("the key that it writes is not the cause").isEmpty();
   }
 
   /** Leaves two large transactions in flight, and a third in the queue. */

@@ -109,20 +109,26 @@ public final class Cost {
     return first.isEmpty() ? keys : keys * (1 + first.get(0).valueLength() / BYTES_PER_UNIT);
   }
 
-  /** The keys that a command names. A range counts as one, and of two branches the larger. */
-  public static long keysOf(KvCommand command) {
-    return command instanceof Txn txn ? keysOf(txn.branches()) : 1;
+  /**
+   * The keys that a command compares in the present state, and one for each operation of its larger
+   * branch. Only the answer says which branch ran, and so which of its ranges count.
+   */
+  public static long keysOf(KvCommand command, KvStateMachine state) {
+    return command instanceof Txn txn ? keysOf(txn.branches(), state) : 1;
   }
 
-  private static long keysOf(TxnBranches branches) {
-    return branches.conditions().size()
-        + Math.max(keysOf(branches.then()), keysOf(branches.otherwise()));
+  private static long keysOf(TxnBranches branches, KvStateMachine state) {
+    long keys = 0;
+    for (int i = 0; i < branches.conditions().size(); i++) {
+      keys += visit(branches.conditions().get(i).range(), false, state);
+    }
+    return keys + Math.max(keysOf(branches.then(), state), keysOf(branches.otherwise(), state));
   }
 
-  private static long keysOf(List<TxnStep> steps) {
+  private static long keysOf(List<TxnStep> steps, KvStateMachine state) {
     long keys = 0;
     for (int i = 0; i < steps.size(); i++) {
-      keys += steps.get(i) instanceof TxnStep.Nested nested ? keysOf(nested.branches()) : 1;
+      keys += steps.get(i) instanceof TxnStep.Nested nested ? keysOf(nested.branches(), state) : 1;
     }
     return keys;
   }

@@ -186,13 +186,14 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
   }
 
   /**
-   * The smallest range that encloses the keys of all operations, or else those of the conditions.
-   * Null if there are neither.
+   * The smallest range that encloses the keys of all operations and compared ranges. Single keys
+   * that are compared count only if there are no operations. Null if no key is named.
    */
   public @Nullable KeyRange span() {
     KeyRange span = span(otherwise, span(then, null));
-    if (span == null) {
-      for (Compare condition : conditions) {
+    boolean onlyCompares = span == null;
+    for (Compare condition : conditions) {
+      if (onlyCompares || !condition.range().isOneKey()) {
         span = span(span, condition.range());
       }
     }

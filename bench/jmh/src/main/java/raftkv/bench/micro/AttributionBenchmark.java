@@ -17,7 +17,6 @@ import raftkv.identity.Client;
 import raftkv.ports.EventLoop;
 import raftkv.raft.Bytes;
 import raftkv.service.activity.Activity;
-import raftkv.service.activity.Cost;
 import raftkv.service.activity.Measurement;
 import raftkv.service.auth.AuditLog;
 import raftkv.service.auth.Credentials;
@@ -125,7 +124,7 @@ public class AttributionBenchmark {
   public Measurement put() {
     Measurement request = begin(Activity.Operation.WRITE);
     request.setCommand(puts[turn]);
-    request.touch(Cost.keysOf(puts[turn]));
+    request.touch(1);
     activity.end(request, callers[turn], Puts.VALUE_BYTES, 48, null);
     return request;
   }
