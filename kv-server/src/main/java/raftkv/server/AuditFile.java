@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import raftkv.service.auth.AuditLog;
 
 /**
@@ -21,6 +22,9 @@ final class AuditFile implements AuditLog.Sink {
   static final String NAME = "audit.log";
   static final long MAX_BYTES = 8 << 20;
   static final int OLD_FILES = 4;
+
+  private static final Pattern UNWRITTEN_EVENT =
+      Pattern.compile("(cannot write to " + Pattern.quote(NAME) + " \\(.*?\\)): \\{.*");
 
   private final Path directory;
   private final long maxBytes;
@@ -49,6 +53,11 @@ final class AuditFile implements AuditLog.Sink {
     } catch (IOException failure) {
       warnings.accept("cannot write to " + NAME + " (" + failure + "): " + line);
     }
+  }
+
+  /** Removes the events, which can name keys, from the warnings about them in a node's log. */
+  static String withoutEvents(String log) {
+    return UNWRITTEN_EVENT.matcher(log).replaceAll("$1");
   }
 
   private void rotate() throws IOException {

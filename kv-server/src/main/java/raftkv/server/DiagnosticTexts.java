@@ -49,7 +49,7 @@ final class DiagnosticTexts implements Diagnostics {
     texts.put("configuration.txt", configuration());
     texts.put("threads.txt", ThreadStacks.text());
     texts.put("metrics.txt", metrics.get());
-    texts.put("node.log", Activity.withoutKeys(log()));
+    texts.put("node.log", Activity.withoutKeys(AuditFile.withoutEvents(log())));
     return texts;
   }
 

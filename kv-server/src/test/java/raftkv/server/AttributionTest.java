@@ -115,4 +115,22 @@ class AttributionTest {
 
     assertThat(texts.join()).containsEntry("node.log", line + "\n");
   }
+
+  @Test
+  void theDiagnosisHasNoAuditEventsThatAFullDiskSentToTheLog() throws IOException {
+    cluster = new LocalCluster(directory, 1);
+    ServerConfig config = cluster.config(1);
+    List<String> warnings = new ArrayList<>();
+    new AuditFile(directory.resolve("missing"), AuditFile.MAX_BYTES, warnings::add)
+        .append("{\"event\":\"delete\",\"ranges\":[{\"key\":\"secret): {\"}]}");
+    warnings.add("the next line");
+    Files.write(Files.createDirectories(config.dataDirectory()).resolve(LogSetup.FILE), warnings);
+
+    CompletableFuture<Map<String, String>> texts = new CompletableFuture<>();
+    new DiagnosticTexts(config, "test", () -> "").collect(texts::complete);
+
+    assertThat(texts.join().get("node.log"))
+        .contains("cannot write to audit.log", "the next line")
+        .doesNotContain("secret");
+  }
 }
