@@ -122,7 +122,8 @@ final class ArchiveUpkeep implements Runnable {
     }
   }
 
-  private void check() throws InterruptedException {
+  /** One pass. */
+  void check() throws InterruptedException {
     try {
       if (needsBase() && mayTryBase()) {
         takeBase();
@@ -144,7 +145,14 @@ final class ArchiveUpkeep implements Runnable {
 
   private boolean needsBase() throws IOException {
     long index = durableIndex.getAsLong();
-    Archive archive = scan();
+    Archive archive;
+    try {
+      archive = scan();
+    } catch (IOException | UncheckedIOException unreadable) {
+      // On an idle cluster, no failed write would show that the directory is gone.
+      restorableIndex = 0;
+      throw unreadable;
+    }
     List<Chain> chains = archive.chains();
     restorableIndex = archive.endIndex() < index ? 0 : archive.endIndex();
     if (chains.isEmpty()) {

@@ -47,6 +47,9 @@ final class Archiver {
   /** Long enough to receive the writes that were acknowledged before the stop. */
   private static final long DRAIN_NANOS = Duration.ofMillis(700).toNanos();
 
+  /** A gap is permanent, so a member that may still have the log gets this long to respond. */
+  private static final long GAP_DELAY_NANOS = Duration.ofSeconds(5).toNanos();
+
   private static final long REPORT_NANOS = Duration.ofSeconds(1).toNanos();
   private static final Set<String> DENIALS =
       Set.of(
@@ -73,6 +76,9 @@ final class Archiver {
 
   /** Whether to continue at the cluster's current index. */
   private boolean skipsAhead;
+
+  /** Since when only members that lack the next entry have responded; else null. */
+  private @Nullable Long compactedNanos;
 
   /** The last report. At most one is in flight. */
   private CompletableFuture<?> report = CompletableFuture.completedFuture(null);
@@ -269,7 +275,8 @@ final class Archiver {
   }
 
   private void onNoMember(List<Failure> failures) throws InterruptedException {
-    if (failures.stream().anyMatch(failure -> failure.is(KvException.COMPACTED))) {
+    if (isLogGone(failures)) {
+      compactedNanos = null;
       log.warn(
           "no reachable member still has the log after index "
               + tail.received().index()
@@ -292,6 +299,17 @@ final class Archiver {
     List<String> reasons = failures.stream().map(f -> f.endpoint() + ": " + f.text()).toList();
     log.warn(MEMBERS, "no member serves the log, will retry: " + String.join("; ", reasons));
     Thread.sleep(PAUSE.toMillis());
+  }
+
+  private boolean isLogGone(List<Failure> failures) {
+    long compacted = failures.stream().filter(f -> f.is(KvException.COMPACTED)).count();
+    if (compacted == 0) {
+      return false;
+    }
+    long now = System.nanoTime();
+    long since = Objects.requireNonNullElse(compactedNanos, now);
+    compactedNanos = since;
+    return compacted == failures.size() || now - since >= GAP_DELAY_NANOS;
   }
 
   /** During a rolling upgrade, the only members that can stream may be down for a moment. */
@@ -423,6 +441,7 @@ final class Archiver {
       if (!served) {
         served = true;
         wasServed = true;
+        compactedNanos = null;
         source = new Source(cluster, endpoint, clusterId);
         log.clear(MEMBERS);
         log.info("following " + address + " after index " + tail.received().index());

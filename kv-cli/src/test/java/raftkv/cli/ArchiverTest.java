@@ -9,6 +9,8 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -28,11 +30,13 @@ import java.util.concurrent.FutureTask;
 import java.util.zip.CRC32C;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.archive.Archive;
+import raftkv.archive.ArchiveWriter;
 import raftkv.archive.Problem;
 import raftkv.cli.CallFixture.Call;
 import raftkv.client.fake.Refusal;
@@ -55,11 +59,13 @@ class ArchiverTest {
   /** Sends its log, and then ends the stream as a node that stops does. */
   private final class Member extends ClusterServiceGrpc.ClusterServiceImplBase {
     final Server server;
+    final int port;
     volatile String cluster = "a1".repeat(16);
     volatile long history = 1;
     volatile long compactedIndex;
     volatile long index;
     volatile boolean hangs;
+    volatile boolean refusesOnce;
     final List<ReportBackupRequest> reports = new CopyOnWriteArrayList<>();
 
     Member(long index) throws IOException {
@@ -69,6 +75,7 @@ class ArchiverTest {
               .addService(this)
               .build()
               .start();
+      port = server.getPort();
       members.add(this);
     }
 
@@ -84,6 +91,11 @@ class ArchiverTest {
       long last = index;
       long after = request.getAfterIndex() == 0 ? last : request.getAfterIndex();
       if (hangs) {
+        return;
+      }
+      if (refusesOnce) {
+        refusesOnce = false;
+        client.onError(Refusal.of(Status.Code.UNAVAILABLE, "NOT_READY").exception());
         return;
       }
       if (after > last) {
@@ -149,7 +161,7 @@ class ArchiverTest {
   }
 
   private Call follow(String... options) {
-    List<String> endpoints = members.stream().map(m -> "127.0.0.1:" + m.server.getPort()).toList();
+    List<String> endpoints = members.stream().map(m -> "127.0.0.1:" + m.port).toList();
     List<String> args = new ArrayList<>(List.of("backup", "--follow", directory.toString()));
     args.addAll(List.of(options));
     return fixture.call(
@@ -211,6 +223,7 @@ class ArchiverTest {
     Member second = new Member(30);
     first.index = 30;
     first.compactedIndex = 25;
+    second.refusesOnce = true;
     assertThat(followUntil("10-30")).doesNotContain("gap");
     assertThat(archive().chains()).hasSize(1);
 
@@ -224,6 +237,43 @@ class ArchiverTest {
     members.forEach(member -> member.index = 60);
     followUntil("10-30 50-60");
     assertThat(archive().problems()).allMatch(problem -> problem.kind() == Problem.Kind.NOTE);
+  }
+
+  @Test
+  @Tag("long")
+  void leavesAGapIfTheOnlyMemberThatMayHaveTheLogStaysDown() throws Exception {
+    Member first = archivedFrom10To20();
+    first.index = 30;
+    first.compactedIndex = 25;
+    new Member(30).server.shutdownNow().awaitTermination();
+
+    followUntil("10-20 30-30");
+  }
+
+  @Test
+  void aDirectoryThatCannotBeReadDoesNotCountAsRestorable(@TempDir Path other) throws Exception {
+    archivedFrom10To20();
+    Duration day = Duration.ofDays(1);
+    try (ArchiveWriter writer = ArchiveWriter.open(directory)) {
+      ArchiveUpkeep upkeep =
+          new ArchiveUpkeep(
+              writer,
+              new Archiver.Settings(1, day, day),
+              new ArchiverLog(new PrintStream(OutputStream.nullOutputStream())),
+              () -> 20,
+              Assertions::fail);
+      upkeep.check();
+      assertThat(upkeep.restorableIndex()).isEqualTo(20);
+
+      Path away = Files.move(directory, other.resolve("away"));
+      upkeep.check();
+      long meanwhile = upkeep.restorableIndex();
+      Files.move(away, directory);
+      upkeep.check();
+
+      assertThat(meanwhile).isZero();
+      assertThat(upkeep.restorableIndex()).isEqualTo(20);
+    }
   }
 
   @Test
