@@ -72,11 +72,14 @@ record RestorePoint(
   private static Archive.Moment momentAt(Instant time, Archive archive) throws IOException {
     Archive.Moment moment = archive.at(time.toEpochMilli());
     if (!moment.covered()) {
+      String advice =
+          moment.before() != null && moment.after() == null
+              ? "it ends earlier; omit " + ArchiveOptions.UNTIL + " to use its end"
+              : "choose an index with " + ArchiveOptions.UNTIL;
       throw new StorageFailure(
           ExitCode.USAGE,
           ("the archive does not know the state at " + time + " (")
-              + (describe(moment.before(), moment.after()) + "): choose an index with ")
-              + ArchiveOptions.UNTIL);
+              + (describe(moment.before(), moment.after()) + "): " + advice));
     }
     return moment;
   }

@@ -101,7 +101,7 @@ final class ArchiveRestoreTest extends ArchiveFixture {
 
     assertRefused("--until=2026-12-26T13:00:00Z", "last mark: none; next mark: index 4 at");
     assertRefused("--until=2026-12-26T14:30:00Z", "index 8 at", "next mark: index 9 at");
-    assertRefused("--until=2026-12-26T16:00:00Z", "index 9 at", "next mark: none");
+    assertRefused("--until=2026-12-26T16:00:00Z", "index 9 at", "next mark: none", "omit --until");
     assertRefused("--until=1", "index 1 cannot be restored; the restorable indexes are 2 to 9");
     assertRefused("--until=10", "index 10 cannot be restored");
     assertRefused("--until=2026-12-26T14:00:02", "--until: invalid timestamp");
