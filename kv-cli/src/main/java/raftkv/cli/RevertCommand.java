@@ -39,7 +39,8 @@ import raftkv.units.PointInTime;
     description = "Return a key or prefix to an earlier state, by writing it again.",
     footer = {
       "",
-      "Keys created since are deleted. Keys with a lease or TTL are skipped. A key that"
+      "Keys created since are deleted. Keys with a lease or TTL are skipped, but a file from"
+          + " 'kv-cli export' does not mark them: delete their lines first. A key that"
           + " changes during the revert is not overwritten (exit code 1). Up to 128 keys"
           + " and 2 MiB are reverted atomically.",
       "",

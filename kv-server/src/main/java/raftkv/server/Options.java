@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
       "  kv-server config [OPTION...]    print each effective value and its source",
       "  kv-server cert ...              create TLS certificates",
       "  kv-server health ...            check whether a local node is ready",
-      "  kv-server restore FILE ...      restore a backup, an archive or an etcd snapshot",
+      "  kv-server restore FILE ...      restore a backup, archive or etcd snapshot",
       "  kv-server extract FILE ...      export a prefix of a backup or an archive",
       "  kv-server verify DIR|FILE       check a data directory, a backup or an archive",
       "  kv-server wal-dump DIR          print every WAL record (read-only)",
