@@ -21,8 +21,14 @@ final class AddressBook {
   private final KnownMembers members;
   private final PeerSettings settings;
 
-  /** From each node's last Hello; for a node that has sent none, from a probe or its removal. */
+  /** From each node's last Hello; for a node that has sent none, from a probe. */
   private final Map<NodeId, List<NodeAddress>> learned = new TreeMap<>();
+
+  /**
+   * The address that a node had at its removal, until its next Hello. It displaces no learned
+   * address, because a joiner also replays old removals of ids that are in use again.
+   */
+  private final Map<NodeId, NodeAddress> departed = new TreeMap<>();
 
   /** The address at which each node has last reached this process. */
   private final Map<NodeId, NodeAddress> dialledBy = new TreeMap<>();
@@ -36,6 +42,7 @@ final class AddressBook {
   List<NodeAddress> candidates(NodeId node) {
     return Stream.of(
             Stream.ofNullable(members.recordedAddress(node)),
+            Stream.ofNullable(departed.get(node)),
             learned.getOrDefault(node, List.of()).stream(),
             Stream.ofNullable(settings.addresses().get(node)))
         .flatMap(addresses -> addresses)
@@ -54,6 +61,7 @@ final class AddressBook {
     boolean hasChanged = theirConfigurationIndex > 0 || members.configurationIndex() > 0;
     if (!sender.addresses().isEmpty() && (hasChanged || !settings.addresses().containsKey(node))) {
       learned.put(node, sender.addresses());
+      departed.remove(node);
     }
     if (dialled != null) {
       dialledBy.put(node, dialled);
@@ -99,7 +107,7 @@ final class AddressBook {
     for (NodeId node : members.ids()) {
       NodeAddress recorded = members.recordedAddress(node);
       if (recorded != null && !next.isMember(node)) {
-        learned.put(node, candidates(node).stream().limit(MAX_HINTS).toList());
+        departed.put(node, recorded);
       }
     }
   }

@@ -40,6 +40,20 @@ final class AddressBookTest {
   }
 
   @Test
+  void replayedRemovalsDoNotDisplaceTheHellosAddress() {
+    book.heard(SENDER, 7, null);
+    for (int i = 1; i <= AddressBook.MAX_HINTS; i++) {
+      record("old:" + i);
+      book.keepDeparting(Hosts.founded(1));
+    }
+    members.changed(Hosts.founded(1));
+    assertThat(book.candidates(TWO)).hasToString("[old:4, hello:1, peers:1]");
+
+    book.heard(SENDER, 7, null);
+    assertThat(book.candidates(TWO)).hasToString("[hello:1, peers:1]");
+  }
+
+  @Test
   void malformedRecordedAddressIsSkipped() {
     record("no port");
 

@@ -167,7 +167,7 @@ class SeedsTest {
 
   @Tag("long")
   @ParameterizedTest
-  @ValueSource(longs = {16, 31, 89, 183, 700_492, 701_327, 701_903})
+  @ValueSource(longs = {16, 31, 44, 89, 183, 700_492, 701_327, 701_903})
   void seedsWithMembershipChangesThatOnceFoundABugPass(long seed) {
     RunResult result = new SimWorld(seed, Scenario.MEMBERS, RunLimits.NONE, null).run();
 

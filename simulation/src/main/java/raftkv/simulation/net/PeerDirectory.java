@@ -16,6 +16,9 @@ final class PeerDirectory {
   /** The addresses from each node's last Hello, or from a probe. */
   private final SortedMap<NodeId, String> heard = new TreeMap<>();
 
+  /** The address that a node had at its removal, until its next Hello. */
+  private final SortedMap<NodeId, String> departed = new TreeMap<>();
+
   private @Nullable Membership latest;
   private @Nullable Membership committed;
 
@@ -29,7 +32,7 @@ final class PeerDirectory {
     for (NodeId node : before.allMembers()) {
       String recorded = before.address(node);
       if (recorded != null && !membership.isMember(node)) {
-        heard.put(node, recorded); // a departing member has yet to be notified
+        departed.put(node, recorded); // a departing member has yet to be notified
       }
     }
   }
@@ -40,11 +43,13 @@ final class PeerDirectory {
 
   void heard(NodeId node, String address) {
     heard.put(node, address);
+    departed.remove(node);
   }
 
   /** A probe's result is kept only for a node without any known address. */
   void probed(NodeId node, String address) {
-    if (!isFounder(node) && (latest == null || latest.address(node) == null)) {
+    boolean isRecorded = latest != null && latest.address(node) != null;
+    if (!isFounder(node) && !isRecorded && !departed.containsKey(node)) {
       heard.putIfAbsent(node, address);
     }
   }
@@ -62,6 +67,7 @@ final class PeerDirectory {
   boolean finds(NodeId node, String address) {
     return (latest != null && address.equals(latest.address(node)))
         || address.equals(heard.get(node))
+        || address.equals(departed.get(node))
         || (isFounder(node) && address.equals(Launch.firstAddress(node)));
   }
 
