@@ -100,8 +100,8 @@ services:
     profiles: [archive]
     restart: unless-stopped
     command: [kv-cli, backup, --follow, /archive]
-    # The image's check is for nodes. `kv-cli status` shows the archive's lag.
-    healthcheck: {disable: true}
+    # Ready once it has a base backup. `kv-cli status` shows the archive's lag.
+    healthcheck: {test: "ls /archive/base-*.snap", interval: 5s, start_period: 1m}
     environment:
       KV_ENDPOINTS: node1:9001,node2:9002,node3:9003
       KV_DISCOVER: "true"
