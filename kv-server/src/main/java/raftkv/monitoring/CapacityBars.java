@@ -1,8 +1,8 @@
 package raftkv.monitoring;
 
 import java.util.function.LongFunction;
-import raftkv.monitoring.html.Html;
-import raftkv.monitoring.html.Tone;
+import raftkv.html.Html;
+import raftkv.html.Tone;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.state.model.Limit;

@@ -2,8 +2,8 @@ package raftkv.monitoring;
 
 import java.time.Duration;
 import java.util.List;
-import raftkv.monitoring.html.Html;
-import raftkv.monitoring.html.Units;
+import raftkv.html.Html;
+import raftkv.html.Units;
 import raftkv.node.contract.NodeStatus.LeaderChange;
 import raftkv.node.turn.TextFormat;
 import raftkv.units.Ages;

@@ -8,7 +8,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
-import raftkv.monitoring.html.Html;
+import raftkv.html.Html;
 import raftkv.net.http.Content;
 import raftkv.net.http.Exchange;
 import raftkv.net.http.Head;

@@ -4,8 +4,8 @@ import java.util.List;
 import raftkv.api.CallMetrics;
 import raftkv.api.CallerCounts;
 import raftkv.api.MethodCalls;
-import raftkv.monitoring.html.Html;
-import raftkv.monitoring.html.Units;
+import raftkv.html.Html;
+import raftkv.html.Units;
 import raftkv.node.turn.TextFormat;
 
 /** The tables of the status page that break requests down by method and by client. */

@@ -3,9 +3,9 @@ package raftkv.monitoring;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
+import raftkv.html.Html;
+import raftkv.html.Units;
 import raftkv.monitoring.health.ClusterHealth;
-import raftkv.monitoring.html.Html;
-import raftkv.monitoring.html.Units;
 
 /** The overview of the cluster and of this node, most urgent first (ADR 72). */
 final class StatusPage {

@@ -1,14 +1,14 @@
 package raftkv.monitoring;
 
 import java.time.Duration;
+import raftkv.html.Html;
+import raftkv.html.Tone;
+import raftkv.html.Units;
 import raftkv.monitoring.health.ClusterHealth;
 import raftkv.monitoring.health.HealthState;
 import raftkv.monitoring.health.MemberHealth;
 import raftkv.monitoring.health.NodeReport;
 import raftkv.monitoring.health.Problem;
-import raftkv.monitoring.html.Html;
-import raftkv.monitoring.html.Tone;
-import raftkv.monitoring.html.Units;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.TextFormat;
 import raftkv.raft.NodeId;

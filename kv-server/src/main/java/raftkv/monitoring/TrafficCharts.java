@@ -3,10 +3,10 @@ package raftkv.monitoring;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
+import raftkv.html.Html;
 import raftkv.monitoring.TrafficHistory.Sample;
 import raftkv.monitoring.html.Chart;
 import raftkv.monitoring.html.Chart.Series;
-import raftkv.monitoring.html.Html;
 
 /** The charts of the status page. Their time axis grows with the history, minute by minute. */
 final class TrafficCharts {

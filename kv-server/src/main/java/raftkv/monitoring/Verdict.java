@@ -1,11 +1,11 @@
 package raftkv.monitoring;
 
+import raftkv.html.Html;
+import raftkv.html.Tone;
+import raftkv.html.Units;
 import raftkv.monitoring.health.ClusterHealth;
 import raftkv.monitoring.health.HealthState;
 import raftkv.monitoring.health.Problem;
-import raftkv.monitoring.html.Html;
-import raftkv.monitoring.html.Tone;
-import raftkv.monitoring.html.Units;
 
 /**
  * The banner of the status page: the cluster's state and its problems. Scripts can find both by the

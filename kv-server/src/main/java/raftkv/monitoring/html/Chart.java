@@ -3,6 +3,8 @@ package raftkv.monitoring.html;
 import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.function.DoubleFunction;
+import raftkv.html.Html;
+import raftkv.html.Units;
 
 /**
  * A line chart of the last minutes, as inline SVG. The plot stretches to any width; all text is

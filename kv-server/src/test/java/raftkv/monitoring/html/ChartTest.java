@@ -8,6 +8,7 @@ import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.html.Html;
 import raftkv.monitoring.html.Chart.Point;
 import raftkv.monitoring.html.Chart.Series;
 

@@ -1,6 +1,6 @@
-package raftkv.monitoring.html;
+package raftkv.html;
 
-/** The only style sheet. The content security policy forbids style attributes. */
+/** The style sheet of all pages. The content security policy forbids style attributes. */
 final class Style {
   static final String SHEET =
       """

@@ -1,4 +1,4 @@
-package raftkv.monitoring.html;
+package raftkv.html;
 
 import java.util.Locale;
 

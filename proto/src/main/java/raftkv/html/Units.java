@@ -1,4 +1,4 @@
-package raftkv.monitoring.html;
+package raftkv.html;
 
 import java.math.BigDecimal;
 import java.math.MathContext;

@@ -1,22 +1,29 @@
-package raftkv.monitoring.html;
+package raftkv.html;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Locale;
 
 /**
- * Writes a page without scripts. Text and attribute values are always escaped; names of elements
- * and attributes must be constants. Attributes are passed as pairs of name and value.
+ * Writes a page. Text and attribute values are always escaped; names of elements and attributes
+ * must be constants. Attributes are passed as pairs of name and value.
  */
 public final class Html {
   /** The content security policy: allows the style sheet, and nothing else. */
   public static final String POLICY =
       "default-src 'none'; style-src '" + hash(Style.SHEET) + "'; frame-ancestors 'none'";
 
-  private final StringBuilder page = new StringBuilder(32 << 10);
+  private static final int CHUNK_CHARS = 32 << 10;
+
+  /** The start of a large page, so that it is never copied as a whole. */
+  private final List<String> chunks = new ArrayList<>();
+
+  private final StringBuilder page = new StringBuilder(CHUNK_CHARS);
   private final ArrayDeque<String> open = new ArrayDeque<>();
 
   /**
@@ -25,13 +32,28 @@ public final class Html {
    * @param refreshSeconds how often the browser reloads the page; 0 for never
    */
   public Html(String title, int refreshSeconds) {
+    this(title, refreshSeconds, "", "");
+  }
+
+  /** Writes a head with more style rules and a script. Both must be constants. */
+  public Html(String title, int refreshSeconds, String rules, String script) {
     page.append("<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n")
         .append("<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n");
     if (refreshSeconds > 0) {
       page.append("<meta http-equiv=\"refresh\" content=\"" + refreshSeconds + "\">\n");
     }
     add("title", "", title);
-    page.append("<style>").append(Style.SHEET).append("</style></head><body>\n");
+    if (!script.isEmpty()) {
+      page.append("<script type=\"module\">").append(script).append("</script>");
+    }
+    page.append("<style>").append(Style.SHEET).append(rules).append("</style></head><body>\n");
+  }
+
+  /** The policy for a page with these rules and this script, which may call only its own server. */
+  public static String policy(String rules, String script) {
+    return ("default-src 'none'; style-src '" + hash(Style.SHEET + rules) + "'; ")
+        + ("script-src '" + hash(script) + "'; connect-src 'self'; form-action 'self'; ")
+        + "base-uri 'none'; frame-ancestors 'none'";
   }
 
   /**
@@ -60,6 +82,42 @@ public final class Html {
   public Html end() {
     page.append("</").append(open.pop()).append(">\n");
     return this;
+  }
+
+  /** Ends the innermost open element, without the white space that would follow it. */
+  public Html endInline() {
+    page.append("</").append(open.pop()).append('>');
+    return this;
+  }
+
+  /** Adds an element that has no end tag, such as {@code input}. */
+  public Html single(String element, String style, String... attributes) {
+    open(element, style, attributes);
+    open.pop();
+    return this;
+  }
+
+  /**
+   * Adds a {@code pre} or {@code textarea}. Only markup is escaped, so the caller must deal with
+   * control characters: browsers replace NUL and CR.
+   */
+  public Html verbatim(String element, String style, String text, String... attributes) {
+    // Browsers drop the first line break in these elements.
+    open(element, style, attributes).page.append('\n');
+    text.codePoints()
+        .forEach(
+            c -> {
+              switch (c) {
+                case '&' -> page.append("&amp;");
+                case '<' -> page.append("&lt;");
+                default -> page.appendCodePoint(c);
+              }
+              if (page.length() >= CHUNK_CHARS) {
+                chunks.add(page.toString());
+                page.setLength(0);
+              }
+            });
+    return end();
   }
 
   /** Adds text to the open element. */
@@ -146,11 +204,18 @@ public final class Html {
         || type == Character.PARAGRAPH_SEPARATOR;
   }
 
-  @Override
-  public String toString() {
+  /** Returns the whole page, in parts. */
+  public List<String> parts() {
     if (!open.isEmpty()) {
       throw new IllegalStateException("unclosed elements: " + open);
     }
-    return page + "</body></html>\n";
+    List<String> parts = new ArrayList<>(chunks);
+    parts.add(page + "</body></html>\n");
+    return parts;
+  }
+
+  @Override
+  public String toString() {
+    return String.join("", parts());
   }
 }

@@ -1,4 +1,4 @@
-package raftkv.monitoring.html;
+package raftkv.html;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
