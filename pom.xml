@@ -16,6 +16,7 @@
     <module>kv-client</module>
     <module>simulation</module>
     <module>kv-cli</module>
+    <module>kv-spring-boot-starter</module>
     <module>bench</module>
     <module>e2e</module>
   </modules>
@@ -47,6 +48,10 @@
     <gson.version>2.14.0</gson.version>
     <!-- Of the module bench alone, for its results. -->
     <xchart.version>4.0.3</xchart.version>
+    <!-- Of kv-spring-boot-starter and examples alone. Spring Integration is the version that Boot manages. -->
+    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-integration.version>7.2.0</spring-integration.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
@@ -199,6 +204,11 @@
       <dependency>
         <groupId>raftkv</groupId>
         <artifactId>kv-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>raftkv</groupId>
+        <artifactId>kv-spring-boot-starter</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

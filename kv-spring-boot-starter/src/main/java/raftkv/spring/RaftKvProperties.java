@@ -1,0 +1,192 @@
+package raftkv.spring;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import raftkv.client.ClientConfig;
+import raftkv.client.KvClient;
+import raftkv.client.TlsConfig;
+
+/**
+ * The {@code raftkv.*} properties, which {@code spring-configuration-metadata.json} describes. They
+ * are not a bean, because a config import needs them before there is an application context.
+ */
+record RaftKvProperties(
+    @DefaultValue("true") boolean enabled,
+    @DefaultValue List<String> endpoints,
+    @DefaultValue("false") boolean discovery,
+    @DefaultValue("10s") Duration timeout,
+    @Nullable Boolean failFast,
+    @Nullable String username,
+    @Nullable String password,
+    @DefaultValue Tls tls,
+    @DefaultValue Config config,
+    @DefaultValue Health health) {
+
+  record Tls(@Nullable String ca, @Nullable String cert, @Nullable String key) {}
+
+  record Config(@DefaultValue("true") boolean refresh) {}
+
+  record Health(@DefaultValue("2s") Duration timeout) {}
+
+  static final List<String> NAMES =
+      List.of(
+          "raftkv.enabled",
+          "raftkv.endpoints",
+          "raftkv.discovery",
+          "raftkv.timeout",
+          "raftkv.fail-fast",
+          "raftkv.username",
+          "raftkv.password",
+          "raftkv.tls.ca",
+          "raftkv.tls.cert",
+          "raftkv.tls.key",
+          "raftkv.config.refresh",
+          "raftkv.health.timeout");
+
+  private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("raftkv");
+
+  /** The lock registry binds and checks these itself. */
+  private static final ConfigurationPropertyName LOCK = ROOT.append("lock");
+
+  /** Binds the properties, and rejects unknown ones. */
+  static RaftKvProperties of(Environment environment) {
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+      // Kubernetes sets variables such as RAFTKV_PORT for a service named raftkv.
+      if (source instanceof IterableConfigurationPropertySource names
+          && !(source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource)) {
+        names.stream().filter(ROOT::isAncestorOf).forEach(name -> requireKnown(name, source));
+      }
+    }
+    return Binder.get(environment).bindOrCreate("raftkv", RaftKvProperties.class);
+  }
+
+  /** Spring Boot's own check would print the value of a misspelled password property. */
+  private static void requireKnown(
+      ConfigurationPropertyName name, ConfigurationPropertySource source) {
+    boolean known =
+        LOCK.isAncestorOf(name)
+            || (name.isLastElementIndexed() && name.getParent().equals(ROOT.append("endpoints")))
+            || NAMES.stream().map(ConfigurationPropertyName::of).anyMatch(name::equals);
+    if (!known) {
+      ConfigurationProperty property = source.getConfigurationProperty(name);
+      Object origin = property == null ? null : property.getOrigin();
+      throw new StartupException(
+          "Unknown property " + name + (origin == null ? "." : " (" + origin + ")."),
+          "Correct or remove it. The properties are "
+              + String.join(", ", NAMES)
+              + " and raftkv.lock.*.");
+    }
+  }
+
+  /** Creates a client, which has not contacted the cluster yet. */
+  KvClient newClient() {
+    ClientConfig plain = withEndpoints().withTimeout(checked("raftkv.timeout", timeout));
+    TlsConfig files = tlsFiles();
+    KvClient.Builder builder =
+        KvClient.builder(files == null ? plain : plain.withTls(files)).discovery(discovery);
+    String user = nonEmpty(username);
+    String secret = nonEmpty(password);
+    requireBoth("raftkv.username", user, "raftkv.password", secret);
+    if (user != null && secret != null) {
+      builder.credentials(user, secret);
+    }
+    try {
+      return builder.connect();
+    } catch (IllegalArgumentException invalid) {
+      throw files == null
+          ? invalid("raftkv.endpoints", invalid, "Set raftkv.tls.ca, or correct the endpoint.")
+          : invalid("raftkv.tls", invalid, "Correct the file, or the property that names it.");
+    }
+  }
+
+  private ClientConfig withEndpoints() {
+    String action = "Set raftkv.endpoints to the nodes' addresses, such as node1:9001,node2:9001.";
+    if (endpoints.isEmpty()) {
+      throw new StartupException("raftkv.endpoints is not set.", action);
+    }
+    if (endpoints.stream().anyMatch(endpoint -> endpoint.contains("@"))) {
+      throw new StartupException(
+          "raftkv.endpoints must not contain credentials.",
+          "Move them to raftkv.username and raftkv.password.");
+    }
+    try {
+      return ClientConfig.of(endpoints);
+    } catch (IllegalArgumentException malformed) {
+      throw invalid("raftkv.endpoints", malformed, action);
+    }
+  }
+
+  private @Nullable TlsConfig tlsFiles() {
+    Path ca = file("raftkv.tls.ca", tls.ca);
+    Path cert = file("raftkv.tls.cert", tls.cert);
+    Path key = file("raftkv.tls.key", tls.key);
+    requireBoth("raftkv.tls.cert", cert, "raftkv.tls.key", key);
+    if (ca == null && cert != null) {
+      throw missing("raftkv.tls.cert", "raftkv.tls.ca");
+    }
+    return ca == null ? null : new TlsConfig(ca, cert, key);
+  }
+
+  private static @Nullable Path file(String property, @Nullable String value) {
+    if (value == null || value.isEmpty()) {
+      return null;
+    }
+    String action = "Set " + property + " to the path of a PEM file.";
+    if (value.contains("-----")) {
+      throw new StartupException(property + " contains PEM text instead of a path.", action);
+    }
+    Path path = Path.of(value).toAbsolutePath();
+    if (!Files.isReadable(path)) {
+      throw new StartupException(property + ": " + path + " is missing or unreadable.", action);
+    }
+    return path;
+  }
+
+  /** Returns a timeout if it is in range. A number without a unit means milliseconds. */
+  static Duration checked(String property, Duration timeout) {
+    if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+      throw new StartupException(
+          property + " must be between 1ms and 1d, but is " + timeout + ".",
+          "Set it to a duration such as 5s.");
+    }
+    return timeout;
+  }
+
+  private static void requireBoth(
+      String one, @Nullable Object oneValue, String other, @Nullable Object otherValue) {
+    if ((oneValue == null) != (otherValue == null)) {
+      throw oneValue == null ? missing(other, one) : missing(one, other);
+    }
+  }
+
+  private static StartupException missing(String set, String unset) {
+    return new StartupException(
+        set + " is set, but " + unset + " is not.", "Set both properties, or neither.");
+  }
+
+  private static StartupException invalid(String property, Exception why, String action) {
+    return new StartupException(property + ": " + why.getMessage(), action, why);
+  }
+
+  /** An empty value counts as unset, so that a profile or a variable can clear a property. */
+  private static @Nullable String nonEmpty(@Nullable String value) {
+    return value == null || value.isEmpty() ? null : value;
+  }
+
+  @Override
+  public String toString() {
+    return "RaftKvProperties" + endpoints;
+  }
+}
