@@ -27,6 +27,9 @@ final class CommandCheck {
 
   private static final Pattern WORD = Pattern.compile("\"[^\"]*\"|\\S+");
 
+  /** A word in capitals, or a quoted variable of the shell. */
+  private static final String PLACEHOLDER = "(?<= )([A-Z]+\\b(?!=)|\"\\$\\w+\")";
+
   private CommandCheck() {}
 
   /** Finds the commands in a block or in inline code. */
@@ -39,8 +42,7 @@ final class CommandCheck {
   /** Returns what is wrong with a command. */
   static Optional<String> errorIn(String command) {
     // Brackets and dots belong to a synopsis. 1 is a valid number, time, size, name and path.
-    String filled =
-        command.replaceAll("[\\[\\]…]|\\.\\.\\.", "").replaceAll("(?<= )[A-Z]+\\b(?!=)", "1");
+    String filled = command.replaceAll("[\\[\\]…]|\\.\\.\\.", "").replaceAll(PLACEHOLDER, "1");
     List<String> words = WORD.matcher(filled).results().skip(1).map(word -> word.group()).toList();
     Optional<String> error = command.startsWith("kv-cli") ? cliError(words) : serverError(words);
     return error.map(text -> command + ": " + text);
