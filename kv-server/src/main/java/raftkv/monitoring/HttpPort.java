@@ -80,7 +80,7 @@ public final class HttpPort implements AutoCloseable {
     this.check = check;
     this.http =
         new HttpServer(
-            HttpLimits.MONITORING, new PageHandler(pages, executor, this::refuse), thread);
+            HttpLimits.MONITORING, new PageHandler(pages::answer, executor, this::refuse), thread);
     this.tls = tls;
   }
 

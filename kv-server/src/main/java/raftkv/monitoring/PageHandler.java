@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ public final class PageHandler implements HttpHandler {
   private static final Logger LOG = LogManager.getLogger("raftkv.http");
   private static final String POLICY = "Content-Security-Policy: " + Html.POLICY;
 
-  private final MonitoringPages pages;
+  private final Function<Request, Answer> pages;
   private final Executor executor;
   private final Gate gate;
 
@@ -31,7 +32,7 @@ public final class PageHandler implements HttpHandler {
     @Nullable Answer refuse(Request request, Channel connection);
   }
 
-  PageHandler(MonitoringPages pages, Executor executor, Gate gate) {
+  PageHandler(Function<Request, Answer> pages, Executor executor, Gate gate) {
     this.pages = pages;
     this.executor = executor;
     this.gate = gate;
@@ -39,16 +40,23 @@ public final class PageHandler implements HttpHandler {
 
   /**
    * The pages for the client port, which chooses the paths. Load balancers probe it under their own
-   * names, so only {@code /metrics} checks the host.
+   * names, so only {@code /metrics} checks the host. Here, {@code /} is the {@link WelcomePage}.
    *
    * @param names host names of this machine, besides its addresses and {@code localhost}
+   * @param statusUrl the address of the status page; empty if there is none
    * @param executor renders the pages, which may wait for the node's loop
    */
   public static PageHandler forClientPort(
-      MonitoringPages pages, Set<String> names, Executor executor) {
+      MonitoringPages pages, Set<String> names, String statusUrl, Executor executor) {
     RequestCheck check = new RequestCheck(names);
     return new PageHandler(
-        pages,
+        request -> {
+          if (!request.path().equals("/")) {
+            return pages.answer(request);
+          }
+          String endpoint = check.refuse(request) == null ? request.header("Host") : null;
+          return new Answer(200, "text/html", WelcomePage.render(statusUrl, endpoint));
+        },
         executor,
         (request, connection) -> request.path().equals("/metrics") ? check.refuse(request) : null);
   }
@@ -78,7 +86,7 @@ public final class PageHandler implements HttpHandler {
 
   private Answer render(Request request) {
     try {
-      return pages.answer(request);
+      return pages.apply(request);
     } catch (RuntimeException failure) {
       LOG.error("cannot render {}", request.path(), failure);
       return Answer.plain(500, "internal error; see the node's log");

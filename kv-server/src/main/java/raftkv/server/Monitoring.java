@@ -59,7 +59,7 @@ final class Monitoring implements AutoCloseable {
     this.pages = new MonitoringPages(node, metrics);
     Executor renderers = RequestThreads.of("kv-" + config.self() + "-http", THREADS);
     this.clientPortPages =
-        PageHandler.forClientPort(pages, names(config, config.listen()), renderers);
+        PageHandler.forClientPort(pages, names(config, config.listen()), url(config), renderers);
     ServerConfig.Http http = config.http();
     this.port = http == null ? null : openPort(config, http, own, renderers, pages);
     this.disk = new MeasuredDisk(disk, forces, checkpointForces, Monitoring::isWal);
@@ -95,6 +95,7 @@ final class Monitoring implements AutoCloseable {
               pages,
               http.isSecured() ? own : null);
       LOG.info("monitoring on {}://{}:{}/metrics", scheme(http), http.listen(), port.number());
+      LOG.info("status page: {}", url(config));
       return port;
     } catch (IOException | IllegalArgumentException e) {
       String address = http.port() + " on " + http.listen();
@@ -108,6 +109,9 @@ final class Monitoring implements AutoCloseable {
     ServerConfig.Http http = config.http();
     if (http == null) {
       return "";
+    }
+    if (http.advertise() != null) {
+      return scheme(http) + "://" + http.advertise();
     }
     String host = NodeAddress.isWildcard(http.listen()) ? config.advertise().host() : http.listen();
     return scheme(http) + "://" + new NodeAddress(host, http.port());
@@ -125,6 +129,10 @@ final class Monitoring implements AutoCloseable {
     Set<String> names = new TreeSet<>(config.httpHosts());
     names.add(listen);
     names.add(config.advertise().host());
+    ServerConfig.Http http = config.http();
+    if (http != null && http.advertise() != null) {
+      names.add(http.advertise().host());
+    }
     return names;
   }
 

@@ -119,10 +119,16 @@ public final class OptionParser {
 
   private static ServerConfig.@Nullable Http http(Options options) {
     boolean isSecured = isYes("--http-tls", options.httpTls);
-    return options.httpPort == null
-        ? null
-        : new ServerConfig.Http(
-            options.httpPort, Addresses.parseHost(options.httpListen), isSecured);
+    if (options.httpPort == null) {
+      return null;
+    }
+    int port = options.httpPort;
+    String advertise = options.httpAdvertise;
+    return new ServerConfig.Http(
+        port,
+        Addresses.parseHost(options.httpListen),
+        advertise == null ? null : Addresses.parse("--http-advertise", advertise, port),
+        isSecured);
   }
 
   static boolean isYes(String option, String word) {

@@ -291,6 +291,14 @@ final class Options {
   String httpListen = Addresses.LOOPBACK;
 
   @Option(
+      names = "--http-advertise",
+      paramLabel = "HOST[:PORT]",
+      description =
+          "Address in links to this node's status page, if browsers reach it through a port"
+              + " mapping. Default: the address of the monitoring port.")
+  @Nullable String httpAdvertise;
+
+  @Option(
       names = "--http-host",
       paramLabel = "NAMES",
       split = ",",

@@ -199,9 +199,10 @@ public record ServerConfig(
   /**
    * The port for monitoring.
    *
+   * @param advertise where browsers reach it; null if that follows from the other options
    * @param isSecured whether it uses the node's certificate
    */
-  public record Http(int port, String listen, boolean isSecured) {
+  public record Http(int port, String listen, @Nullable NodeAddress advertise, boolean isSecured) {
     /** Checks the port. */
     public Http {
       Addresses.checkPort(port);

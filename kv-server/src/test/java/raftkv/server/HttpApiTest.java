@@ -38,6 +38,8 @@ class HttpApiTest {
 
   private static final String PUT = "{\"key\":\"key\",\"value\":\"1\"}";
 
+  private static final String BROWSER = "Accept: text/html,application/xhtml+xml,*/*;q=0.8";
+
   @TempDir static Path directory;
   private static LocalCluster cluster;
   private RawHttp http;
@@ -45,7 +47,14 @@ class HttpApiTest {
   @BeforeAll
   static void start() throws IOException {
     cluster = new LocalCluster(directory, 1);
-    cluster.start(1, "--http-port", "" + TestPorts.next(), "--http-host", "kv1");
+    cluster.start(
+        1,
+        "--http-port",
+        "" + TestPorts.next(),
+        "--http-host",
+        "kv1",
+        "--http-advertise",
+        "status.example:81");
     cluster.raise();
     try (RawHttp probe = connect()) {
       await(() -> probe.get("/health").status() == 200);
@@ -153,6 +162,12 @@ class HttpApiTest {
     "GET /readyz,       Host: balancer.example,       200",
     "GET /metrics,      Host: balancer.example,       421",
     "GET /metrics,      Host: kv1:9001,               200",
+    "GET /metrics,      Host: status.example,         200",
+    "GET /,             Accept: */*,                  404",
+    "GET /,             Accept: text/html,            404",
+    "GET /,             Accept: application/xhtml+xml, 200",
+    "POST /,            Accept: application/xhtml+xml, 404",
+    "GET /other,        Accept: application/xhtml+xml, 404",
     "POST /v1/count,    Grpc-Timeout: 30S,            200",
     "POST /v1/count,    Grpc-Timeout: soon,           400",
     "POST /v1/count,    Grpc-Metadata-hasleader: true, 200",
@@ -160,6 +175,23 @@ class HttpApiTest {
   })
   void headers(String request, String header, int status) throws IOException {
     assertThat(http.send(request, "", header).response().status()).isEqualTo(status);
+  }
+
+  @Test
+  void browserIsPointedToTheStatusPageAndTheKeyBrowser() throws IOException {
+    Response page = http.get("/", BROWSER, "Host: kv1:9001");
+
+    assertThat(page.status()).isEqualTo(200);
+    assertThat(page.headers()).anyMatch(header -> header.contains("default-src 'none'"));
+    assertThat(page.body())
+        .contains("href=\"http://status.example:81\"", "kv-cli ui --endpoints kv1:9001");
+  }
+
+  @Test
+  void browserUnderAnUnknownNameLearnsNoHost() throws IOException {
+    assertThat(http.get("/", BROWSER, "Host: page.example").body())
+        .contains("monitoring port", "kv-cli ui")
+        .doesNotContain(".example");
   }
 
   @Test

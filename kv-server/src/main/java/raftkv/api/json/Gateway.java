@@ -34,7 +34,8 @@ public final class Gateway implements HttpHandler {
    *
    * @param inbound counts the open calls of both protocols
    * @param worker converts large messages
-   * @param monitoring serves {@code /livez}, {@code /readyz} and {@code /metrics}
+   * @param monitoring serves {@code /livez}, {@code /readyz}, {@code /metrics} and the page for
+   *     browsers
    */
   public record Node(
       GuardedMethods methods,
@@ -61,7 +62,7 @@ public final class Gateway implements HttpHandler {
     Endpoint<?, ?> endpoint = endpoints.get(request.path());
     if (isFromWebPage(request)) {
       reject(403, "requests from web pages are refused", exchange);
-    } else if (isPage(request.path())) {
+    } else if (isPage(request.path()) || isBrowserAtRoot(request)) {
       page(request, exchange);
     } else if (endpoint == null) {
       reject(404, "Not Found", exchange);
@@ -74,6 +75,16 @@ public final class Gateway implements HttpHandler {
 
   private static boolean isPage(String path) {
     return PAGES.contains(path) || path.startsWith("/livez/") || path.startsWith("/readyz/");
+  }
+
+  /** Other clients get 404 for {@code /}, as they do from etcd. */
+  private static boolean isBrowserAtRoot(Request request) {
+    if (!request.path().equals("/") || !request.isRead()) {
+      return false;
+    }
+    String accepted = request.header("Accept");
+    // Java's HttpURLConnection asks for text/html by default, but only browsers ask for XHTML.
+    return accepted != null && accepted.contains("application/xhtml+xml");
   }
 
   /**
