@@ -234,9 +234,62 @@ class LaunchersIT {
     Process cluster = startFakeCluster(directory.resolve("home"), output, 5);
     try {
       awaitWords(output, "Ctrl-C stops them all");
+      assertThat(output).content().contains("Status page: http://localhost:19001\n");
     } finally {
       cluster.destroy();
     }
+  }
+
+  @Test
+  void clusterStartsThoughAStatusPortIsInUse() throws IOException {
+    Files.createFile(directory.resolve("busy"));
+    Path output = directory.resolve("output");
+    Process cluster = startFakeCluster(directory.resolve("home"), output, 0);
+    try {
+      awaitWords(output, "Ctrl-C stops them all");
+      String printed = Files.readString(output);
+      assertThat(printed)
+          .contains("node 1 has no status page", "Status page: http://localhost:19002\n");
+      assertThat(printed.replaceAll("(?s).*nodes 1, 2 and 3: ([0-9 ]+).*", "$1").split(" ", -1))
+          .hasSize(3)
+          .allMatch(id -> ProcessHandle.of(Long.parseLong(id)).isPresent());
+    } finally {
+      cluster.destroy();
+    }
+  }
+
+  @Test
+  void firstBuildReportsItsStepsAndWhatFailed() throws IOException {
+    Path bin = directory.resolve("source/bin");
+    copy(Installation.home().resolve("bin"), bin);
+    Path maven = telling.resolve("bin/mvn");
+    Files.writeString(
+        maven,
+        """
+        #!/bin/sh
+        echo '[INFO] Downloading from central: one'
+        echo '[INFO] Downloading from central: two'
+        echo '[INFO] Building raft core 1.0      [1/2]'
+        echo '[INFO] Building jar: raft.jar'
+        echo '[INFO] Building kv-server 1.0      [2/2]'
+        echo '[ERROR] no compiler'
+        exit 1
+        """);
+    assertThat(maven.toFile().setExecutable(true)).isTrue();
+    String path = maven.getParent() + ":" + System.getenv("PATH");
+
+    Program built =
+        run(
+            Map.of("JAVA_HOME", telling.toString(), "PATH", path, "TMPDIR", directory.toString()),
+            bin.resolve("kv-cluster").toString());
+
+    assertThat(built.exitCode()).as("%s", built).isEqualTo(1);
+    assertThat(built.out().lines().skip(1).map(line -> line.replace(".", "").strip()))
+        .containsExactly("downloading libraries", "[1/2] raft core", "[2/2] kv-server");
+    assertThat(built.err()).startsWith("[ERROR] no compiler\n").contains("the build failed");
+    assertThat(Path.of(built.err().replaceAll("(?s).*full log is ", "").strip()))
+        .content()
+        .contains("raft.jar");
   }
 
   @Test
@@ -252,7 +305,7 @@ class LaunchersIT {
 
       awaitWords(
           output,
-          "node 2 has exited; restart it with: '%s' --id 2 --port 9002 --peers 9001,9003 --data-dir %s/data/node2 --cluster-secret-file %<s/data/cluster.secret\n"
+          "node 2 has exited; restart it with: '%s' --id 2 --port 9002 --peers 9001,9003 --data-dir %s/data/node2 --cluster-secret-file %<s/data/cluster.secret --http-port 19002\n"
               .formatted(server, directory));
       Path secret = directory.resolve("data/cluster.secret");
       assertThat(Files.readString(secret)).matches("[A-Za-z0-9+/]{43}=\n");
@@ -264,12 +317,18 @@ class LaunchersIT {
     }
   }
 
-  /** Runs kv-cluster with scripts in place of the nodes and kv-cli, so no port is used. */
+  /**
+   * Runs kv-cluster with scripts in place of the nodes and kv-cli, so no port is used. A file named
+   * {@code busy} makes the first status port unusable.
+   */
   private Process startFakeCluster(Path home, Path output, int cliExitCode) throws IOException {
     Files.writeString(
         telling.resolve("bin/java"),
         """
         #!/bin/sh
+        case $* in
+          *'--http-port 19001') [ ! -e busy ] || { echo '--http-port 19001 cannot be used'; exit 3; } ;;
+        esac
         case $* in
           *kv-server.jar*) echo ' ready: '; exec sleep 60 ;;
           *kv-cli.jar*) exit %d ;;
