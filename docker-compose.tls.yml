@@ -2,6 +2,10 @@
 #
 #   docker compose -f docker-compose.tls.yml up -d --build --wait
 #   docker compose -f docker-compose.tls.yml exec node1 kv-cli put key1 value1
+#   docker compose -f docker-compose.tls.yml run --rm ui
+#
+# The status pages, http://localhost:19001 to 19003, do not use TLS. They show no keys, and are published on
+# loopback only.
 #
 # The first start creates the certificates in a volume that all nodes share. On separate machines, give each node
 # only its own directory. To issue a client certificate, run `kv-server cert client NAME --dir /certs` in a node's
@@ -83,6 +87,20 @@ services:
       KV_TLS_KEY: /certs/operator-archiver/tls.key
       KV_TLS_CA: /certs/operator-archiver/ca.crt
     volumes: ["certs:/certs"]
+
+  ui-certificate:
+    extends: {service: certificates}
+    profiles: [ui]
+    command: [sh, -c, "[ -d /certs/client-ui ] || kv-server cert client ui --dir /certs"]
+
+  ui:
+    extends: {file: docker-compose.yml, service: ui}
+    depends_on: {ui-certificate: {condition: service_completed_successfully}}
+    environment:
+      KV_TLS_CERT: /certs/client-ui/tls.crt
+      KV_TLS_KEY: /certs/client-ui/tls.key
+      KV_TLS_CA: /certs/client-ui/ca.crt
+    volumes: ["certs:/certs:ro"]
 
 volumes:
   archive:

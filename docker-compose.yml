@@ -3,6 +3,11 @@
 #   docker compose up -d --build --wait
 #   docker compose exec node1 kv-cli put key1 value1
 #
+# The status pages are http://localhost:19001 to 19003. If one of these ports is in use, choose another with
+# KV_STATUS_PORT1, KV_STATUS_PORT2 and so on. This starts the key browser, and prints its address:
+#
+#   docker compose run --rm ui
+#
 # The profile "five" adds two nodes, which join the running cluster (docs/members.md):
 #
 #   docker compose --profile five up -d --wait
@@ -42,6 +47,8 @@ x-node: &node
 
 x-environment: &environment
   KV_LISTEN: 0.0.0.0
+  KV_HTTP_LISTEN: 0.0.0.0
+  KV_HTTP_PORT: 9101
   # The founding members. Do not change this list when you add or remove members.
   KV_PEERS: 1=node1:9001,2=node2:9002,3=node3:9003
   KV_JOIN: node1:9001,node2:9002,node3:9003
@@ -60,38 +67,38 @@ services:
   node1:
     <<: *node
     hostname: node1
-    environment: {<<: *environment, KV_ID: 1, KV_PORT: 9001}
-    ports: ["127.0.0.1:9001:9001"]
+    environment: {<<: *environment, KV_ID: 1, KV_PORT: 9001, KV_HTTP_ADVERTISE: "localhost:${KV_STATUS_PORT1:-19001}"}
+    ports: ["127.0.0.1:9001:9001", "127.0.0.1:${KV_STATUS_PORT1:-19001}:9101"]
     volumes: ["node1:/data", "secret:/secret"]
 
   node2:
     <<: *node
     hostname: node2
-    environment: {<<: *environment, KV_ID: 2, KV_PORT: 9002}
-    ports: ["127.0.0.1:9002:9002"]
+    environment: {<<: *environment, KV_ID: 2, KV_PORT: 9002, KV_HTTP_ADVERTISE: "localhost:${KV_STATUS_PORT2:-19002}"}
+    ports: ["127.0.0.1:9002:9002", "127.0.0.1:${KV_STATUS_PORT2:-19002}:9101"]
     volumes: ["node2:/data", "secret:/secret"]
 
   node3:
     <<: *node
     hostname: node3
-    environment: {<<: *environment, KV_ID: 3, KV_PORT: 9003}
-    ports: ["127.0.0.1:9003:9003"]
+    environment: {<<: *environment, KV_ID: 3, KV_PORT: 9003, KV_HTTP_ADVERTISE: "localhost:${KV_STATUS_PORT3:-19003}"}
+    ports: ["127.0.0.1:9003:9003", "127.0.0.1:${KV_STATUS_PORT3:-19003}:9101"]
     volumes: ["node3:/data", "secret:/secret"]
 
   node4:
     <<: *node
     profiles: [five]
     hostname: node4
-    environment: {<<: *environment, KV_ID: 4, KV_PORT: 9004}
-    ports: ["127.0.0.1:9004:9004"]
+    environment: {<<: *environment, KV_ID: 4, KV_PORT: 9004, KV_HTTP_ADVERTISE: "localhost:${KV_STATUS_PORT4:-19004}"}
+    ports: ["127.0.0.1:9004:9004", "127.0.0.1:${KV_STATUS_PORT4:-19004}:9101"]
     volumes: ["node4:/data", "secret:/secret"]
 
   node5:
     <<: *node
     profiles: [five]
     hostname: node5
-    environment: {<<: *environment, KV_ID: 5, KV_PORT: 9005}
-    ports: ["127.0.0.1:9005:9005"]
+    environment: {<<: *environment, KV_ID: 5, KV_PORT: 9005, KV_HTTP_ADVERTISE: "localhost:${KV_STATUS_PORT5:-19005}"}
+    ports: ["127.0.0.1:9005:9005", "127.0.0.1:${KV_STATUS_PORT5:-19005}:9101"]
     volumes: ["node5:/data", "secret:/secret"]
 
   archiver:
@@ -109,6 +116,19 @@ services:
       KV_USER:
       KV_PASSWORD:
     volumes: ["archive:/archive"]
+
+  # The key browser listens only on loopback, so it needs the host's network. Docker Desktop has a setting for that.
+  ui:
+    build: .
+    image: raftkv
+    profiles: [ui]
+    network_mode: host
+    entrypoint: [kv-cli, ui]
+    healthcheck: {disable: true}
+    environment:
+      # With authentication. Passed through from the environment, if set.
+      KV_USER:
+      KV_PASSWORD:
 
 volumes:
   archive:
