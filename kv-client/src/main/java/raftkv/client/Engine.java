@@ -48,7 +48,7 @@ final class Engine implements AutoCloseable {
   private final SharedTimer timer;
   private final Set<PendingRequest<?, ?, ?>> pending = new LinkedHashSet<>();
 
-  /** Ends what runs in the background: leases and watches. */
+  /** Ends what runs in the background: leases, watches and caches. */
   private final Set<Runnable> background = new LinkedHashSet<>();
 
   final KeepAlives keepAlives = new KeepAlives();
@@ -209,10 +209,7 @@ final class Engine implements AutoCloseable {
    * @throws KvException if the request failed
    */
   <R> R await(CompletableFuture<R> future) {
-    if (loop.isCurrentThread()) {
-      throw new IllegalStateException(
-          "a blocking method was called on the client's own thread, which would deadlock");
-    }
+    checkMayBlock();
     try {
       return future.join();
     } catch (CompletionException failed) {
@@ -220,6 +217,13 @@ final class Engine implements AutoCloseable {
         throw why;
       }
       throw failed;
+    }
+  }
+
+  void checkMayBlock() {
+    if (loop.isCurrentThread()) {
+      throw new IllegalStateException(
+          "a blocking method was called on the client's own thread, which would deadlock");
     }
   }
 

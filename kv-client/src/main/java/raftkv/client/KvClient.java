@@ -360,6 +360,21 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
+   * Loads all keys with a prefix into memory, and keeps them up to date until the cache is closed.
+   * An empty prefix selects all keys.
+   *
+   * @throws KvException if the keys cannot be listed or watched
+   */
+  public KvCache cache(String prefix) {
+    return cache(prefix, CacheFeed.CHECK_INTERVAL);
+  }
+
+  KvCache cache(String prefix, Duration checkInterval) {
+    engine.checkMayBlock();
+    return await(new KvCache(engine, prefix, checkInterval).start());
+  }
+
+  /**
    * Reads past changes, from {@link WatchOptions#fromIndex} up to and including {@code lastIndex},
    * which must be committed: for example the index of a read.
    */

@@ -39,6 +39,9 @@ public final class KvException extends RuntimeException {
   /** Reason: the requested index has been compacted; see {@link #oldestIndex}. */
   public static final String COMPACTED = "COMPACTED";
 
+  /** Reason: a watch or cache reached a node of another cluster, for example after a restore. */
+  public static final String CLUSTER_MISMATCH = "CLUSTER_MISMATCH";
+
   /** Reason: a node runs an older version, so the cluster does not support this yet. */
   public static final String LEVEL_TOO_LOW = "LEVEL_TOO_LOW";
 
@@ -88,6 +91,11 @@ public final class KvException extends RuntimeException {
     this.recovery = recovery;
     this.requestId = requestId;
     this.details = new TreeMap<>(details);
+  }
+
+  /** A failure of a read that retrying will not fix. */
+  static KvException permanent(String reason, String message) {
+    return new KvException(reason, Outcome.NOT_APPLIED, Recovery.NONE, message, null, Map.of());
   }
 
   /** The same failure for another request. */

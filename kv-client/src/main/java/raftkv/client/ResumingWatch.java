@@ -4,7 +4,6 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.CopyFailure;
@@ -59,6 +58,7 @@ final class ResumingWatch {
   private @Nullable WatchBatch ready;
 
   private long wanted;
+  private long progressIndex;
 
   /** Who is told of the changes, on the loop. */
   interface Receiver {
@@ -67,6 +67,9 @@ final class ResumingWatch {
 
     /** Some keys changed. */
     void changed(WatchBatch batch);
+
+    /** No key changed between the last batch and this index. */
+    default void progressed(long index) {}
 
     /** The watch has ended. */
     void failed(KvException why);
@@ -84,7 +87,26 @@ final class ResumingWatch {
     this.options = options;
     this.receiver = receiver;
     this.cursor = new WatchCursor(options.fromIndex(), lastIndex);
+    this.progressIndex = lastIndex;
     this.renewals = engine.login().renewals();
+  }
+
+  /** Makes the watch fail at nodes of any other cluster. Call it before the start. */
+  void expectCluster(String clusterId) {
+    cursor.expectCluster(clusterId);
+  }
+
+  /**
+   * Asks for a message as soon as the watch has reached an index. Only a new stream can ask, so an
+   * open one is replaced, preferably by one to the leader.
+   */
+  void requestProgress(long index) {
+    progressIndex = index;
+    if (stream != null) {
+      closeStream();
+      endpoint = engine.leaders().target();
+      open();
+    }
   }
 
   /** Begins the watch, from any thread. */
@@ -165,7 +187,7 @@ final class ResumingWatch {
     WatchRequest.Builder request =
         WatchRequest.newBuilder()
             .setFromIndex(cursor.nextIndex())
-            .setProgressIndex(cursor.lastIndex())
+            .setProgressIndex(progressIndex)
             .setWithPrevious(options.previous() == Previous.RETURNED)
             .setClusterId(cursor.clusterId());
     KeyFields.setKeys(
@@ -182,8 +204,9 @@ final class ResumingWatch {
     engine.learn(endpoint, message.getHeader());
     if (!cursor.isSameCluster(message)) {
       fail(
-          failure(
-              "CLUSTER_MISMATCH", "the nodes belong to different clusters: list the keys again"));
+          KvException.permanent(
+              KvException.CLUSTER_MISMATCH,
+              "the nodes belong to different clusters: list the keys again"));
       return;
     }
     if (!cursor.follows(message)) {
@@ -198,6 +221,9 @@ final class ResumingWatch {
     renewals = engine.login().renewals();
     ready = cursor.take(message);
     boolean isMark = message.getEventsCount() == 0 && ready == null;
+    if (isMark) {
+      receiver.progressed(cursor.nextIndex() - 1);
+    }
     if (isMark && message.getHeader().getLeaderId() == 0 && engine.leaders().size() > 1) {
       resume("it has no leader, so it gets no changes", 0);
       return;
@@ -258,10 +284,6 @@ final class ResumingWatch {
             ? 0
             : Math.min(policy.maxBackoffNanos(), policy.minBackoffNanos() << Math.min(rounds, 16));
     Runnable unused = engine.loop().schedule(this::open, Math.max(pause, pauseNanos));
-  }
-
-  private static KvException failure(String reason, String text) {
-    return new KvException(reason, Outcome.NOT_APPLIED, Recovery.NONE, text, null, Map.of());
   }
 
   /** One call to one node. Brings gRPC's callbacks to the loop. */

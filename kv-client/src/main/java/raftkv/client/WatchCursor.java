@@ -48,8 +48,8 @@ final class WatchCursor {
     return index + 1;
   }
 
-  long lastIndex() {
-    return lastIndex;
+  void expectCluster(String id) {
+    clusterId = id;
   }
 
   /** The cluster to which the index belongs; empty if it is not known. */

@@ -14,7 +14,9 @@
  *
  *   Lock, Election --&gt; LockAttempt --&gt; Lease          kept alive in the background
  *                                  '--&gt; ResumingWatch  goes on at the next node; also for
- *                                                      Watch and WatchPublisher
+ *                                                      Watch, WatchPublisher and CacheFeed
+ *
+ *   KvCache --&gt; CacheFeed  lists and watches; publishes each CacheView, which wraps an EntryTree
  * </pre>
  *
  * <p>{@link raftkv.client.session} decides alone whether and where a request is sent again. The

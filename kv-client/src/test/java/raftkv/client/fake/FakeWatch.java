@@ -94,7 +94,7 @@ public final class FakeWatch {
   }
 
   /** Tells nothing more. */
-  synchronized void forget() {
+  public synchronized void forget() {
     ended = true;
   }
 }
