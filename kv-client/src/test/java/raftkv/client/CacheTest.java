@@ -92,7 +92,7 @@ class CacheTest {
     putThousandKeys();
     long index = store.index();
 
-    KvCache cache = cacheWithBetweenPages(() -> writer.delete("c/b"));
+    KvCache cache = cacheWithBetweenPages(() -> store.deleteNow("c/b"));
 
     assertThat(listedIndexes()).containsExactly(0L, index, index);
     assertThat(lastWatch().request().getFromIndex()).isEqualTo(index + 1);
@@ -103,7 +103,7 @@ class CacheTest {
   void aListStartsAgainIfItsIndexIsCompactedBetweenPages() {
     putThousandKeys();
     long index = store.index();
-    Runnable compact = () -> store.compact(writer.delete("c/1000").index());
+    Runnable compact = () -> store.compact(store.deleteNow("c/1000"));
 
     CacheView view = cacheWithBetweenPages(compact).view();
 
@@ -388,11 +388,8 @@ class CacheTest {
     }
   }
 
-  /** Runs the action off the node's thread, which it would block. */
   private KvCache cacheWithBetweenPages(Runnable action) {
-    CompletableFuture<Void> secondPage = new CompletableFuture<>();
-    Treatment afterAction = Treatment.answerAfter(secondPage.thenRunAsync(action));
-    node.next(answer(), answer(), Treatment.then(() -> secondPage.complete(null), afterAction));
+    node.next(answer(), answer(), Treatment.then(action, answer()));
     return client.cache("c/", NEVER);
   }
 

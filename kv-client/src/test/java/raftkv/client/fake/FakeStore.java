@@ -94,6 +94,14 @@ public final class FakeStore {
     return past.values().stream().filter(entry -> keys.contains(entry.getKey())).toList();
   }
 
+  /** Deletes a key, as if another client had. Returns the index of that write. */
+  public synchronized long deleteNow(String key) {
+    index++;
+    remove(key);
+    tellWatches();
+    return index;
+  }
+
   /** Forgets the changes before an index. */
   public synchronized void compact(long oldest) {
     oldestIndex = oldest;
