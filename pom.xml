@@ -14,6 +14,7 @@
     <module>kv-node</module>
     <module>kv-server</module>
     <module>kv-client</module>
+    <module>kv-testing</module>
     <module>simulation</module>
     <module>kv-cli</module>
     <module>kv-spring-boot-starter</module>
@@ -56,7 +57,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
-    <!-- Of the module e2e alone: programs written for etcd have to work on this product. -->
+    <!-- For tests alone: programs written for etcd have to work on this product. -->
     <jetcd.version>0.8.7</jetcd.version>
 
     <checkstyle.version>12.3.1</checkstyle.version>
@@ -199,6 +200,11 @@
       <dependency>
         <groupId>raftkv</groupId>
         <artifactId>kv-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>raftkv</groupId>
+        <artifactId>kv-testing</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -55,6 +55,7 @@ public final class ApiServer {
    * @param diagnostics for an engineer after an incident
    * @param certificateEndMillis when this node's certificate ends; 0 without TLS
    * @param health the health of the whole cluster
+   * @param heapBytes the heap that the node may use
    */
   public record Node(
       Requests requests,
@@ -68,7 +69,8 @@ public final class ApiServer {
       TimeMarks timeMarks,
       Diagnostics diagnostics,
       LongSupplier certificateEndMillis,
-      HealthMonitor health) {}
+      HealthMonitor health,
+      long heapBytes) {}
 
   /** What all APIs of a node have in common. */
   public record Shared(
@@ -130,7 +132,7 @@ public final class ApiServer {
   }
 
   private static Shared shared(Node node, Services services, Errors errors) {
-    WatchLimits limits = WatchLimits.forHeap(Runtime.getRuntime().maxMemory());
+    WatchLimits limits = WatchLimits.forHeap(node.heapBytes());
     WatchRegistry watches =
         new WatchRegistry(services.data(), node.requests(), node.machine(), node.loop(), limits);
     return new Shared(services.data(), errors, watches, services.users());

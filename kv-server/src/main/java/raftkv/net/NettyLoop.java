@@ -21,7 +21,6 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
-import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -101,8 +100,7 @@ public final class NettyLoop implements AutoCloseable {
   private final List<ClientInterceptor> interceptors = new CopyOnWriteArrayList<>();
   private volatile @Nullable HttpServer http;
   private final @Nullable NodeTls tls;
-  private final InboundLimits inboundLimits =
-      InboundLimits.ofThisProcess(ChannelLimits.DEFAULT.messageBytes());
+  private final InboundLimits inboundLimits;
 
   /**
    * What connections are secured with.
@@ -121,12 +119,20 @@ public final class NettyLoop implements AutoCloseable {
     this(threadName, null);
   }
 
+  /** Starts the thread, with limits for all memory of the process. */
+  public NettyLoop(String threadName, @Nullable Security security) {
+    this(threadName, security, NodeMemory.ofThisProcess());
+  }
+
   /**
    * Starts the thread with that name; it keeps the process alive.
    *
    * @param security null for connections without TLS
    */
-  public NettyLoop(String threadName, @Nullable Security security) {
+  public NettyLoop(String threadName, @Nullable Security security, NodeMemory memory) {
+    this.inboundLimits =
+        InboundLimits.of(
+            memory.heapBytes(), memory.directBytes(), ChannelLimits.DEFAULT.messageBytes());
     this.group =
         new FairEventLoopGroup(new DefaultThreadFactory(threadName, false), sockets.handler());
     this.thread = group.next();
@@ -140,11 +146,6 @@ public final class NettyLoop implements AutoCloseable {
         thread.scheduleWithFixedDelay(inbound::check, interval, interval, TimeUnit.SECONDS);
     // The thread factory adds a number to the name, which is removed here.
     thread.execute(() -> Thread.currentThread().setName(threadName));
-  }
-
-  /** The limit on memory outside the heap, which holds all network buffers. */
-  public static long directMemoryBytes() {
-    return PlatformDependent.maxDirectMemory();
   }
 
   /** The thread as an executor. Tasks run after the data that has arrived was read. */

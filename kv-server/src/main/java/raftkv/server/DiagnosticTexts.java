@@ -19,7 +19,7 @@ import raftkv.service.activity.Activity;
 /** What {@code kv-cli diagnose} gets from a node. No key, value or secret is in it. */
 final class DiagnosticTexts implements Diagnostics {
   private final ServerConfig config;
-  private final String version;
+  private final Server.Dependencies dependencies;
   private final Supplier<String> metrics;
   private final Executor executor;
 
@@ -28,9 +28,9 @@ final class DiagnosticTexts implements Diagnostics {
    *
    * @param metrics called on a thread that may wait
    */
-  DiagnosticTexts(ServerConfig config, String version, Supplier<String> metrics) {
+  DiagnosticTexts(ServerConfig config, Server.Dependencies dependencies, Supplier<String> metrics) {
     this.config = config;
-    this.version = version;
+    this.dependencies = dependencies;
     this.metrics = metrics;
     this.executor = RequestThreads.of("kv-" + config.self() + "-diagnose", 1);
   }
@@ -55,7 +55,8 @@ final class DiagnosticTexts implements Diagnostics {
 
   /** Options of the virtual machine count from -X on: others may contain secrets. */
   private String configuration() {
-    StringBuilder text = new StringBuilder(StartupLog.configuration(config, version)).append('\n');
+    StringBuilder text =
+        new StringBuilder(StartupLog.configuration(config, dependencies)).append('\n');
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         .filter(argument -> argument.startsWith("-X"))
         .forEach(argument -> text.append(argument).append('\n'));

@@ -10,9 +10,11 @@ import raftkv.admin.Tools;
 import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
+import raftkv.net.NodeMemory;
 import raftkv.node.contract.NodeFailure;
 import raftkv.server.runtime.MachineClock;
 import raftkv.server.runtime.ProcessEnd;
+import raftkv.storage.wal.WalConfig;
 import raftkv.tls.CertTool;
 
 /** The program: reads the options, runs a server, and ends with a documented exit code. */
@@ -79,7 +81,12 @@ public final class Main {
     ProcessEnd.whenAsked("kv-" + config.self() + "-stop", Main::stop);
     Server.Dependencies dependencies =
         new Server.Dependencies(
-            version(), new SecureRandom().nextLong(), Main::fail, MachineClock::wallMillis);
+            version(),
+            new SecureRandom().nextLong(),
+            Main::fail,
+            MachineClock::wallMillis,
+            NodeMemory.ofThisProcess(),
+            WalConfig.DEFAULT);
     try {
       ForeignInput.rejectEtcdDirectory(config.dataDirectory());
       Server server =

@@ -59,8 +59,8 @@ final class MemberOptions {
   }
 
   ServerConfig.Joining joining() {
-    boolean replace = OptionParser.isYes("--replace", options.replace);
-    boolean replica = OptionParser.isYes("--replica", options.replica);
+    boolean replace = OptionValues.isYes("--replace", options.replace);
+    boolean replica = OptionValues.isYes("--replica", options.replica);
     if (contacts.isEmpty() && (replace || replica)) {
       throw new UsageError(
           (replace ? "--replace" : "--replica") + " needs --join with the address of a member");

@@ -81,7 +81,9 @@ final class NodeHost implements Platform.Host {
     this.startup = startup;
     this.config = startup.config();
     this.machine = machine;
-    this.netty = new NettyLoop("kv-" + config.self() + "-loop", NodeSettings.security(config));
+    this.netty =
+        new NettyLoop(
+            "kv-" + config.self() + "-loop", NodeSettings.security(config), dependencies.memory());
     this.loop = new ExecutorEventLoop(netty.executor(), dependencies.fatalListener());
     this.readWorker = dependencies.startWorker(config, "read");
     this.authWorker = dependencies.startWorker(config, "auth");
@@ -91,7 +93,7 @@ final class NodeHost implements Platform.Host {
     }
     this.transport =
         new GrpcTransport(
-            NodeSettings.peerSettings(config, dependencies.version(), machine.newestLevel(), run),
+            NodeSettings.peerSettings(startup, machine.newestLevel(), run),
             NodeSettings.peerSecurity(startup, machine, lastIndex),
             loop,
             netty,
@@ -205,9 +207,10 @@ final class NodeHost implements Platform.Host {
         TimeUnit.MILLISECONDS.toNanos(config.times().electionTimeoutMaxMs()),
         version,
         startup.timeMarks(),
-        new DiagnosticTexts(config, version, monitoring.pages::metricsText),
+        new DiagnosticTexts(config, startup.dependencies(), monitoring.pages::metricsText),
         netty::certificateEndMillis,
-        monitoring.health);
+        monitoring.health,
+        startup.dependencies().heapBytes());
   }
 
   /** Polls the members' status over the links to them. */
@@ -239,9 +242,9 @@ final class NodeHost implements Platform.Host {
 
   /** Responses get half of the direct memory. Requests, peers and the log share the rest. */
   private KvService service(Requests requests, ValueStore values) {
+    long directBytes = startup.dependencies().memory().directBytes();
     OutboundBudget budget =
-        new OutboundBudget(
-            loop, OutboundBudget.Limits.of(MemoryPlan.responses(NettyLoop.directMemoryBytes())));
+        new OutboundBudget(loop, OutboundBudget.Limits.of(MemoryPlan.responses(directBytes)));
     KvService service =
         new KvService(
             requests,

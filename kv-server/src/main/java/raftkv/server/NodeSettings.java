@@ -43,15 +43,14 @@ final class NodeSettings {
         addresses, config.joining().advertised() != null, tls != null && !tls.isOptional());
   }
 
-  static RaftConfig raftConfig(ServerConfig config) {
+  static RaftConfig raftConfig(ServerConfig config, long heapBytes) {
     RaftConfig defaults =
         RaftConfig.of(
             config.self(),
             List.copyOf(config.founders()),
             new EntryCodec(),
             ClusterSettings.limitsOfNewCluster(config.sessions()).encode());
-    long cacheBytes =
-        Math.min(defaults.cachedLogBytes(), MemoryPlan.logCache(Runtime.getRuntime().maxMemory()));
+    long cacheBytes = Math.min(defaults.cachedLogBytes(), MemoryPlan.logCache(heapBytes));
     return withTimes(defaults, config.times()).withCachedLogBytes(cacheBytes);
   }
 
@@ -65,10 +64,10 @@ final class NodeSettings {
             heartbeat);
   }
 
-  static NodeConfig nodeConfig(ServerConfig config) {
-    SnapshotPolicy fitting = SnapshotPolicy.DEFAULT.withinHeap(Runtime.getRuntime().maxMemory());
+  static NodeConfig nodeConfig(ServerConfig config, long heapBytes) {
+    SnapshotPolicy fitting = SnapshotPolicy.DEFAULT.withinHeap(heapBytes);
     Long logBytes = config.snapshots().logBytes();
-    return NodeConfig.of(raftConfig(config))
+    return NodeConfig.of(raftConfig(config, heapBytes))
         .withLog(LogPolicy.DEFAULT.withRetainedBytes(config.snapshots().retainedLogBytes()))
         .withColdStart(true)
         .withJoin(joinSettings(config.joining()))
@@ -85,7 +84,8 @@ final class NodeSettings {
         joining.replica());
   }
 
-  static PeerSettings peerSettings(ServerConfig config, String version, int newestLevel, long run) {
+  static PeerSettings peerSettings(Startup startup, int newestLevel, long run) {
+    ServerConfig config = startup.config();
     SortedMap<NodeId, NodeAddress> addresses = new TreeMap<>(config.peers());
     addresses.put(config.self(), config.joining().defaultAddress());
     return new PeerSettings(
@@ -95,9 +95,9 @@ final class NodeSettings {
         config.joining().contacts(),
         List.copyOf(config.founders()),
         run,
-        version,
+        startup.dependencies().version(),
         newestLevel,
-        Runtime.getRuntime().maxMemory(),
+        startup.dependencies().heapBytes(),
         config.times().electionTimeoutMinMs() * MILLISECOND,
         config.times().electionTimeoutMaxMs() * MILLISECOND,
         config.times().heartbeatMs() * MILLISECOND,
@@ -170,12 +170,8 @@ final class NodeSettings {
   }
 
   /** Creates the state machine, whose history takes a sixteenth of the heap at level 2. */
-  static KvStateMachine machine(ServerConfig config) {
-    long historyBytes = MemoryPlan.minHistory(Runtime.getRuntime().maxMemory());
+  static KvStateMachine machine(long heapBytes) {
+    long historyBytes = MemoryPlan.minHistory(heapBytes);
     return new KvStateMachine(FormatLevel.NEWEST.number(), historyBytes);
-  }
-
-  static long valueCacheBytes() {
-    return MemoryPlan.valueCache(Runtime.getRuntime().maxMemory());
   }
 }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The options as typed; {@link OptionParser} checks and interprets them. */
+/** The options as typed; {@link OptionValues} checks and interprets them. */
 @Command(
     name = "kv-server",
     sortOptions = false,

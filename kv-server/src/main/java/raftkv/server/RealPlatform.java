@@ -13,6 +13,7 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.turn.TokenKeySource;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.SnapshotFile;
 import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
@@ -21,7 +22,6 @@ import raftkv.server.runtime.MachineRandom;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.wal.RecoveredLog;
-import raftkv.storage.wal.WalConfig;
 
 /** Opens a node on this machine, with real threads and sockets. */
 final class RealPlatform implements Platform {
@@ -50,13 +50,14 @@ final class RealPlatform implements Platform {
    * @throws StartFailure if the port or the options cannot be used
    */
   NodeHost open() {
+    long heapBytes = startup.dependencies().heapBytes();
     try {
       Node.open(
           this,
           new Node.Settings(
-              NodeSettings.nodeConfig(config),
-              WalConfig.DEFAULT,
-              NodeSettings.valueCacheBytes(),
+              NodeSettings.nodeConfig(config, heapBytes),
+              startup.dependencies().wal(),
+              MemoryPlan.valueCache(heapBytes),
               TokenKeySource.daily(MachineRandom.secure(), startup.dependencies().wallMillis())));
       while (host == null || !host.hasNode()) {
         nextStep().run();
@@ -86,7 +87,7 @@ final class RealPlatform implements Platform {
 
   @Override
   public KvStateMachine newMachine() {
-    return NodeSettings.machine(config);
+    return NodeSettings.machine(startup.dependencies().heapBytes());
   }
 
   @Override

@@ -20,7 +20,7 @@ final class SecurityOptions {
     Path key = options.tlsKey;
     Path authorities = options.tlsCa;
     CallerRules callers = callers(options);
-    boolean optional = OptionParser.isYes("--tls-optional", options.tlsOptional);
+    boolean optional = OptionValues.isYes("--tls-optional", options.tlsOptional);
     Boolean prefersHttp1 = options.tlsPrefer == null ? null : prefersHttp1(options.tlsPrefer);
     if (certificate == null && key == null && authorities == null) {
       checkPlaintext(options, callers);
@@ -39,7 +39,7 @@ final class SecurityOptions {
   private static CallerRules callers(Options options) {
     CallerRules callers =
         new CallerRules(
-            OptionParser.isYes("--tls-client-auth", options.tlsClientAuth),
+            OptionValues.isYes("--tls-client-auth", options.tlsClientAuth),
             names("--tls-operators", options.tlsOperators),
             names("--tls-allowed-names", options.tlsAllowedNames));
     if (!callers.needsCertificate() && !callers.allowedNames().isEmpty()) {
@@ -80,7 +80,7 @@ final class SecurityOptions {
   static ServerConfig.@Nullable Secret secret(Options options) {
     Path file = options.clusterSecretFile;
     boolean optional =
-        OptionParser.isYes("--cluster-secret-optional", options.clusterSecretOptional);
+        OptionValues.isYes("--cluster-secret-optional", options.clusterSecretOptional);
     if (file == null && optional) {
       throw new UsageError("--cluster-secret-optional needs --cluster-secret-file");
     }

@@ -14,13 +14,16 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.monitoring.NodeSource;
 import raftkv.net.NettyLoop;
+import raftkv.net.NodeMemory;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.server.runtime.FatalListener;
 import raftkv.server.runtime.MachineClock;
 import raftkv.server.runtime.ThreadWorker;
+import raftkv.state.KvStateMachine;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileDisk;
+import raftkv.storage.wal.WalConfig;
 import raftkv.tls.ClusterSecret;
 
 /** A running node: creates all its parts, starts and stops them. */
@@ -44,9 +47,19 @@ public final class Server {
    * @param seed of the random numbers
    * @param failures called when the node cannot go on
    * @param wallMillis dates tokens and the audit log
+   * @param memory what the node may use of the memory of the process
    */
   record Dependencies(
-      String version, long seed, Consumer<NodeFailure> failures, LongSupplier wallMillis) {
+      String version,
+      long seed,
+      Consumer<NodeFailure> failures,
+      LongSupplier wallMillis,
+      NodeMemory memory,
+      WalConfig wal) {
+    long heapBytes() {
+      return memory.heapBytes();
+    }
+
     ThreadWorker startWorker(ServerConfig config, String job) {
       return ThreadWorker.start("kv-" + config.self() + "-" + job, fatalListener());
     }
@@ -107,7 +120,7 @@ public final class Server {
       @Nullable ClusterSecret secret) {
     DataDirectory directory = DataDirectory.open(monitoring.disk, config.self(), LOG::warn);
     whenLocked.run();
-    LOG.info(StartupLog.configuration(config, dependencies.version()));
+    LOG.info(StartupLog.configuration(config, dependencies));
     warnIfOpen(config);
     warnIfUnreachable(config.joining());
     DiskProbe.run(monitoring.disk);
@@ -184,6 +197,11 @@ public final class Server {
     HeapRelease.start(host.loop, host.machine::heapBytes);
   }
 
+  /** Read on the loop only. */
+  KvStateMachine machine() {
+    return host.machine;
+  }
+
   /** The requests to this node, for tests. */
   Requests requests() {
     return node.requests();
@@ -229,7 +247,7 @@ public final class Server {
   }
 
   /** Ends the threads and closes the files; releases the lock last. */
-  private void close() {
+  void close() {
     host.close();
     timeMarks.flush();
     health.close();

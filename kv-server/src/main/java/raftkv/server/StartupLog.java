@@ -12,13 +12,13 @@ final class StartupLog {
   private StartupLog() {}
 
   /** The configuration in effect. */
-  static String configuration(ServerConfig config, String version) {
+  static String configuration(ServerConfig config, Server.Dependencies dependencies) {
     String peers =
         config.peers().entrySet().stream()
             .map(peer -> peer.getKey() + "=" + peer.getValue())
             .collect(Collectors.joining(","));
     return "starting kv-server version="
-        + version
+        + dependencies.version()
         + " node="
         + config.self()
         + " listen="
@@ -41,7 +41,7 @@ final class StartupLog {
         + (config.tls() == null ? "" : " tls=on")
         + (config.secret() == null ? "" : " cluster-secret=on")
         + " heap-mb="
-        + (Runtime.getRuntime().maxMemory() >> 20)
+        + (dependencies.heapBytes() >> 20)
         + " java="
         + Runtime.version();
   }

@@ -150,7 +150,8 @@ final class ServiceFixture implements AutoCloseable {
         timeMarks,
         answer -> answer.accept(Map.of()),
         () -> 0,
-        new HealthMonitor(new NodeId(1), local, HealthMonitor.STALL, () -> {}));
+        new HealthMonitor(new NodeId(1), local, HealthMonitor.STALL, () -> {}),
+        64 << 20);
   }
 
   /** Applies every write at the same index with this result. */

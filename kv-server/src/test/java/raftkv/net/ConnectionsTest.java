@@ -24,7 +24,7 @@ class ConnectionsTest {
       new Connections(
           new RateLimitedLog(listener.eventLoop().ticker()::nanoTime),
           null,
-          new InboundControl(InboundLimits.ofThisProcess(1 << 20), reason -> {}));
+          new InboundControl(InboundLimits.of(768 << 20, 768 << 20, 1 << 20), reason -> {}));
   private int ports;
 
   ConnectionsTest() {

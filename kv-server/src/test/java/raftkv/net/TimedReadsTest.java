@@ -38,7 +38,8 @@ class TimedReadsTest {
 
   @Test
   void aConnectionHasItBeforeItsFirstByte() {
-    InboundControl inbound = new InboundControl(InboundLimits.ofThisProcess(1 << 20), why -> {});
+    InboundControl inbound =
+        new InboundControl(InboundLimits.of(768 << 20, 768 << 20, 1 << 20), why -> {});
     EmbeddedChannel listener = new EmbeddedChannel(new ProtocolDetector(inbound, null));
     EmbeddedChannel accepted = new EmbeddedChannel(false, false);
 

@@ -111,7 +111,7 @@ class AttributionTest {
         line + " key=\"" + longKey + "\"\n" + line + " prefix=\"secret/\"\n");
 
     CompletableFuture<Map<String, String>> texts = new CompletableFuture<>();
-    new DiagnosticTexts(config, "test", () -> "").collect(texts::complete);
+    new DiagnosticTexts(config, cluster.dependencies(), () -> "").collect(texts::complete);
 
     assertThat(texts.join()).containsEntry("node.log", line + "\n");
   }
@@ -127,7 +127,7 @@ class AttributionTest {
     Files.write(Files.createDirectories(config.dataDirectory()).resolve(LogSetup.FILE), warnings);
 
     CompletableFuture<Map<String, String>> texts = new CompletableFuture<>();
-    new DiagnosticTexts(config, "test", () -> "").collect(texts::complete);
+    new DiagnosticTexts(config, cluster.dependencies(), () -> "").collect(texts::complete);
 
     assertThat(texts.join().get("node.log"))
         .contains("cannot write to audit.log", "the next line")

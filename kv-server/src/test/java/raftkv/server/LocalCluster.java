@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import raftkv.errors.Outcome;
+import raftkv.net.NodeMemory;
 import raftkv.net.TestPorts;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.RequestDeadline;
@@ -26,6 +27,7 @@ import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.RaiseLevel;
+import raftkv.storage.wal.WalConfig;
 
 /**
  * Servers in this process, with real sockets and files. Election timeouts outlast the pauses of a
@@ -94,7 +96,13 @@ final class LocalCluster implements AutoCloseable {
   }
 
   Server.Dependencies dependencies() {
-    return new Server.Dependencies("test", seed++, failures::add, wallMillis::get);
+    return new Server.Dependencies(
+        "test",
+        seed++,
+        failures::add,
+        wallMillis::get,
+        NodeMemory.ofThisProcess(),
+        WalConfig.DEFAULT);
   }
 
   /** Raises the state to level 2, as a leader does once all members know it. */

@@ -1,6 +1,5 @@
 package raftkv.net.inbound;
 
-import io.grpc.netty.shaded.io.netty.util.internal.PlatformDependent;
 import raftkv.ports.MemoryPlan;
 import raftkv.ports.Transport;
 
@@ -21,10 +20,8 @@ public record InboundLimits(
 
   private static final int SHORT_CALLS = 1_024;
 
-  /** The limits that fit the memory of this process. */
-  public static InboundLimits ofThisProcess(int messageBytes) {
-    long heap = Runtime.getRuntime().maxMemory();
-    long direct = PlatformDependent.maxDirectMemory();
+  /** The limits that fit the heap and the direct memory of a node. */
+  public static InboundLimits of(long heap, long direct, int messageBytes) {
     // More would overflow the queue of forwarded writes, which rejects instead of waiting.
     long reserved = Math.min(Transport.MAX_FORWARD_BYTES, MemoryPlan.largeRequests(heap, direct));
     return new InboundLimits(
