@@ -32,7 +32,7 @@ final class Engine implements AutoCloseable {
   private static final long WARM_UP_DELAY_NANOS = 500_000_000L;
 
   private final ClientConfig config;
-  private final ClientLoop loop = new ClientLoop();
+  private final ClientLoop loop;
   private final @Nullable ClientTls tls;
   private final List<NodeChannel> configured;
 
@@ -59,6 +59,7 @@ final class Engine implements AutoCloseable {
       NodeAddress.checkPlaintext(config.endpoints());
     }
     this.tls = config.tls() == null ? null : ClientTls.read(config.tls());
+    this.loop = new ClientLoop(); // After the checks, or a failure would leak its selector.
     this.configured = config.endpoints().stream().map(this::channelTo).toList();
     this.leaders = new LeaderMap(configured.stream().map(NodeChannel::toString).toList());
     this.questions = new LeaderQuestions(this);
