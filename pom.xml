@@ -52,6 +52,7 @@
     <!-- Of kv-spring-boot-starter and examples alone. Spring Integration is the version that Boot manages. -->
     <spring-boot.version>4.2.0</spring-boot.version>
     <spring-integration.version>7.2.0</spring-integration.version>
+    <jackson-annotations.version>2.23</jackson-annotations.version>
     <slf4j.version>2.0.20</slf4j.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>

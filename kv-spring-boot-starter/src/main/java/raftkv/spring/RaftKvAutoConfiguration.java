@@ -1,21 +1,103 @@
 package raftkv.spring;
 
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.core.env.Environment;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
 import raftkv.client.KvClient;
+import raftkv.client.KvException;
 
-/** Provides a {@link KvClient}, unless the application defines its own. */
+/**
+ * Provides a {@link KvClient} unless the application defines its own, a health indicator, and
+ * {@link LiveConfig}. The last exists even with {@code raftkv.enabled=false}, so that its users run
+ * without a cluster.
+ */
 @AutoConfiguration
-@ConditionalOnBooleanProperty(name = "raftkv.enabled", matchIfMissing = true)
 public final class RaftKvAutoConfiguration {
+  private static final Log LOG = LogFactory.getLog(RaftKvAutoConfiguration.class);
+
   RaftKvAutoConfiguration() {}
 
   @Bean
+  @Lazy(false)
   @ConditionalOnMissingBean
-  KvClient kvClient(Environment environment) {
-    return RaftKvProperties.of(environment).newClient();
+  @ConditionalOnBooleanProperty(name = "raftkv.enabled", matchIfMissing = true)
+  KvClient kvClient(ConfigurableEnvironment environment) {
+    RaftKvProperties properties = RaftKvProperties.of(environment);
+    List<ImportedProperties> imports = ImportedProperties.in(environment);
+    boolean optional =
+        !imports.isEmpty() && imports.stream().noneMatch(each -> each.getSource().isRequired());
+    Boolean failFast = properties.failFast();
+    KvClient client = properties.newClient();
+    if (failFast == null ? !optional : failFast) {
+      check(client, properties);
+    }
+    return client;
+  }
+
+  /** One node may be down for maintenance, so a single bad endpoint gets only a warning. */
+  private static void check(KvClient client, RaftKvProperties properties) {
+    try {
+      client.cluster().limits().join();
+    } catch (CompletionException failed) {
+      client.close();
+      throw failed.getCause() instanceof KvException cause
+          ? properties.explain("Cannot use the raft-kv cluster", cause)
+          : failed;
+    }
+    List<String> endpoints = client.cluster().endpoints();
+    for (int i = 0; i < endpoints.size(); i++) {
+      String endpoint = endpoints.get(i);
+      var unused =
+          client
+              .cluster()
+              .status(i, properties.timeout())
+              .whenComplete((status, error) -> warnAbout(endpoint, error));
+    }
+  }
+
+  private static void warnAbout(String endpoint, @Nullable Throwable error) {
+    Throwable cause = error instanceof CompletionException ? error.getCause() : error;
+    if (cause instanceof KvException why && !why.reason().equals(KvException.CLOSED)) {
+      LOG.warn(endpoint + " in raftkv.endpoints is wrong or down: " + why.getMessage());
+    }
+  }
+
+  @Bean
+  LiveConfig raftKvLiveConfig(ConfigurableApplicationContext context) {
+    // Tests can process imports without a SpringApplication, and so without post-processors.
+    ConfigImport.fill(context.getEnvironment(), LOG);
+    return new LiveConfig(context);
+  }
+
+  @Bean
+  ConfigRefresher raftKvConfigRefresher(ConfigurableApplicationContext context, LiveConfig live) {
+    return new ConfigRefresher(context, live);
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(HealthIndicator.class)
+  @ConditionalOnEnabledHealthIndicator("raftkv")
+  @ConditionalOnBooleanProperty(name = "raftkv.enabled", matchIfMissing = true)
+  static final class HealthConfiguration {
+    @Bean
+    @ConditionalOnMissingBean(name = "raftkvHealthIndicator")
+    HealthIndicator raftkvHealthIndicator(
+        KvClient client, ConfigurableEnvironment environment, ConfigRefresher refresher) {
+      return new RaftKvHealthIndicator(
+          client, RaftKvProperties.of(environment).health().timeout(), refresher);
+    }
   }
 }

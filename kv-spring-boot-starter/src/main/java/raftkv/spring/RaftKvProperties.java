@@ -16,6 +16,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
+import raftkv.client.KvException;
 import raftkv.client.TlsConfig;
 
 /**
@@ -69,7 +70,10 @@ record RaftKvProperties(
         names.stream().filter(ROOT::isAncestorOf).forEach(name -> requireKnown(name, source));
       }
     }
-    return Binder.get(environment).bindOrCreate("raftkv", RaftKvProperties.class);
+    RaftKvProperties bound = Binder.get(environment).bindOrCreate("raftkv", RaftKvProperties.class);
+    checkTimeout("raftkv.timeout", bound.timeout);
+    checkTimeout("raftkv.health.timeout", bound.health.timeout);
+    return bound;
   }
 
   /** Spring Boot's own check would print the value of a misspelled password property. */
@@ -92,7 +96,7 @@ record RaftKvProperties(
 
   /** Creates a client, which has not contacted the cluster yet. */
   KvClient newClient() {
-    ClientConfig plain = withEndpoints().withTimeout(checked("raftkv.timeout", timeout));
+    ClientConfig plain = withEndpoints().withTimeout(timeout);
     TlsConfig files = tlsFiles();
     KvClient.Builder builder =
         KvClient.builder(files == null ? plain : plain.withTls(files)).discovery(discovery);
@@ -109,6 +113,32 @@ record RaftKvProperties(
           ? invalid("raftkv.endpoints", invalid, "Set raftkv.tls.ca, or correct the endpoint.")
           : invalid("raftkv.tls", invalid, "Correct the file, or the property that names it.");
     }
+  }
+
+  /** Whether the cluster may just be down, as opposed to a setting that is certainly wrong. */
+  static boolean isOutage(KvException failure) {
+    return failure.isTransient() && failure.tlsProblem() == null;
+  }
+
+  /** Names the properties behind a failed request. */
+  StartupException explain(String attempt, KvException failure) {
+    String user = nonEmpty(username) == null ? "this client" : "raftkv.username " + username;
+    String action =
+        switch (failure.reason()) {
+          case KvException.AUTH_FAILED -> "Correct raftkv.password, or " + user + ".";
+          case KvException.UNAUTHENTICATED -> "Set raftkv.username and raftkv.password.";
+          case KvException.PERMISSION_DENIED, KvException.NOT_PERMITTED ->
+              "Grant " + user + " read access, or correct spring.config.import.";
+          default ->
+              failure.tlsProblem() != null
+                  ? "Check raftkv.tls.ca, raftkv.tls.cert, raftkv.tls.key and raftkv.endpoints."
+                  : "Check raftkv.endpoints, and that a majority of the nodes is running."
+                      + " raftkv.timeout is "
+                      + timeout.toMillis()
+                      + "ms.";
+        };
+    String where = " at " + String.join(",", endpoints) + ": ";
+    return new StartupException(attempt + where + failure.getMessage(), action, failure);
   }
 
   private ClientConfig withEndpoints() {
@@ -154,14 +184,12 @@ record RaftKvProperties(
     return path;
   }
 
-  /** Returns a timeout if it is in range. A number without a unit means milliseconds. */
-  static Duration checked(String property, Duration timeout) {
+  private static void checkTimeout(String property, Duration timeout) {
     if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
       throw new StartupException(
           property + " must be between 1ms and 1d, but is " + timeout + ".",
           "Set it to a duration such as 5s.");
     }
-    return timeout;
   }
 
   private static void requireBoth(

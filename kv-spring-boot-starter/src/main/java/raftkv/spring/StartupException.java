@@ -21,6 +21,10 @@ final class StartupException extends RuntimeException {
     this.action = action;
   }
 
+  String problem() {
+    return problem;
+  }
+
   /** Replaces the stack trace with Spring Boot's "APPLICATION FAILED TO START" report. */
   static final class Analyzer extends AbstractFailureAnalyzer<StartupException> {
     @Override

@@ -1,0 +1,172 @@
+package raftkv.spring;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.commons.logging.Log;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.EnvironmentPostProcessor;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.context.config.ConfigData;
+import org.springframework.boot.context.config.ConfigDataEnvironmentPostProcessor;
+import org.springframework.boot.context.config.ConfigDataLoader;
+import org.springframework.boot.context.config.ConfigDataLoaderContext;
+import org.springframework.boot.context.config.ConfigDataLocation;
+import org.springframework.boot.context.config.ConfigDataLocationResolver;
+import org.springframework.boot.context.config.ConfigDataLocationResolverContext;
+import org.springframework.boot.context.config.ConfigDataResource;
+import org.springframework.boot.logging.DeferredLogFactory;
+import org.springframework.core.Ordered;
+import org.springframework.core.env.ConfigurableEnvironment;
+import raftkv.client.KvClient;
+import raftkv.client.KvEntry;
+import raftkv.client.KvException;
+import raftkv.client.ListPage;
+import raftkv.client.PageRequest;
+import raftkv.client.ReadMode;
+
+/**
+ * Implements {@code spring.config.import=raftkv:PREFIX} at startup; {@link ConfigRefresher} takes
+ * over from there.
+ *
+ * <p>While Spring Boot processes imports, a location yields only an empty property source. It is
+ * filled right afterwards, because the connection settings may be in a file that Boot loads later,
+ * such as that of a profile.
+ */
+final class ConfigImport
+    implements ConfigDataLocationResolver<ConfigImport.Location>,
+        ConfigDataLoader<ConfigImport.Location>,
+        EnvironmentPostProcessor,
+        Ordered {
+  private static final String SCHEME = "raftkv:";
+
+  private final Log log;
+
+  /** One item of {@code spring.config.import}. */
+  static final class Location extends ConfigDataResource {
+    private final String prefix;
+    private final boolean required;
+
+    private Location(String prefix, boolean required) {
+      super(!required);
+      this.prefix = prefix;
+      this.required = required;
+    }
+
+    /** As written; empty for the default prefixes. */
+    String prefix() {
+      return prefix;
+    }
+
+    boolean isRequired() {
+      return required;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Location that && toString().equals(that.toString());
+    }
+
+    @Override
+    public int hashCode() {
+      return toString().hashCode();
+    }
+
+    @Override
+    public String toString() {
+      return (required ? "" : ConfigDataLocation.OPTIONAL_PREFIX) + SCHEME + prefix;
+    }
+  }
+
+  ConfigImport(DeferredLogFactory logs) {
+    log = logs.getLog(ConfigImport.class);
+  }
+
+  @Override
+  public boolean isResolvable(
+      ConfigDataLocationResolverContext context, ConfigDataLocation location) {
+    return location.hasPrefix(SCHEME);
+  }
+
+  @Override
+  public List<Location> resolve(
+      ConfigDataLocationResolverContext context, ConfigDataLocation location) {
+    String prefix = location.getNonPrefixedValue(SCHEME);
+    if (prefix.startsWith("//") || prefix.contains(";") || prefix.contains("${")) {
+      throw new StartupException(
+          "A raftkv: location in spring.config.import is not a key prefix: it starts with //, or"
+              + " contains a semicolon or an unresolved placeholder.",
+          "Write it as raftkv:config/app/, separate locations with commas, and put the nodes'"
+              + " addresses in raftkv.endpoints.");
+    }
+    return List.of(new Location(prefix, !location.isOptional()));
+  }
+
+  @Override
+  public ConfigData load(ConfigDataLoaderContext context, Location location) {
+    return new ConfigData(List.of(new ImportedProperties(location)));
+  }
+
+  @Override
+  public int getOrder() {
+    return ConfigDataEnvironmentPostProcessor.ORDER + 1;
+  }
+
+  @Override
+  public void postProcessEnvironment(
+      ConfigurableEnvironment environment, SpringApplication application) {
+    if (ImportedProperties.in(environment).isEmpty()) {
+      return;
+    }
+    if (RaftKvProperties.of(environment).endpoints().isEmpty()) {
+      // A test's @DynamicPropertySource is added by an earlier initializer.
+      application.addInitializers(context -> fill(context.getEnvironment(), log));
+    } else {
+      fill(environment, log);
+    }
+  }
+
+  /** Reads the imports, unless that was already tried. The client lives for this call only. */
+  static void fill(ConfigurableEnvironment environment, Log log) {
+    RaftKvProperties properties = RaftKvProperties.of(environment);
+    List<ImportedProperties> sources =
+        ImportedProperties.in(environment).stream()
+            .filter(source -> source.prefixes().isEmpty())
+            .map(source -> source.withProfilesOf(environment))
+            .toList();
+    if (sources.isEmpty() || !properties.enabled()) {
+      return;
+    }
+    List<String> prefixes = sources.stream().flatMap(each -> each.prefixes().stream()).toList();
+    try (KvClient client = properties.newClient()) {
+      long index =
+          client.list(PageRequest.of(prefixes.get(0)).withSize(1), ReadMode.LINEARIZABLE).index();
+      sources = sources.stream().map(s -> s.read(prefix -> list(client, prefix, index))).toList();
+      for (ImportedProperties source : sources) {
+        int count = source.getPropertyNames().length;
+        log.info("Imported " + count + " properties from " + source.prefixes());
+      }
+    } catch (KvException failed) {
+      StartupException explained = properties.explain("Cannot import " + prefixes, failed);
+      if (!RaftKvProperties.isOutage(failed)
+          || sources.stream().anyMatch(source -> source.getSource().isRequired())) {
+        throw explained;
+      }
+      log.warn("Starting without the optional configuration. " + explained.problem());
+    }
+    sources.forEach(source -> environment.getPropertySources().replace(source.getName(), source));
+  }
+
+  /** Reads all keys with a prefix as they were at a committed index. */
+  static List<KvEntry> list(KvClient client, String prefix, long index) {
+    List<KvEntry> entries = new ArrayList<>();
+    PageRequest request = PageRequest.of(prefix);
+    while (true) {
+      ListPage page = client.list(request, ReadMode.LINEARIZABLE.at(index));
+      entries.addAll(page.entries());
+      if (page.nextPageToken().isEmpty()) {
+        return entries;
+      }
+      request = request.after(page);
+    }
+  }
+}
