@@ -1,0 +1,134 @@
+package raftkv.spring.lock;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import raftkv.client.Compare;
+import raftkv.client.KeyRange;
+import raftkv.client.KvClient;
+import raftkv.client.Lease;
+import raftkv.client.Lock;
+import raftkv.client.Turn;
+import raftkv.client.Txn;
+import raftkv.client.WriteOptions;
+
+/**
+ * One acquisition of a {@link KvLock}, with its fencing token. Thread-safe, so the owner can pass
+ * it to the threads that do the work.
+ *
+ * <p>A process can be paused, and lose the lock, right after {@link #isHeld} has returned true.
+ * Only {@link #guard} and {@link #token} protect a write against that.
+ */
+public final class Fence {
+  private static final Log LOG = LogFactory.getLog(Fence.class);
+
+  private final Turn<Lock> turn;
+  private final Lock lock;
+  private final Executor callbacks;
+
+  /** Completes with true if the lock is lost, and with false if it is unlocked before that. */
+  private final CompletableFuture<Boolean> lost = new CompletableFuture<>();
+
+  private Fence(Turn<Lock> turn, Lock lock, Executor callbacks) {
+    this.turn = turn;
+    this.lock = lock;
+    this.callbacks = callbacks;
+  }
+
+  static Fence of(Turn<Lock> turn, Lock lock, Executor callbacks) {
+    Fence fence = new Fence(turn, lock, callbacks);
+    var unused = lock.end().thenAccept(fence::lose);
+    return fence;
+  }
+
+  /**
+   * Returns the fencing token, which is higher than that of each earlier acquisition. A resource
+   * outside the store should reject tokens below the highest that it has seen.
+   */
+  public long token() {
+    return lock.token();
+  }
+
+  /**
+   * Returns a condition that holds only while this acquisition has the lock:
+   *
+   * <pre>{@code
+   * client.txn(Txn.when(fence.guard()).then(TxnOperation.put("report", text))).succeeded()
+   * }</pre>
+   */
+  public Compare guard() {
+    return Compare.number(
+        KeyRange.key(lock.key()), Compare.Property.CREATE_INDEX, Compare.Relation.EQUAL, token());
+  }
+
+  /**
+   * Whether the lock is neither unlocked nor lost. Turns false before the lease can expire, but
+   * only shortly after another client deletes the key. Once false, it stays false.
+   */
+  public boolean isHeld() {
+    // After a pause, this thread may run before the client's thread has noticed the expiry.
+    if (!lock.isHeld()) {
+      lose(lock.end().getNow(Lease.End.UNCONFIRMED));
+    }
+    return !lost.isDone();
+  }
+
+  /**
+   * Runs a callback once if the lock is lost, or has been lost already. Closing the registry counts
+   * as a loss; unlocking does not. All callbacks of a registry share one thread, so a slow one
+   * delays the others.
+   */
+  public void onLost(Runnable callback) {
+    var unused =
+        lost.thenAccept(
+            wasLost -> {
+              if (wasLost) {
+                callbacks.execute(() -> run(callback));
+              }
+            });
+  }
+
+  private void run(Runnable callback) {
+    try {
+      callback.run();
+    } catch (RuntimeException e) {
+      LOG.error("A callback for the loss of the lock '" + lock.name() + "' failed", e);
+    }
+  }
+
+  Turn<Lock> turn() {
+    return turn;
+  }
+
+  /**
+   * Ends the acquisition, and returns whether it had the lock until now. Asks the cluster, because
+   * the news of a deleted key may still be in flight. Without a response, the lease decides.
+   */
+  boolean finish(KvClient client) {
+    if (isHeld()) {
+      CompletableFuture<Boolean> exists =
+          client
+              .async()
+              .txn(Txn.when(guard()), WriteOptions.DEFAULT)
+              .handle((result, failure) -> result == null || result.succeeded());
+      CompletableFuture.anyOf(exists, lost).join();
+      if (!exists.getNow(true)) {
+        lose(Lease.End.GONE);
+      }
+    }
+    return isHeld() && lost.complete(false);
+  }
+
+  private void lose(Lease.End why) {
+    if (lost.complete(true)) {
+      String cause =
+          switch (why) {
+            case CLOSED -> "the registry or its client was closed";
+            case GONE -> "its key was deleted or its lease expired";
+            case UNCONFIRMED -> "its lease was not renewed in time";
+          };
+      callbacks.execute(() -> LOG.warn("Lost the lock '" + lock.name() + "': " + cause));
+    }
+  }
+}
