@@ -47,7 +47,6 @@ final class ExamplesIT extends ExamplesFixture {
     awaitNewestLevel();
 
     shell.replay(block("README#raft-kv/2"));
-    shell.replay(block("README#tour"));
     commandLine();
     javaBasics();
     javaLock();
@@ -84,6 +83,7 @@ final class ExamplesIT extends ExamplesFixture {
   }
 
   private void commandLine() throws IOException {
+    shell.run("kv-cli put config/timeout 60s --client-id me --seq 1");
     Block outcome = block("recovery#outcome-unknown").with("ID", "me").with("N", "1");
     assertThat(shell.run(outcome.with("INDEX", "0"))).startsWith("APPLIED");
 

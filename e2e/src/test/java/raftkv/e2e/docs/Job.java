@@ -36,11 +36,16 @@ record Job(String script, Process process, Path out, Path err) {
     awaitOutput(" ready: ");
   }
 
-  /** Sends SIGTERM to the command that the script is running, and waits until it has exited. */
-  void stop() {
+  /** The processes of the commands that the script is running. */
+  List<ProcessHandle> commands() {
     // Bash replaces itself with its last command if it can.
     List<ProcessHandle> children = process.children().toList();
-    (children.isEmpty() ? List.of(process.toHandle()) : children).forEach(ProcessHandle::destroy);
+    return children.isEmpty() ? List.of(process.toHandle()) : children;
+  }
+
+  /** Sends SIGTERM to the command that the script is running, and waits until it has exited. */
+  void stop() {
+    commands().forEach(ProcessHandle::destroy);
     awaitUntil("stops", () -> !process.isAlive());
   }
 
@@ -58,6 +63,11 @@ record Job(String script, Process process, Path out, Path err) {
         .atMost(PATIENCE)
         .pollInterval(Duration.ofMillis(50))
         .until(condition);
+  }
+
+  /** The standard error so far. */
+  String errors() {
+    return read(err);
   }
 
   private String output() {

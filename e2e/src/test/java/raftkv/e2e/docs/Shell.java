@@ -10,6 +10,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import raftkv.e2e.cluster.Installation;
 
@@ -33,9 +35,16 @@ final class Shell implements AutoCloseable {
           "ETCDCTL_DIAL_TIMEOUT", "60s",
           "ETCDCTL_COMMAND_TIMEOUT", "60s");
 
+  private static final String EXIT_CODE = "$ echo $?\n";
+
+  /** The numbers that differ between runs: log indexes and lease ids. */
+  private static final Pattern VARYING =
+      Pattern.compile("(?<=index |--at |--from |--to )\\d+|\\d{10,}");
+
   private final Path directory;
   private final Addresses addresses;
   private final Map<String, String> variables = new HashMap<>(SETTINGS);
+  private final Map<String, String> actualNumbers = new HashMap<>();
   private final List<Path> installed = new ArrayList<>();
   private final List<Job> jobs = new ArrayList<>();
 
@@ -100,29 +109,55 @@ final class Shell implements AutoCloseable {
     return launch(addresses.rewrite(script));
   }
 
-  /** Runs each {@code $ command} of a console session, and expects the lines that follow it. */
+  /**
+   * Runs each {@code $ command} of a console session, and expects the lines that follow it. Lines
+   * that begin with {@code kv-cli: } are expected on standard error. A command may fail only if
+   * {@code echo $?} follows it.
+   */
   void replay(Block session) throws IOException {
     StringBuilder exports = new StringBuilder();
-    for (String step : addresses.confine(session).substring("$ ".length()).split("\n\\$ ", -1)) {
+    String text = addresses.confine(session).substring("$ ".length());
+    for (String step : text.split("\n\\$ (?!echo \\$\\?\n)", -1)) {
       String[] parts = (step + "\n").split("\n", 2);
       if (parts[0].startsWith("export ")) {
         exports.append(parts[0]).append('\n');
+      } else if (parts[1].contains(EXIT_CODE)) {
+        expect(exports + parts[0] + " || echo $?", parts[1].replace(EXIT_CODE, ""));
       } else {
-        expect(exports + parts[0], blurred(parts[1]));
+        expect(exports + parts[0], parts[1]);
       }
     }
   }
 
-  private void expect(String command, String expected) throws IOException {
+  private void expect(String documented, String shown) throws IOException {
+    String command =
+        VARYING
+            .matcher(documented)
+            .replaceAll(found -> actualNumbers.getOrDefault(found.group(), found.group()));
     // A slow client sends a write to a second node too, and then cannot report it as a duplicate.
     String oneNode = "export KV_ENDPOINTS=" + addresses.founders().get(0) + "\n";
-    String script = command.contains(" --seq ") ? oneNode + command : command;
-    assertThat(blurred(launch(script).awaitSuccess())).as(command).isEqualTo(expected);
+    Job job = launch(command.contains(" --seq ") ? oneNode + command : command);
+
+    compare(command, job.awaitSuccess(), shown.replaceAll("(?m)^kv-cli: .*\n", ""));
+    for (String message : shown.lines().filter(line -> line.startsWith("kv-cli: ")).toList()) {
+      // A slow run may print further messages.
+      Stream<String> same =
+          job.errors().lines().filter(line -> blurred(line).equals(blurred(message)));
+      compare(command, same.findFirst().orElse(job.errors()), message);
+    }
   }
 
-  /** Removes what differs between runs: log indexes, hashes and the width of columns. */
+  /** Compares output, and remembers its numbers for later commands, as a reader would. */
+  private void compare(String command, String actual, String shown) {
+    assertThat(blurred(actual)).as(command).isEqualTo(blurred(shown));
+    Matcher printed = VARYING.matcher(actual);
+    for (Matcher documented = VARYING.matcher(shown); documented.find() && printed.find(); ) {
+      actualNumbers.put(documented.group(), printed.group());
+    }
+  }
+
   private static String blurred(String output) {
-    return output.replaceAll("index \\d+|\\d+ +[0-9a-f]{32}", "…").replaceAll(" +", " ");
+    return VARYING.matcher(output).replaceAll("…");
   }
 
   private Job launch(String script) throws IOException {
