@@ -19,20 +19,16 @@ final class DataModelIT extends ExamplesFixture {
     awaitNewestLevel();
 
     shell.replay(block("data-model#keys-and-prefixes"));
-    String created = modIndex("app/db/host");
     shell.replay(block("data-model#version-create-index-and-mod-index"));
-    shell.replay(block("data-model#history-and-compaction").with("--at 4", "--at " + created));
+    shell.replay(block("data-model#history-and-compaction"));
 
-    // The page also shows what the failing command prints to stderr.
-    Block compareAndSet = block("data-model#transactions");
-    String condition = "--if-index " + modIndex("app/db/host") + " 2>&1 || true";
-    shell.replay(compareAndSet.with("--if-index 6", condition));
+    shell.replay(block("data-model#transactions"));
     shell.run(block("data-model#transactions/2"));
     assertThat(modIndex("app/db/host")).isEqualTo(modIndex("app/db/user"));
 
     assertThat(shell.run(block("data-model#leases-and-ttls"))).contains("keys deleted: 2");
     shell.replay(block("data-model#locks-and-fencing-tokens"));
-    shell.replay(block("data-model#watches").with("--from 4", "--from " + created));
+    shell.replay(block("data-model#watches"));
     String written = "--min-index " + modIndex("app/db/user");
     shell.replay(block("data-model#consistency").with("--min-index 8", written));
     shell.replay(block("data-model#exactly-once-writes"));
