@@ -19,7 +19,9 @@ final class MemberMetrics {
   private MemberMetrics() {}
 
   static void addTo(PrometheusText text, NodeStatus status) {
-    text.gauge("raftkv_role", "Always 1; the label is this node's role.")
+    text.gauge(
+            "raftkv_role",
+            "Always 1; the label is this node's role: voter, wiped, learner, replica, joining, removed or suspended.")
         .value(1, "role", ownRole(status));
     text.gauge("raftkv_configuration_index", "Log index of the last membership change, or 0.")
         .value(status.configuration().index());
@@ -48,11 +50,13 @@ final class MemberMetrics {
   private static void addMembers(PrometheusText text, NodeStatus status) {
     text.gauge("raftkv_voters", "Voters, including wiped ones; a majority of them is the quorum.")
         .value(status.configuration().voters());
-    text.gauge("raftkv_member_role", "1 for each member; the label is its role.");
+    text.gauge(
+        "raftkv_member_role",
+        "1 for each member; the label is its role. Only the leader and the member itself distinguish wiped from voter.");
     for (MemberStatus member : status.members()) {
       text.value(1, "member", member.node().toString(), "role", member.role().word());
     }
-    text.gauge("raftkv_member_connected", "1 if the link to the member is up.");
+    text.gauge("raftkv_member_connected", "1 if this node's link to the member is up.");
     for (MemberStatus member : status.members()) {
       if (!member.node().equals(status.self())) {
         text.value(
@@ -69,7 +73,9 @@ final class MemberMetrics {
   }
 
   private static void addProgress(PrometheusText text, List<MemberStatus> members) {
-    text.gauge("raftkv_member_lag_entries", "Leader only: log entries that the member lacks.");
+    text.gauge(
+        "raftkv_member_lag_entries",
+        "Leader only: log entries that the member lacks. Absent until the member has replied.");
     // The leader knows nothing about the log of a member that has never replied to it.
     addEach(
         text,

@@ -62,11 +62,15 @@ public record Metrics(
     text.gauge("etcd_server_version", "Always 1; the label is the version of etcd's API.")
         .value(1, "server_version", EtcdServices.VERSION);
     HealthMetrics.addTo(text, health.get());
-    text.histogram("raftkv_disk_force_seconds", "Latency of fsync.")
+    text.histogram(
+            "raftkv_disk_force_seconds",
+            "Latency of all fsyncs of files, most of which are the WAL's.")
         .durations(forces)
         .histogram("etcd_disk_wal_fsync_duration_seconds", "Alias of raftkv_disk_force_seconds.")
         .durations(forces)
-        .histogram("etcd_disk_backend_commit_duration_seconds", "Latency of fsync outside the WAL.")
+        .histogram(
+            "etcd_disk_backend_commit_duration_seconds",
+            "Latency of fsyncs outside the WAL, such as those of snapshots. They are rare, so graphs have gaps.")
         .durations(checkpointForces);
     text.gauge("raftkv_disk_free_bytes", "Free space on the data directory's disk.")
         .value(freeDiskBytes.getAsLong());
@@ -77,7 +81,9 @@ public record Metrics(
 
   private static void addCondition(PrometheusText text, boolean isServing, String condition) {
     text.gauge("raftkv_serving", "1 if this node serves clients.").value(isServing);
-    text.gauge("raftkv_healthy", "1 if this node is healthy; otherwise the label is its condition.")
+    text.gauge(
+            "raftkv_healthy",
+            "1 if this node is healthy. Otherwise 0, and the label names its condition.")
         .value(condition.isEmpty(), "condition", condition);
   }
 
@@ -119,7 +125,9 @@ public record Metrics(
     addSizes(text, facts);
     text.gauge("raftkv_client_connections", "Open client connections.").value(facts.clients());
     if (facts.certificateEndMillis() > 0) {
-      text.gauge("raftkv_certificate_end_seconds", "Expiry of the certificate, in Unix time.")
+      text.gauge(
+              "raftkv_certificate_end_seconds",
+              "When the node's certificate or one of its CAs expires, in Unix time. Absent without TLS.")
           .value(facts.certificateEndMillis() / 1_000);
     }
     text.gauge("raftkv_max_client_connections", "Limit on client connections.")
@@ -138,30 +146,43 @@ public record Metrics(
         .value(facts.limit(Limit.DATA_BYTES));
     text.gauge("raftkv_store_full", "1 if the data exceeds the memory limit or the quota.")
         .value(store.isFull());
-    text.gauge("raftkv_history_bytes", "Size of the retained revisions.")
-        .value(facts.historyBytes());
-    text.gauge("raftkv_history_age_seconds", "Age of the oldest revision, at most the uptime.")
+    text.gauge("raftkv_history_bytes", "Size of the history.").value(facts.historyBytes());
+    text.gauge(
+            "raftkv_history_age_seconds",
+            "Age of the oldest change in the history, at most the node's uptime.")
         .value(TimeUnit.NANOSECONDS.toSeconds(store.historyAgeNanos()));
-    text.gauge("raftkv_history_retention_seconds", "Configured retention of revisions.")
+    text.gauge(
+            "raftkv_history_retention_seconds",
+            "How long the history is configured to keep changes.")
         .value(facts.limit(Limit.HISTORY_MILLIS) / 1_000);
     text.gauge("etcd_mvcc_db_total_size_in_bytes", "Alias of raftkv_live_bytes.")
         .value(facts.liveBytes());
-    text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Alias of raftkv_live_bytes.")
+    text.gauge(
+            "etcd_mvcc_db_total_size_in_use_in_bytes",
+            "Alias of raftkv_live_bytes. It equals the total size, because there is nothing to defragment.")
         .value(facts.liveBytes());
     text.gauge(
             "etcd_server_quota_backend_bytes",
-            "Projected live size at which the store or disk is full.")
+            "Projected size of the live data at which the quota, the heap or the disk is full.")
         .value(facts.projectedQuotaBytes(freeDiskBytes.getAsLong()));
   }
 
   private void addOperations(PrometheusText text, WriteCounts.Totals writes) {
-    text.counter("etcd_mvcc_put_total", "Puts applied, including those in transactions.")
+    text.counter(
+            "etcd_mvcc_put_total",
+            "Puts that this node has applied, including those in transactions and in the log that it replayed at startup.")
         .value(writes.puts());
-    text.counter("etcd_mvcc_delete_total", "Deletes applied, including those in transactions.")
+    text.counter(
+            "etcd_mvcc_delete_total",
+            "Deletes that this node has applied, counted like etcd_mvcc_put_total.")
         .value(writes.deletes());
-    text.counter("etcd_mvcc_txn_total", "Transactions applied with conditions or several steps.")
+    text.counter(
+            "etcd_mvcc_txn_total",
+            "Transactions with conditions or several steps that this node has applied or replayed. Read-only ones are not counted.")
         .value(writes.transactions());
-    text.counter("etcd_mvcc_range_total", "Reads of a key or range that this node has served.")
+    text.counter(
+            "etcd_mvcc_range_total",
+            "Successful reads of a key or range on this node, outside transactions.")
         .value(
             calls.methods().stream()
                 .filter(MethodCalls::isRead)
@@ -183,7 +204,8 @@ public record Metrics(
         .value(status.turns().turns());
     text.counter("raftkv_loop_busy_seconds_total", "Time that the event loop was busy.")
         .value(status.turns().totalNanos() / NANOS);
-    text.counter("raftkv_loop_slow_turns_total", "Iterations that took over 50 ms.")
+    text.counter(
+            "raftkv_loop_slow_turns_total", "Iterations of the event loop that took over 50 ms.")
         .value(status.turns().slowTurns());
   }
 
