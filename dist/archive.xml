@@ -47,6 +47,12 @@
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
+    <fileSet>
+      <directory>target/share</directory>
+      <outputDirectory>share</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
     <!-- Java's own are in runtime/legal. -->
     <fileSet>
       <directory>licences</directory>
@@ -105,6 +111,16 @@
   <files>
     <file>
       <source>kv-server.conf</source>
+      <outputDirectory>etc</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>kv-server.default</source>
+      <outputDirectory>etc</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>kv-archiver.default</source>
       <outputDirectory>etc</outputDirectory>
       <fileMode>0644</fileMode>
     </file>

@@ -13,7 +13,7 @@
   <description>What is installed: an archive with its own Java runtime, and a Debian package from it</description>
 
   <properties>
-    <!-- The container image has no manual. The Debian package needs one: set jdeb.skip too. -->
+    <!-- The container image has no manual and no man pages. The Debian package needs them: set jdeb.skip too. -->
     <manual.skip>false</manual.skip>
     <!-- Java's own tools, too, for somebody who has to look into a running node. -->
     <runtime.modules>java.base,java.desktop,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.unsupported</runtime.modules>
@@ -110,6 +110,26 @@
             </configuration>
           </execution>
           <execution>
+            <id>help-files</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <skip>${manual.skip}</skip>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>--class-path</argument>
+                <argument>${project.build.directory}/lib/raftkv.jar</argument>
+                <argument>${project.basedir}/help/HelpFiles.java</argument>
+                <argument>${project.version}</argument>
+                <argument>${project.basedir}/../bin/kv-server</argument>
+                <argument>${project.build.directory}/share</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
             <id>manual</id>
             <phase>prepare-package</phase>
             <goals>
@@ -170,6 +190,7 @@
                 <data>
                   <src>${project.build.directory}/raftkv-${project.version}-${runtime.platform}.tar.gz</src>
                   <type>archive</type>
+                  <excludes>*/share/**</excludes>
                   <mapper>
                     <type>perm</type>
                     <strip>1</strip>
@@ -179,10 +200,16 @@
                   </mapper>
                 </data>
                 <data>
-                  <src>${project.basedir}/kv-server.conf</src>
-                  <dst>/etc/raftkv/kv-server.conf</dst>
-                  <type>file</type>
-                  <conffile>true</conffile>
+                  <src>${project.build.directory}/share</src>
+                  <type>directory</type>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/usr/share</prefix>
+                    <user>root</user>
+                    <group>root</group>
+                    <filemode>644</filemode>
+                    <dirmode>755</dirmode>
+                  </mapper>
                 </data>
                 <data>
                   <src>${project.basedir}/kv-server.service</src>

@@ -116,6 +116,16 @@ public final class Cli {
     return changing ? ExitCode.UNKNOWN : ExitCode.UNAVAILABLE;
   }
 
+  /** Describes all commands, for man pages and completion. */
+  public CommandLine model() {
+    try (Clients clients = new Clients()) {
+      RootCommand root = new RootCommand(terminal, plain, clients);
+      CommandLine line = new CommandLine(root);
+      prepare(line, root, null);
+      return line;
+    }
+  }
+
   static Collection<String> commandNames() {
     return COMMANDS.keySet();
   }

@@ -1,11 +1,13 @@
 package raftkv.cli;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import raftkv.cli.common.ExitCode;
@@ -31,8 +33,21 @@ final class CompletionCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     CommandLine root = Objects.requireNonNull(spec).root().commandLine();
+    root.getSubcommands().values().forEach(command -> offerActions(command.getCommandSpec()));
     root.getOut().print(AutoComplete.bash(root.getCommandName(), root));
     root.getOut().flush();
     return ExitCode.DONE;
+  }
+
+  /** Completes an ACTION to the words of its description, such as "grant, info or revoke." */
+  private static void offerActions(CommandLine.Model.CommandSpec command) {
+    for (PositionalParamSpec action : List.copyOf(command.positionalParameters())) {
+      if (action.paramLabel().equals("ACTION")) {
+        List<String> words = List.of(action.description()[0].split(", | or |\\."));
+        command.remove(action);
+        command.addPositional(
+            PositionalParamSpec.builder(action).index("0").completionCandidates(words).build());
+      }
+    }
   }
 }

@@ -201,6 +201,10 @@ class ArgumentsTest {
 
     assertThat(completed(script, "kv-cli sta")).isEqualTo("status");
     assertThat(completed(script, "kv-cli list --li")).isEqualTo("--limit");
+    assertThat(completed(script, "kv-cli user grant")).isEqualTo("grant-role");
+    assertThat(completed(script, "kv-cli lease k")).isEqualTo("keep-alive");
+    assertThat(completed(script, "kv-cli member re")).isEqualTo("replace remove");
+    assertThat(completed(script, "kv-cli auth st")).isEqualTo("status");
     assertThat(fixture.call("completion", "fish").code()).isEqualTo(ExitCode.USAGE);
   }
 

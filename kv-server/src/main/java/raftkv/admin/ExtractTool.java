@@ -65,8 +65,8 @@ final class ExtractTool {
     this.progress = progress;
   }
 
-  static String optionsHelp() {
-    return ToolArguments.help(new Options());
+  static Object options() {
+    return new Options();
   }
 
   ExitCode run(List<String> arguments, long nowMillis) {

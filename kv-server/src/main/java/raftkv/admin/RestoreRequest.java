@@ -148,8 +148,8 @@ record RestoreRequest(
     String gap = Long.toString(DEFAULT_GAP);
   }
 
-  static String optionsHelp() {
-    return ToolArguments.help(new Options());
+  static Object options() {
+    return new Options();
   }
 
   /** Parses the arguments after the tool's name. */

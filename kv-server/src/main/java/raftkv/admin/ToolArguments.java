@@ -21,7 +21,7 @@ final class ToolArguments {
   /**
    * Takes each word literally: a path may begin with a dash or an @, and a value with two dashes.
    */
-  private static CommandLine commandLine(Object options) {
+  static CommandLine commandLine(Object options) {
     return new CommandLine(options)
         .setExpandAtFiles(false)
         .setTrimQuotes(false)

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import raftkv.errors.ExitCode;
@@ -26,9 +27,10 @@ public final class Tools {
 
   /** The arguments of the tools that only read. */
   private static final class Options {
-    @Parameters List<String> paths = new ArrayList<>();
+    @Parameters(hidden = true)
+    List<String> paths = new ArrayList<>();
 
-    @Option(names = "--json")
+    @Option(names = "--json", description = "print one JSON object per line")
     boolean json;
   }
 
@@ -63,10 +65,8 @@ public final class Tools {
     List<String> rest = List.of(arguments).subList(1, arguments.length);
     if (rest.contains("--help") || rest.contains("-h")) {
       out.println(usage(name));
-      if (name.equals(RESTORE)) {
-        out.print(RestoreRequest.optionsHelp());
-      } else if (name.equals(EXTRACT)) {
-        out.print(ExtractTool.optionsHelp());
+      if (name.equals(RESTORE) || name.equals(EXTRACT)) {
+        out.print(ToolArguments.help(options(name)));
       }
       return ExitCode.CLEAN;
     }
@@ -143,6 +143,23 @@ public final class Tools {
       case "wal-dump" -> new WalDumpTool(path);
       case "snapshot-dump" -> new SnapshotDumpTool(path);
       default -> new VerifyTool(path);
+    };
+  }
+
+  /** Adds the tools to a description of the program, for man pages and completion. */
+  public static void describe(CommandLine program) {
+    for (String name : NAMES) {
+      CommandLine tool = ToolArguments.commandLine(options(name));
+      tool.getCommandSpec().usageMessage().customSynopsis(usage(name));
+      program.addSubcommand(name, tool);
+    }
+  }
+
+  private static Object options(String name) {
+    return switch (name) {
+      case RESTORE -> RestoreRequest.options();
+      case EXTRACT -> ExtractTool.options();
+      default -> new Options();
     };
   }
 

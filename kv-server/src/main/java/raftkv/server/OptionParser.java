@@ -5,6 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
+import raftkv.admin.Tools;
+import raftkv.tls.CertTool;
 
 /** Parses the command line and the environment, which are both parameters. */
 public final class OptionParser {
@@ -65,6 +67,14 @@ public final class OptionParser {
         .setTrimQuotes(false)
         .setInterpolateVariables(false)
         .setOverwrittenOptionsAllowed(false);
+  }
+
+  /** Describes the options of a node and the tools, for man pages and completion. */
+  public static CommandLine model() {
+    CommandLine program = new CommandLine(new Options());
+    CertTool.describe(program);
+    Tools.describe(program);
+    return program;
   }
 
   private static CommandLine.ParseResult parse(

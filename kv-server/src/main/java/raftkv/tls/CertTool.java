@@ -74,6 +74,12 @@ public final class CertTool {
     return arguments.length > 0 && arguments[0].equals(COMMAND);
   }
 
+  /** Adds the command to a description of the program, for man pages and completion. */
+  public static void describe(CommandLine program) {
+    CommandLine command = new CommandLine(new CertOptions()).setCommandName(COMMAND);
+    program.addSubcommand(COMMAND, command);
+  }
+
   /**
    * Runs the command.
    *
