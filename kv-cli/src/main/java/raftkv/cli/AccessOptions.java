@@ -1,13 +1,21 @@
 package raftkv.cli;
 
 import java.nio.file.Path;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import raftkv.cli.common.UsageError;
 import raftkv.client.ClientConfig;
 import raftkv.client.TlsConfig;
+import raftkv.pem.Pem;
+import raftkv.pem.PemException;
 
 /** The options of all commands for TLS and for logging in. */
 final class AccessOptions {
@@ -93,6 +101,31 @@ final class AccessOptions {
     return user == null || user.isEmpty()
         ? null
         : new Clients.User(user.replace("\\:", ":"), passwordFile);
+  }
+
+  /** The user of the login, else that of the client certificate; empty if there is neither. */
+  String userName() {
+    Clients.User login = user();
+    if (login != null || tlsCert == null) {
+      return login == null ? "" : login.name();
+    }
+    try {
+      X509Certificate certificate = Pem.read(tlsCert).certificates().get(0);
+      Collection<List<?>> names = certificate.getSubjectAlternativeNames();
+      for (List<?> name : names == null ? List.<List<?>>of() : names) {
+        if (name.get(1) instanceof String uri && uri.startsWith("raftkv://")) {
+          return uri.substring(uri.lastIndexOf('/') + 1);
+        }
+      }
+      return new LdapName(certificate.getSubjectX500Principal().getName())
+          .getRdns().stream()
+              .filter(part -> part.getType().equals("CN"))
+              .map(part -> part.getValue().toString())
+              .findFirst()
+              .orElse("");
+    } catch (PemException | CertificateParsingException | InvalidNameException unusable) {
+      throw new UsageError("--tls-cert: " + unusable.getMessage());
+    }
   }
 
   ClientConfig secure(ClientConfig config) {

@@ -217,6 +217,7 @@ public final class Cli {
     commands.put("hash", HashCommand::new);
     commands.put("snapshot", SnapshotCommand::new);
     commands.put("outcome", OutcomeCommand::new);
+    commands.put("ui", UiCommand::new);
     commands.put("shell", ShellCommand::new);
     commands.put("completion", CompletionCommand::new);
     commands.put("help", HelpCommand::new);

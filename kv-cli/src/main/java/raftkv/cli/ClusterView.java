@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.auth.AccessAdvice;
 import raftkv.cli.common.Conditions;
 import raftkv.cli.common.Futures;
 import raftkv.client.ClusterCalls;

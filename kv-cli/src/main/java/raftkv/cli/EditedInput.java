@@ -15,6 +15,7 @@ import org.jline.reader.UserInterruptException;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Futures;
 import raftkv.client.Keys;
 import raftkv.client.KvException;

@@ -1,5 +1,7 @@
 package raftkv.cli;
 
+import raftkv.cli.common.Escapes;
+
 /** Shortens long texts, such as keys and values, in messages. */
 final class Excerpt {
   private static final int MAX_LENGTH = 300;

@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.auth.AccessAdvice;
 import raftkv.cli.auth.AuthRefusal;
 import raftkv.cli.common.Conditions;
 import raftkv.cli.common.ExitCode;

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.UsageError;
 import raftkv.client.Keys;
 import raftkv.client.KvEntry;

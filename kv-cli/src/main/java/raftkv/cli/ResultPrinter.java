@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.io.PrintStream;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Json;
 import raftkv.client.AnsweredBy;
 import raftkv.client.Keys;

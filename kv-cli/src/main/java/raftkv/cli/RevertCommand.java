@@ -24,12 +24,10 @@ import raftkv.cli.undo.RevertPlan.Action;
 import raftkv.cli.undo.RevertPlan.Change;
 import raftkv.cli.undo.Timeline;
 import raftkv.client.CountResult;
-import raftkv.client.History;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
 import raftkv.client.ReadMode;
-import raftkv.client.WatchOptions;
 import raftkv.client.session.Outcome;
 import raftkv.units.PointInTime;
 
@@ -93,9 +91,7 @@ final class RevertCommand implements Callable<Integer> {
     if ("-".equals(from) && !yes && !dryRun && shared.terminal().isErrTerminal()) {
       throw new UsageError("--from - leaves no stdin for the confirmation: add --yes or --dry-run");
     }
-    String directory = shared.terminal().environment().getOrDefault("TMPDIR", "");
-    Path temporary =
-        Path.of(directory.isEmpty() ? System.getProperty("java.io.tmpdir") : directory);
+    Path temporary = shared.terminal().temporaryDirectory();
     try (RevertPlan plan = new RevertPlan(temporary, diff)) {
       return new Run(shared, keys, plan).run();
     } catch (UncheckedIOException e) {
@@ -200,10 +196,8 @@ final class RevertCommand implements Callable<Integer> {
       Timeline.Mark before = bounds.before();
       Timeline.Mark after = bounds.after();
       String marks = "the mark before it is " + show(before) + "; the next is " + show(after);
-      long nextIndex = after == null ? now.by().appliedIndex() : after.index();
-      if (before != null && (bounds.isTight() || isUnchanged(before.index(), nextIndex))) {
-        // A mark can be later than the read that found the current state.
-        long index = Math.min(before.index(), now.by().appliedIndex());
+      Long index = bounds.select(shared.client(), keys, now.by().appliedIndex());
+      if (index != null) {
         printer.hint(when + " selects index " + index + ": " + marks);
         return index;
       }
@@ -211,14 +205,6 @@ final class RevertCommand implements Callable<Integer> {
       String advice = "give --to an index from 'kv-cli history', or ask all members (--discover)";
       refuse("TIME_UNKNOWN", "no time mark covers " + when + ": " + marks + "; " + advice, when);
       return null;
-    }
-
-    /** A gap in the marks does not matter if the keys did not change during it. */
-    private boolean isUnchanged(long afterIndex, long lastIndex) throws InterruptedException {
-      try (History gap =
-          shared.client().history(keys, WatchOptions.from(afterIndex + 1), lastIndex)) {
-        return gap.next() == null;
-      }
     }
 
     private void refuse(String reason, String message, String when) {

@@ -17,6 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import raftkv.address.NodeAddress;
 import raftkv.cli.common.CommandContext;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.UsageError;
 import raftkv.client.CallStyle;
@@ -96,7 +97,7 @@ final class RootCommand implements Callable<Integer>, CommandContext {
               + " UTF-8. Default: KV_ESCAPE_KEYS.")
   private boolean escapeKeys;
 
-  @Mixin private AccessOptions access = new AccessOptions();
+  @Mixin AccessOptions access = new AccessOptions();
 
   @Option(
       names = {"-v", "--verbose"},

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -81,5 +82,10 @@ public record Terminal(
       super(new VisibleOutput(plain), false, StandardCharsets.UTF_8);
       this.plain = plain;
     }
+  }
+
+  Path temporaryDirectory() {
+    String directory = environment.getOrDefault("TMPDIR", "");
+    return Path.of(directory.isEmpty() ? System.getProperty("java.io.tmpdir") : directory);
   }
 }

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Json;
 import raftkv.client.KeyRange;
 

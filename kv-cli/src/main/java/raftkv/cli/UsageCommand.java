@@ -2,18 +2,27 @@ package raftkv.cli;
 
 import com.google.protobuf.ByteString;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.activity.ClusterActivity;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.RemainingTime;
 import raftkv.cli.common.Table;
 import raftkv.cli.common.UsageError;
+import raftkv.client.ClusterCalls;
 import raftkv.client.Keys;
+import raftkv.client.KvException;
 import raftkv.proto.kv.v1.FolderUsage;
 import raftkv.proto.kv.v1.PrefixUsageRequest;
 import raftkv.proto.kv.v1.PrefixUsageResponse;
@@ -31,6 +40,7 @@ import raftkv.units.ByteSizes;
     })
 final class UsageCommand implements Callable<Integer> {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
   private static final int MAX_DEPTH = 64;
   private static final int MAX_LIMIT = 1_000;
 
@@ -61,8 +71,7 @@ final class UsageCommand implements Callable<Integer> {
             .setDepth(depth)
             .setLimit(limit)
             .build();
-    PrefixUsageResponse usage =
-        ClusterActivity.usage(shared.cluster(), request, shared.timeoutOr(DEFAULT_TIMEOUT));
+    PrefixUsageResponse usage = fetch(shared.cluster(), request, shared.timeoutOr(DEFAULT_TIMEOUT));
     if (usage == null) {
       shared.note("usage: the nodes that respond run an earlier release; upgrade one of them");
       return ExitCode.REFUSED;
@@ -74,6 +83,38 @@ final class UsageCommand implements Callable<Integer> {
             .with("total", json(usage.getTotal()));
     shared.print(text(usage), json);
     return ExitCode.DONE;
+  }
+
+  /**
+   * Returns the usage from the first endpoint that can serve it, or null if all nodes that respond
+   * run an earlier release.
+   */
+  private static @Nullable PrefixUsageResponse fetch(
+      ClusterCalls cluster, PrefixUsageRequest request, Duration timeout) {
+    RemainingTime time = new RemainingTime(timeout);
+    // A node that hangs must not use up the time, so those that respond are asked first.
+    ClusterView view = ClusterView.ask(cluster, time.atMost(STATUS_TIMEOUT));
+    List<Integer> endpoints =
+        IntStream.range(0, view.endpoints().size())
+            .boxed()
+            .sorted(Comparator.comparing(i -> view.statuses().get(i) == null))
+            .toList();
+    KvException first = null;
+    boolean hasOldNode = false;
+    for (int endpoint : endpoints) {
+      try {
+        return Futures.on(cluster.prefixUsage(endpoint, request, time.atMost(timeout)));
+      } catch (KvException failure) {
+        ClusterActivity.throwIfDenial(failure);
+        hasOldNode |= ClusterActivity.isOld(failure);
+        boolean isTelling = !hasOldNode || view.statuses().get(endpoint) != null;
+        first = first == null && !ClusterActivity.isOld(failure) && isTelling ? failure : first;
+      }
+    }
+    if (first != null) {
+      throw first;
+    }
+    return null;
   }
 
   private static String text(PrefixUsageResponse usage) {

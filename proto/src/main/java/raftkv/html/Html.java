@@ -195,7 +195,8 @@ public final class Html {
     return safe.toString();
   }
 
-  private static boolean isInvisible(int c) {
+  /** Whether {@link #text} would replace the character with an escape. */
+  public static boolean isInvisible(int c) {
     int type = Character.getType(c);
     return type == Character.CONTROL
         || type == Character.FORMAT

@@ -10,7 +10,7 @@ import raftkv.client.KvValue;
 /** Compares two values line by line. */
 public final class Diff {
   /** Larger values are only described, which bounds the memory for their lines. */
-  static final int MAX_BYTES = 256 << 10;
+  public static final int MAX_BYTES = 256 << 10;
 
   /** The size of the table of common subsequences. Beyond it, all lines count as replaced. */
   private static final int MAX_CELLS = 1 << 20;

@@ -11,7 +11,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Futures;
 import raftkv.client.ClusterCalls;
+import raftkv.client.History;
+import raftkv.client.KeyRange;
+import raftkv.client.KvClient;
 import raftkv.client.KvException;
+import raftkv.client.WatchOptions;
 import raftkv.proto.kv.v1.TimeMarksResponse;
 import raftkv.units.PointInTime;
 
@@ -37,7 +41,30 @@ public final class Timeline {
    *
    * @param isTight whether they determine it to within a few seconds
    */
-  public record Bounds(@Nullable Mark before, @Nullable Mark after, boolean isTight) {}
+  public record Bounds(@Nullable Mark before, @Nullable Mark after, boolean isTight) {
+    /**
+     * Returns the index that has the state of some keys at this time, or null if it is unknown.
+     *
+     * @param nowIndex the index of the read that found the current state
+     */
+    public @Nullable Long select(KvClient client, KeyRange keys, long nowIndex)
+        throws InterruptedException {
+      if (before == null) {
+        return null;
+      }
+      if (!isTight) {
+        // A gap in the marks does not matter if the keys did not change during it.
+        long lastIndex = after == null ? nowIndex : after.index;
+        try (History gap = client.history(keys, WatchOptions.from(before.index + 1), lastIndex)) {
+          if (gap.next() != null) {
+            return null;
+          }
+        }
+      }
+      // A mark can be later than that read.
+      return Math.min(before.index, nowIndex);
+    }
+  }
 
   /**
    * One node's marks, oldest first.

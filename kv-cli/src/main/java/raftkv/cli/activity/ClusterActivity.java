@@ -1,4 +1,4 @@
-package raftkv.cli;
+package raftkv.cli.activity;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,9 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
+import raftkv.cli.auth.AccessAdvice;
 import raftkv.cli.common.Futures;
-import raftkv.cli.common.RemainingTime;
 import raftkv.client.ClusterCalls;
 import raftkv.client.Keys;
 import raftkv.client.KvException;
@@ -20,33 +19,31 @@ import raftkv.proto.kv.v1.ClientLoad;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.PrefixLoad;
-import raftkv.proto.kv.v1.PrefixUsageRequest;
-import raftkv.proto.kv.v1.PrefixUsageResponse;
 import raftkv.proto.kv.v1.RequestLoad;
 import raftkv.proto.kv.v1.TopRequest;
 import raftkv.proto.kv.v1.TopResponse;
 
-/** Fetches which clients and prefixes cause load and take space. It prints nothing. */
-final class ClusterActivity {
-  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(3);
-
+/** Fetches which clients and prefixes cause load. It prints nothing. */
+public final class ClusterActivity {
   /** A node that has just started would turn its first request into a huge rate. */
   private static final double MIN_WINDOW_SECONDS = 1;
 
-  record Client(String user, String address) {}
+  /** A user on a host or connection. The user is empty without authentication. */
+  public record Client(String user, String address) {}
 
-  record Target(String operation, String prefix) {}
+  /** One kind of request for the keys with a prefix. */
+  public record Target(String operation, String prefix) {}
 
   /** A node whose load is not included, and why. */
-  record Missing(String endpoint, String reason) {}
+  public record Missing(String endpoint, String reason) {}
 
   /** Load per second, summed over the members. */
-  static final class Rates {
-    double requests;
-    double workMillis;
-    double keys;
-    double requestBytes;
-    double responseBytes;
+  public static final class Rates {
+    public double requests;
+    public double workMillis;
+    public double keys;
+    public double requestBytes;
+    public double responseBytes;
 
     // The work on the members that have named each key and client.
     private final Map<String, Double> mainKeys = new TreeMap<>();
@@ -68,12 +65,12 @@ final class ClusterActivity {
     }
 
     /** The key that stands out on the members that did most of the work, or an empty string. */
-    String mainKey() {
+    public String mainKey() {
       return majorityOf(mainKeys);
     }
 
     /** The same for the client. */
-    String mainClient() {
+    public String mainClient() {
       return majorityOf(mainClients);
     }
 
@@ -86,15 +83,15 @@ final class ClusterActivity {
     }
   }
 
-  final Rates total = new Rates();
+  public final Rates total = new Rates();
 
   /** The ids of the nodes that have responded. */
-  final List<Integer> nodes = new ArrayList<>();
+  public final List<Integer> nodes = new ArrayList<>();
 
-  final List<Missing> missing = new ArrayList<>();
+  public final List<Missing> missing = new ArrayList<>();
 
   /** The work per second that a row can lack. */
-  double maxErrorMillis;
+  public double maxErrorMillis;
 
   private final Map<Client, Rates> clients = new LinkedHashMap<>();
   private final Map<Target, Rates> prefixes = new LinkedHashMap<>();
@@ -107,7 +104,7 @@ final class ClusterActivity {
    * @param expectsAll whether a member counts as missing even if it is not among the endpoints
    * @throws KvException if the caller lacks the permission
    */
-  static ClusterActivity top(
+  public static ClusterActivity top(
       ClusterCalls cluster, TopRequest request, boolean expectsAll, Duration timeout) {
     List<CompletableFuture<TopResponse>> calls =
         IntStream.range(0, cluster.endpoints().size())
@@ -166,12 +163,12 @@ final class ClusterActivity {
   }
 
   /** The clients, with the most work first. */
-  List<Map.Entry<Client, Rates>> clients(int limit) {
+  public List<Map.Entry<Client, Rates>> clients(int limit) {
     return busiest(clients, limit);
   }
 
   /** The operations on prefixes, with the most work first. */
-  List<Map.Entry<Target, Rates>> prefixes(int limit) {
+  public List<Map.Entry<Target, Rates>> prefixes(int limit) {
     return busiest(prefixes, limit);
   }
 
@@ -182,46 +179,16 @@ final class ClusterActivity {
         .toList();
   }
 
-  /**
-   * Returns the usage from the first endpoint that can serve it, or null if all nodes that respond
-   * run an earlier release.
-   */
-  static @Nullable PrefixUsageResponse usage(
-      ClusterCalls cluster, PrefixUsageRequest request, Duration timeout) {
-    RemainingTime time = new RemainingTime(timeout);
-    // A node that hangs must not use up the time, so those that respond are asked first.
-    ClusterView view = ClusterView.ask(cluster, time.atMost(STATUS_TIMEOUT));
-    List<Integer> endpoints =
-        IntStream.range(0, view.endpoints().size())
-            .boxed()
-            .sorted(Comparator.comparing(i -> view.statuses().get(i) == null))
-            .toList();
-    KvException first = null;
-    boolean hasOldNode = false;
-    for (int endpoint : endpoints) {
-      try {
-        return Futures.on(cluster.prefixUsage(endpoint, request, time.atMost(timeout)));
-      } catch (KvException failure) {
-        throwIfDenial(failure);
-        hasOldNode |= isOld(failure);
-        boolean isTelling = !hasOldNode || view.statuses().get(endpoint) != null;
-        first = first == null && !isOld(failure) && isTelling ? failure : first;
-      }
-    }
-    if (first != null) {
-      throw first;
-    }
-    return null;
-  }
-
-  private static void throwIfDenial(KvException failure) {
+  /** Throws a failure that is due to the user or the certificate, not to one node. */
+  public static void throwIfDenial(KvException failure) {
     AccessAdvice.throwIfDenial(failure);
     if (failure.reason().equals(KvException.NOT_PERMITTED)) {
       throw failure;
     }
   }
 
-  private static boolean isOld(KvException failure) {
+  /** Whether the node runs a release without the call. */
+  public static boolean isOld(KvException failure) {
     return List.of("UNIMPLEMENTED", "METHOD_UNKNOWN").contains(failure.reason());
   }
 

@@ -1,7 +1,6 @@
-package raftkv.cli;
+package raftkv.cli.common;
 
 import java.io.ByteArrayOutputStream;
-import raftkv.cli.common.UsageError;
 import raftkv.client.Keys;
 import raftkv.export.ExportFormat;
 
@@ -9,7 +8,7 @@ import raftkv.export.ExportFormat;
  * The escapes of {@link ExportFormat}, for strings that may contain the bytes of binary keys, and
  * their decoding.
  */
-final class Escapes {
+public final class Escapes {
   private Escapes() {}
 
   private static boolean isByte(int character) {
@@ -17,7 +16,7 @@ final class Escapes {
   }
 
   /** Escapes only the bytes of binary keys in a message, which would be printed as '?'. */
-  static String printable(String text) {
+  public static String printable(String text) {
     if (!Keys.isBinary(text)) {
       return text;
     }
@@ -35,12 +34,12 @@ final class Escapes {
   }
 
   /** Escapes a key so that it is one word, and {@link #undone} restores it. */
-  static String ofKey(String key) {
+  public static String ofKey(String key) {
     return ExportFormat.key(Keys.toBytes(key));
   }
 
   /** Escapes only the hidden characters and the bytes of binary keys, for output to people. */
-  static String visible(String text) {
+  public static String visible(String text) {
     StringBuilder visible = new StringBuilder(text.length() + 16);
     printable(text).codePoints().forEach(one -> ExportFormat.appendVisible(visible, one));
     return visible.toString();
@@ -51,7 +50,7 @@ final class Escapes {
    *
    * @throws UsageError if an escape is invalid
    */
-  static byte[] undone(byte[] line, int from, int toExclusive) {
+  public static byte[] undone(byte[] line, int from, int toExclusive) {
     ByteArrayOutputStream plain = new ByteArrayOutputStream(toExclusive - from);
     int at = from;
     while (at < toExclusive) {

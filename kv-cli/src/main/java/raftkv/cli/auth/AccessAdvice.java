@@ -1,27 +1,26 @@
-package raftkv.cli;
+package raftkv.cli.auth;
 
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.auth.AuthRefusal;
 import raftkv.client.KvException;
 import raftkv.client.TlsProblem;
 
 /** The user's next step after a failure of TLS, a login, or a change of users and roles. */
-final class AccessAdvice {
+public final class AccessAdvice {
   private static final Set<String> DENIALS =
       Set.of(KvException.UNAUTHENTICATED, KvException.AUTH_FAILED, KvException.PERMISSION_DENIED);
 
   private AccessAdvice() {}
 
   /** Ends a command for all nodes if the failure is due to who the caller is, not to one node. */
-  static void throwIfDenial(KvException failure) {
+  public static void throwIfDenial(KvException failure) {
     if (DENIALS.contains(failure.reason())) {
       throw failure;
     }
   }
 
   /** Returns null for other failures. */
-  static @Nullable String of(KvException failure) {
+  public static @Nullable String of(KvException failure) {
     TlsProblem problem = failure.tlsProblem();
     if (problem != null) {
       return of(problem);

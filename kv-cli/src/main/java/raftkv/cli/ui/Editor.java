@@ -1,0 +1,294 @@
+package raftkv.cli.ui;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Futures;
+import raftkv.cli.common.UsageError;
+import raftkv.client.Compare;
+import raftkv.client.GetResult;
+import raftkv.client.Keys;
+import raftkv.client.KvEntry;
+import raftkv.client.KvException;
+import raftkv.client.KvValue;
+import raftkv.client.Lifetime;
+import raftkv.client.ReadMode;
+import raftkv.client.Txn;
+import raftkv.client.TxnOperation;
+import raftkv.client.TxnResult;
+import raftkv.html.Html;
+import raftkv.html.Units;
+import raftkv.units.ByteSizes;
+
+/**
+ * Creates or edits a key. Only what was previewed is saved, and only if the key is still at the
+ * index on which the edit is based. Whatever goes wrong, the response contains the user's text.
+ */
+final class Editor {
+  private final Store store;
+  private final Form form;
+
+  private Place place = Place.prefix("");
+
+  /** With escapes, as in the form. */
+  private String typedKey = "";
+
+  /** Whether the user chooses the key. */
+  private boolean isNew;
+
+  /** The key's modification index when the user last saw its value; 0 if it did not exist. */
+  private long base;
+
+  private ValueFormat format = ValueFormat.TEXT;
+  private String text = "";
+
+  /** The digest of the key and value in the preview; empty without one. */
+  private String previewed = "";
+
+  private boolean isConflict;
+
+  Editor(Store store, Form form) {
+    this.store = store;
+    this.form = form;
+  }
+
+  Reply open() {
+    place = Place.ofQuery(form);
+    if (store.isReadOnly()) {
+      return Reply.redirect(place.link());
+    }
+    isNew = !place.isKey();
+    typedKey = Page.shown(place.name());
+    KvEntry entry = isNew ? null : store.client().get(place.name()).entry();
+    if (entry != null) {
+      byte[] value = entry.value().toBytes();
+      base = entry.modIndex();
+      format = ValueFormat.of(value);
+      text = format.write(value);
+    }
+    return finish(start());
+  }
+
+  Reply submit() {
+    typedKey = form.text("key");
+    isNew = form.number("new") > 0;
+    place = isNew ? Place.prefix(form.escapedKey("prefix")) : Place.key(form.escapedKey("key"));
+    base = form.number("base");
+    format = ValueFormat.named(form.text("format"));
+    text = new String(form.bytes("value"), UTF_8);
+    Page page = start();
+    try {
+      byte[] value = format.parse(form.bytes("value"));
+      if (!form.text("as").isEmpty()) {
+        convert(value, ValueFormat.named(form.text("as")));
+        return finish(page);
+      }
+      Place key = Place.key(form.escapedKey("key"));
+      long savedIndex = saveOrPreview(page, key.name(), value);
+      if (savedIndex > 0) {
+        return Reply.redirect(key.link("key", "saved", Long.toString(savedIndex)));
+      }
+    } catch (UsageError invalid) {
+      page.problem(400, "Not saved", String.valueOf(invalid.getMessage()));
+    } catch (KvException failure) {
+      page.failure(failure);
+      previewed = form.text("previewed");
+    }
+    return finish(page);
+  }
+
+  private void convert(byte[] value, ValueFormat wanted) {
+    ValueFormat plainest = ValueFormat.of(value);
+    if (wanted.isText() && !plainest.isText()) {
+      throw new UsageError("The value has bytes or mixed line breaks that plain text would lose.");
+    }
+    format = wanted.isText() ? plainest : wanted;
+    text = format.write(value);
+  }
+
+  /** Returns the index at which the key has the value, or 0 after adding a preview. */
+  private long saveOrPreview(Page page, String key, byte[] value) {
+    String digest = digest(key, value);
+    boolean isConfirmed = !form.text("save").isEmpty() && digest.equals(form.text("previewed"));
+    KvEntry current = store.client().get(key).entry();
+    if (isConfirmed && modIndex(current) == base) {
+      // A put without a lifetime would detach the key from its lease.
+      boolean isLeased = current != null && current.leaseId() != 0;
+      TxnOperation put =
+          TxnOperation.put(key, typed(value, current))
+              .with(isLeased ? new Lifetime.Unchanged() : Lifetime.UNLIMITED);
+      TxnResult result = store.client().txn(Txn.when(Compare.modIndex(key, base)).then(put));
+      if (result.succeeded()) {
+        return result.index();
+      }
+      current = store.client().get(key).entry();
+    }
+    if (isConfirmed && current != null && Arrays.equals(current.value().toBytes(), value)) {
+      // The form was submitted twice, or the first response was lost.
+      return current.modIndex();
+    }
+    if (isNew && current != null) {
+      page.problem(409, "This key already exists", "Choose another name, or edit that key.");
+      page.html
+          .open("p", "")
+          .add(
+              "a", "", "Open " + Page.brief(key), "href", Place.key(key).link(), "target", "_blank")
+          .end();
+      return 0;
+    }
+    if (modIndex(current) != base) {
+      addConflict(page, key, current);
+    }
+    addPreview(page, current, value);
+    previewed = digest;
+    return 0;
+  }
+
+  private static long modIndex(@Nullable KvEntry entry) {
+    return entry == null ? 0 : entry.modIndex();
+  }
+
+  /** The store distinguishes text from bytes, so a value keeps its type where it can. */
+  private static KvValue typed(byte[] value, @Nullable KvEntry current) {
+    String asText = Keys.of(value);
+    boolean wasBytes = current != null && current.value() instanceof KvValue.Raw;
+    return wasBytes || Keys.isBinary(asText) ? KvValue.of(value) : KvValue.of(asText);
+  }
+
+  private void addConflict(Page page, String key, @Nullable KvEntry current) {
+    String title =
+        "The key was " + (current == null ? "deleted" : "changed") + " while you were editing";
+    page.problem(
+        409,
+        title,
+        "Nothing was saved. Your text is below: merge the changes, or overwrite theirs.");
+    // The version that the user has edited may have been compacted.
+    GetResult old =
+        base == 0
+            ? null
+            : Futures.orNull(store.client().async().get(key, ReadMode.LINEARIZABLE.at(base)));
+    KvEntry edited = old == null ? null : old.entry();
+    if (edited != null && current != null) {
+      page.html.open("section", "card").add("h2", "", "Their change");
+      page.diff(Page.compare(edited.value(), current.value(), KeyPage.DIFF_LINES)).html.end();
+    }
+    base = modIndex(current);
+    isConflict = true;
+  }
+
+  private void addPreview(Page page, @Nullable KvEntry current, byte[] value) {
+    String size = ByteSizes.format(value.length);
+    boolean isLeased = current != null && current.leaseId() != 0;
+    page.html.open("section", "card").open("header", "");
+    page.html.add("h2", "", isConflict ? "What saving would change" : "Preview");
+    page.html
+        .add(
+            "p",
+            "dim",
+            size + (current == null ? ", a new key" : isLeased ? ", keeps its lease" : ""))
+        .end();
+    KvValue before = current == null ? null : current.value();
+    page.diff(Page.compare(before, typed(value, current), KeyPage.DIFF_LINES)).html.end();
+  }
+
+  private static String digest(String key, byte[] value) {
+    try {
+      MessageDigest sum = MessageDigest.getInstance("SHA-256");
+      sum.update(sum.digest(Keys.toBytes(key)));
+      return HexFormat.of().formatHex(sum.digest(value));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private Page start() {
+    String title = isNew ? "New key" : "Edit " + place.title();
+    return new Page(store, title, Page.Tab.KEYS, null).heading(place).endHeading();
+  }
+
+  private Reply finish(Page page) {
+    Html html = page.html.open("form", "card editor", "method", "post", "action", "edit");
+    page.hidden("base", Long.toString(base), "format", format.name(), "previewed", previewed);
+    boolean startsAtKey = isNew && form.text("format").isEmpty();
+    if (isNew) {
+      page.hidden("new", "1", "prefix", Page.shown(place.name()));
+      html.add("label", "", "Key", "for", "key");
+      page.input(
+          "key",
+          typedKey,
+          "id",
+          "key",
+          "required",
+          "",
+          startsAtKey ? "autofocus" : "data-typed",
+          "");
+    } else {
+      page.hidden("key", typedKey);
+    }
+    html.open("div", "spread").add("label", "", "Value", "for", "value");
+    html.add("small", "", format.help).end();
+    String focus = form.text("format").isEmpty() && !isNew ? "autofocus" : "data-typed";
+    html.verbatim(
+        "textarea",
+        "",
+        text,
+        "name",
+        "value",
+        "id",
+        "value",
+        "spellcheck",
+        "false",
+        "autocapitalize",
+        "off",
+        focus,
+        "");
+    addButtons(page);
+    html.end();
+    return page.reply();
+  }
+
+  private void addButtons(Page page) {
+    Html html = page.html.open("div", "heading").open("div", "actions");
+    // The first button is the one that Enter presses.
+    html.add(
+        "button", previewed.isEmpty() ? "button primary" : "button", "Preview", "id", "preview");
+    if (!previewed.isEmpty()) {
+      String label = isConflict ? "Overwrite" : "Save";
+      html.add(
+          "button",
+          isConflict ? "button danger" : "button primary",
+          label,
+          "name",
+          "save",
+          "value",
+          "1",
+          "id",
+          "save");
+    }
+    page.button("", "Cancel", place.link(), "").html.end();
+    html.open("div", "tabs", "role", "group", "aria-label", "Format");
+    for (ValueFormat other : List.of(ValueFormat.TEXT, ValueFormat.ESCAPED, ValueFormat.HEX)) {
+      String isCurrent = Boolean.toString(other == format || (other.isText() && format.isText()));
+      String label = Units.capitalized(other.name().toLowerCase(Locale.ROOT));
+      html.add(
+          "button",
+          "",
+          label,
+          "name",
+          "as",
+          "value",
+          other.name(),
+          "aria-pressed",
+          isCurrent,
+          "formnovalidate",
+          "");
+    }
+    html.end().end();
+  }
+}

@@ -1,0 +1,73 @@
+package raftkv.cli.ui;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import raftkv.client.ClusterCalls;
+import raftkv.client.Keys;
+import raftkv.proto.kv.v1.PrefixUsageRequest;
+
+/**
+ * The sizes of large folders. A node has to visit every key to add them up, so one request is in
+ * flight at most, and its result is reused for a while.
+ */
+final class FolderSizes {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final long REUSE_NANOS = Duration.ofSeconds(15).toNanos();
+  private static final int MAX_FOLDERS = 1_000;
+
+  private final ClusterCalls cluster;
+  private @Nullable String prefix;
+  private long startedNanos;
+  private CompletableFuture<Map<String, Long>> latest = CompletableFuture.completedFuture(Map.of());
+
+  /** The last endpoint that responded. */
+  private volatile int preferred;
+
+  FolderSizes(ClusterCalls cluster) {
+    this.cluster = cluster;
+  }
+
+  /**
+   * Returns the bytes in the largest folders under a prefix. The result is empty if the user is not
+   * root, or no node has the call. Null means that another prefix is being measured.
+   */
+  synchronized @Nullable CompletableFuture<Map<String, Long>> under(String wanted) {
+    boolean isSame = wanted.equals(prefix);
+    if (!latest.isDone() || (isSame && System.nanoTime() - startedNanos < REUSE_NANOS)) {
+      return isSame ? latest : null;
+    }
+    prefix = wanted;
+    startedNanos = System.nanoTime();
+    PrefixUsageRequest request =
+        PrefixUsageRequest.newBuilder()
+            .setPrefix(Span.bytes(wanted))
+            .setDepth(1)
+            .setLimit(MAX_FOLDERS)
+            .build();
+    latest = ask(request, preferred, cluster.endpoints().size());
+    return latest;
+  }
+
+  private CompletableFuture<Map<String, Long>> ask(
+      PrefixUsageRequest request, int endpoint, int attempts) {
+    if (attempts == 0) {
+      return CompletableFuture.completedFuture(Map.of());
+    }
+    return cluster
+        .prefixUsage(endpoint, request, TIMEOUT)
+        .thenApply(
+            usage -> {
+              preferred = endpoint;
+              Map<String, Long> sizes = new HashMap<>();
+              usage
+                  .getFoldersList()
+                  .forEach(f -> sizes.put(Keys.of(f.getPrefix().toByteArray()), f.getLiveBytes()));
+              return sizes;
+            })
+        .exceptionallyCompose(
+            failure -> ask(request, (endpoint + 1) % cluster.endpoints().size(), attempts - 1));
+  }
+}

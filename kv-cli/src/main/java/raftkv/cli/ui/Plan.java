@@ -1,0 +1,322 @@
+package raftkv.cli.ui;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import raftkv.cli.undo.Revert;
+import raftkv.cli.undo.RevertPlan;
+import raftkv.cli.undo.RevertPlan.Action;
+import raftkv.client.KvException;
+import raftkv.html.Tone;
+
+/**
+ * The revert of a key or folder, or the deletion of a folder. Comparing and writing can take
+ * minutes, so both run on a thread of their own while pages show the progress.
+ *
+ * <pre>
+ * COMPARING ──► READY ──► WRITING ──► ENDED
+ *     └───────────┴── cancelled or failed ──┘
+ * </pre>
+ */
+final class Plan {
+  private static final int MAX_LISTED = 50;
+  private static final int DIFF_LINES = 40;
+  private static final int MAX_NAME_CHARS = 256 << 10;
+
+  private enum Phase {
+    COMPARING,
+    READY,
+    WRITING,
+    ENDED
+  }
+
+  private record Listed(Action action, String key, List<String> diff) {}
+
+  final String id = KeyBrowser.secret();
+  final Place place;
+
+  private final Store store;
+  private final Store.Scope scope;
+
+  /** The index to return to; 0 to delete the keys. */
+  private final long target;
+
+  private final RevertPlan changes;
+
+  // Only the running step touches these. Pages read them after the phase has changed.
+  private final List<Listed> listed = new ArrayList<>();
+  private final List<String> conflicts = new ArrayList<>();
+  private long nameChars;
+  private @Nullable Revert revert;
+  private @Nullable Exception failure;
+
+  private Phase phase = Phase.COMPARING;
+  private volatile long progress;
+  private volatile boolean isCancelled;
+
+  Plan(Store store, Place place, Store.Scope scope, long target, Path temporary) {
+    this.store = store;
+    this.place = place;
+    this.scope = scope;
+    this.target = target;
+    changes = new RevertPlan(temporary, true);
+  }
+
+  void compare() {
+    run(
+        Phase.READY,
+        () -> {
+          for (Span span : scope.spans()) {
+            long done = progress;
+            changes.compare(
+                RevertPlan.stateAt(store.client(), span.keys(), scope.index()),
+                target == 0 ? () -> null : RevertPlan.stateAt(store.client(), span.keys(), target),
+                read -> advance(done + read));
+          }
+          changes.forEach(this::list);
+          return null;
+        });
+  }
+
+  private void list(RevertPlan.Change change) {
+    if (listed.size() < MAX_LISTED && nameChars < MAX_NAME_CHARS) {
+      nameChars += change.key().length();
+      listed.add(
+          new Listed(
+              change.action(),
+              change.key(),
+              Page.compare(change.current(), change.target(), DIFF_LINES)));
+    }
+  }
+
+  /** Starts to write, once, however often the form is submitted. */
+  synchronized void apply() {
+    if (phase != Phase.READY) {
+      return;
+    }
+    phase = Phase.WRITING;
+    progress = 0;
+    Revert started =
+        new Revert(
+            store.client(),
+            changes,
+            change -> {
+              if (conflicts.size() < MAX_LISTED) {
+                conflicts.add(Page.brief(change.key()));
+              }
+            });
+    revert = started;
+    run(
+        Phase.ENDED,
+        () -> {
+          started.run(this::advance);
+          return null;
+        });
+  }
+
+  private void advance(long done) {
+    progress = done;
+    if (isCancelled) {
+      throw new CancellationException();
+    }
+  }
+
+  private void run(Phase next, Callable<?> step) {
+    Runnable task =
+        () -> {
+          Phase reached = Phase.ENDED;
+          try {
+            step.call();
+            reached = next;
+          } catch (Exception e) {
+            failure = e;
+          } finally {
+            enter(reached);
+          }
+        };
+    Thread thread = new Thread(task, "kv-cli-ui-plan");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  private synchronized void enter(Phase next) {
+    phase = isCancelled ? Phase.ENDED : next;
+    if (phase == Phase.ENDED) {
+      try {
+        changes.close();
+      } catch (IOException ignored) {
+        // The temporary file is no longer needed.
+      }
+    }
+    notifyAll();
+  }
+
+  /** Stops after the current page or transaction. Returns whether any write was started. */
+  synchronized boolean cancel() {
+    isCancelled = true;
+    if (phase == Phase.READY) {
+      enter(Phase.ENDED);
+    }
+    return revert != null;
+  }
+
+  synchronized boolean isRunning() {
+    return phase == Phase.COMPARING || phase == Phase.WRITING;
+  }
+
+  synchronized Reply render() throws InterruptedException {
+    BooleanSupplier isLate = Store.deadline();
+    while (isRunning() && !isLate.getAsBoolean()) {
+      wait(Store.PAGE_TIME.toMillis());
+    }
+    String title = target == 0 ? "Delete" : "Revert";
+    Page page =
+        new Page(
+            store, title + " " + place.title(), Page.Tab.KEYS, isRunning() ? Page.ALWAYS : null);
+    page.heading(place).endHeading();
+    switch (phase) {
+      case COMPARING ->
+          addProgress(
+              page,
+              "Preparing the preview",
+              Page.number(progress) + " keys compared. Nothing has been changed.");
+      case READY -> addPreview(page, title);
+      case WRITING ->
+          addProgress(
+              page,
+              "Writing",
+              Page.number(progress) + " of " + Page.count(changes.writes(), "key") + " done.");
+      case ENDED -> addResult(page);
+    }
+    return page.reply();
+  }
+
+  private void addProgress(Page page, String title, String text) {
+    page.notice(Tone.NEUTRAL, title, text).html.open("div", "actions");
+    page.post("", "Stop", "cancel", "id", id)
+        .button("", "Refresh", Form.link("plan", "id", id), "");
+    page.html.end();
+  }
+
+  private void addPreview(Page page, String verb) {
+    long writes = changes.writes();
+    long skipped = changes.count(Action.SKIP);
+    if (writes == 0) {
+      page.notice(
+          Tone.NEUTRAL,
+          "Nothing to " + verb.toLowerCase(Locale.ROOT),
+          skipped > 0 || target == 0 ? "" : "The state is the same as at index " + target + ".");
+    } else {
+      String counts =
+          Stream.of(Action.CREATE, Action.UPDATE, Action.DELETE)
+              .filter(action -> changes.count(action) > 0)
+              .map(action -> Page.number(changes.count(action)) + " to " + name(action))
+              .collect(Collectors.joining(", "));
+      String how =
+          changes.isAtomic()
+              ? ", in one transaction."
+              : ". This takes several transactions, so it is not atomic.";
+      page.notice(
+          Tone.WARNING,
+          target == 0 ? "Delete these keys?" : "Revert to index " + target + "?",
+          counts + how);
+    }
+    if (skipped > 0) {
+      page.notice(
+          Tone.NEUTRAL,
+          "Skipping " + Page.count(skipped, "key") + " with a lease",
+          "A released lock must not return, and a held one must not be taken away. Change such keys one by one.");
+    }
+    page.html.open("div", "actions");
+    if (writes > 0) {
+      page.post("primary danger", verb + " " + Page.count(writes, "key"), "apply", "id", id);
+    }
+    page.post("", "Cancel", "cancel", "id", id).html.end();
+    addChanges(page, writes + skipped);
+  }
+
+  private void addChanges(Page page, long total) {
+    for (Listed change : listed) {
+      Tone tone =
+          change.action == Action.CREATE
+              ? Tone.GOOD
+              : change.action == Action.DELETE ? Tone.BAD : Tone.NEUTRAL;
+      page.html.open("section", "card write").open("p", "change");
+      page.html.add("span", "badge " + tone.style(), name(change.action));
+      page.html.add("a", "row", Page.brief(change.key), "href", Place.key(change.key).link()).end();
+      if (change.action != Action.SKIP) {
+        page.diff(change.diff);
+      }
+      page.html.end();
+    }
+    if (total > listed.size()) {
+      page.html.add("p", "dim", "and " + Page.count(total - listed.size(), "more key"));
+    }
+  }
+
+  private static String name(Action action) {
+    return action.name().toLowerCase(Locale.ROOT);
+  }
+
+  private void addFailure(Page page) {
+    if (failure instanceof KvException refused && refused.reason().equals(KvException.COMPACTED)) {
+      page.problem(
+          410,
+          "That state has been compacted",
+          "The history starts at index "
+              + refused.oldestIndex()
+              + ". For an earlier state, use 'kv-server extract' on a backup, and 'kv-cli revert --from'.");
+    } else if (failure instanceof KvException refused) {
+      page.failure(refused);
+    } else if (failure != null && !isCancelled) {
+      page.problem(
+          500, "Failed", failure + ". If the disk is full, start kv-cli ui with another TMPDIR.");
+    }
+  }
+
+  private void addResult(Page page) {
+    long written = revert == null ? 0 : revert.written();
+    long conflicting = revert == null ? 0 : revert.conflicts();
+    boolean isComplete = written == changes.writes() && revert != null;
+    addFailure(page);
+    if (conflicting > 0) {
+      page.problem(
+          409,
+          Page.count(conflicting, "key") + " changed after the preview",
+          "These were not overwritten: "
+              + String.join(", ", conflicts)
+              + (conflicting > conflicts.size() ? ", …" : ""));
+    }
+    String done = (target == 0 ? "Deleted " : "Reverted ") + Page.count(written, "key");
+    page.notice(
+        isComplete ? Tone.GOOD : Tone.NEUTRAL,
+        written == 0 && failure == null ? "Nothing was changed" : done,
+        isCancelled && !isComplete ? "It was stopped." : "");
+    page.html.open("div", "actions");
+    page.button("primary", place.isKey() ? "Show the key" : "Show the folder", place.link(), "");
+    String name = Page.shown(place.name());
+    if (!isComplete) {
+      page.post(
+          "",
+          "Preview again",
+          "plan",
+          place.field(),
+          name,
+          target == 0 ? "delete" : "to",
+          Long.toString(target));
+    }
+    if (revert != null && written > 0) {
+      page.post(
+          "", "Undo…", "plan", place.field(), name, "to", Long.toString(revert.firstIndex() - 1));
+    }
+    page.html.end();
+  }
+}

@@ -1,0 +1,92 @@
+// Keyboard shortcuts and live updates. Everything else works without this script.
+const one = (selector) => document.querySelector(selector);
+const all = (selector) => [...document.querySelectorAll(selector)];
+const live = one('#live');
+let paused = false;
+let offline = false;
+let pressing = false;
+
+addEventListener('keydown', (event) => {
+  const modified = event.ctrlKey || event.metaKey;
+  if (modified && event.key === 'Enter') {
+    (one('#save') ?? one('#preview'))?.click();
+  } else if (event.target.matches('input, textarea')) {
+    if (event.key === 'Escape') event.target.blur();
+  } else if (modified || event.altKey) {
+    // These belong to the browser.
+  } else if (event.key === 'j' || event.key === 'k') {
+    const rows = all('a.row');
+    rows[Math.max(0, rows.indexOf(document.activeElement) + (event.key === 'j' ? 1 : -1))]?.focus();
+  } else if (!one('textarea') || event.key === '/') {
+    // In the editor, a stray key must not leave the page.
+    const target = all('[data-key]').find((element) => element.dataset.key === event.key);
+    if (target && event.key) {
+      event.preventDefault();
+      if (target.matches('input')) target.focus();
+      else target.click();
+    }
+  }
+});
+const name = one('#key[autofocus]');
+name?.setSelectionRange(name.value.length, name.value.length);
+
+addEventListener('pointerdown', () => (pressing = true));
+for (const type of ['pointerup', 'pointercancel', 'pointermove']) {
+  addEventListener(type, (event) => (pressing = event.buttons > 0));
+}
+live.addEventListener('click', () => {
+  paused = !paused;
+  showState();
+});
+
+function showState() {
+  live.hidden = one('main').dataset.poll === undefined;
+  live.textContent = paused ? 'Paused' : offline ? 'Disconnected' : 'Live';
+  live.className = 'live ' + (paused ? 'paused' : offline ? 'offline' : '');
+  live.title = paused ? 'Resume live updates' : 'Pause live updates';
+}
+
+/** Replaces the content, keeps the focus, and highlights what is new. */
+function replace(next) {
+  const main = one('main');
+  const known = new Set(all('[data-id]').map((element) => element.dataset.id));
+  const focused = main.contains(document.activeElement) ? document.activeElement : null;
+  const identity = (element) => element.getAttribute('href') ?? element.form?.innerHTML;
+  main.replaceWith(next);
+  all('[data-id]').forEach((row) => row.classList.toggle('fresh', !known.has(row.dataset.id)));
+  if (focused) {
+    all('main a, main button')
+      .find((element) => identity(element) === identity(focused))
+      ?.focus({ preventScroll: true });
+  }
+}
+
+/** Returns whether the server and the cluster have responded. */
+async function update() {
+  const main = one('main');
+  if (main.dataset.poll) {
+    const response = await fetch(main.dataset.poll);
+    const text = await response.text();
+    if (response.status >= 500) return false;
+    if (response.ok && text !== 'changed') {
+      main.dataset.poll = text;
+      return true;
+    }
+  }
+  const response = await fetch(location.href);
+  const page = new DOMParser().parseFromString(await response.text(), 'text/html');
+  const next = page.querySelector('main');
+  // During an outage, the last content is more useful than the error.
+  if (response.status >= 500 && next.dataset.poll !== undefined) return false;
+  if (!paused && !pressing && getSelection().isCollapsed) {
+    document.title = page.title;
+    replace(next);
+  }
+  return true;
+}
+
+for (;;) {
+  showState();
+  await new Promise((resolve) => setTimeout(resolve, one('main').dataset.poll ? 1000 : 2000));
+  if (!paused && !live.hidden && !document.hidden) offline = !(await update().catch(() => false));
+}
