@@ -253,7 +253,9 @@ final class ResumingWatch {
     if (tooLate || (why.recovery() == Recovery.NONE && !anotherNodeMayAccept(why))) {
       fail((tlsError != null && error.isTransportError() ? tlsError : error).asException());
     } else {
-      resume(why.reason() + ", " + why.text(), why.retryAfterNanos());
+      // A node that is stopping asks for a delay, which is no reason to keep the others waiting.
+      boolean atOnce = why.recovery() == Recovery.ELSEWHERE && hasUntriedNodes();
+      resume(why.reason() + ", " + why.text(), atOnce ? 0 : why.retryAfterNanos());
     }
   }
 
@@ -263,12 +265,15 @@ final class ResumingWatch {
    * node.
    */
   private boolean anotherNodeMayAccept(CopyFailure why) {
-    boolean untriedNodes = failures < engine.leaders().size() - 1;
     return switch (why.reason()) {
-      case KvException.LEVEL_TOO_LOW -> heard || untriedNodes;
-      case TOO_MANY_STREAMS -> untriedNodes;
+      case KvException.LEVEL_TOO_LOW -> heard || hasUntriedNodes();
+      case TOO_MANY_STREAMS -> hasUntriedNodes();
       default -> false;
     };
+  }
+
+  private boolean hasUntriedNodes() {
+    return failures < engine.leaders().size() - 1;
   }
 
   /** Goes on at the next node; after a round of all nodes, with a pause. */

@@ -87,7 +87,9 @@ class WatchTest {
   void nodeThatStopsInOrderIsLeftToo() throws InterruptedException {
     Watch watch = fixture.client().watch(KeyRange.all(), WatchOptions.NOW);
 
-    node(1).watches().get(0).end(Refusal.of(Code.UNAVAILABLE, "NOT_READY").exception());
+    // The delay is for this node, not for the next.
+    Refusal stopping = Refusal.of(Code.UNAVAILABLE, "NOT_READY").retryAfterMillis(600_000);
+    node(1).watches().get(0).end(stopping.exception());
     fixture.client().put("a", "v");
 
     assertThat(keys(watch, 1)).containsExactly("a");
