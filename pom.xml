@@ -18,6 +18,7 @@
     <module>simulation</module>
     <module>kv-cli</module>
     <module>kv-spring-boot-starter</module>
+    <module>examples</module>
     <module>bench</module>
     <module>e2e</module>
   </modules>

@@ -1,0 +1,72 @@
+package raftkv.example;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.boot.SpringApplication;
+import org.springframework.context.ConfigurableApplicationContext;
+import raftkv.client.KvEntry;
+import raftkv.spring.lock.Fence;
+import raftkv.spring.lock.KvLock;
+import raftkv.spring.lock.KvLockRegistry;
+import raftkv.testing.KvClusterExtension;
+
+class ExampleApplicationTest {
+  private static final Duration LIMIT = Duration.ofMinutes(1);
+
+  /** A real node in this JVM, on a free port. */
+  @RegisterExtension static final KvClusterExtension KV = new KvClusterExtension();
+
+  @Test
+  void oneInstanceRunsTheJobWithTheCurrentGreeting() {
+    KV.client().put("config/example/greeting.text", "Hi");
+    ConfigurableApplicationContext first = start();
+    long firstToken = awaitToken(first);
+    awaitOutput("Hi from token " + firstToken);
+
+    try (ConfigurableApplicationContext second = start()) {
+      KV.client().put("config/example/greeting.text", "Howdy");
+      awaitOutput("Howdy from token " + firstToken);
+      assertThat(lockOf(second).fenceIfHeld()).isEmpty();
+
+      first.close();
+      long secondToken = awaitToken(second);
+      assertThat(secondToken).isGreaterThan(firstToken);
+      awaitOutput("Howdy from token " + secondToken);
+    } finally {
+      first.close();
+    }
+  }
+
+  private static ConfigurableApplicationContext start() {
+    return SpringApplication.run(
+        ExampleApplication.class,
+        "--raftkv.endpoints=" + KV.cluster().endpoint(1),
+        // Long enough for a busy machine. Closing an instance releases its lock at once.
+        "--raftkv.timeout=1m",
+        "--raftkv.lock.ttl=1h");
+  }
+
+  private static KvLock lockOf(ConfigurableApplicationContext instance) {
+    return instance.getBean(KvLockRegistry.class).obtain(GreetingJob.LOCK);
+  }
+
+  private static long awaitToken(ConfigurableApplicationContext instance) {
+    await().atMost(LIMIT).until(() -> lockOf(instance).fenceIfHeld().isPresent());
+    return lockOf(instance).fenceIfHeld().map(Fence::token).orElseThrow();
+  }
+
+  private static void awaitOutput(String expected) {
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(
+            () -> {
+              KvEntry entry = KV.client().get(GreetingJob.OUTPUT).entry();
+              assertThat(entry).isNotNull();
+              assertThat(entry.value().toText()).isEqualTo(expected);
+            });
+  }
+}
