@@ -121,13 +121,12 @@ public final class Fence {
   }
 
   private void lose(Lease.End why) {
-    if (lost.complete(true)) {
+    // Closing is the normal end of a leader, whose initiator stops without waiting for its unlock.
+    if (lost.complete(true) && why != Lease.End.CLOSED) {
       String cause =
-          switch (why) {
-            case CLOSED -> "the registry or its client was closed";
-            case GONE -> "its key was deleted or its lease expired";
-            case UNCONFIRMED -> "its lease was not renewed in time";
-          };
+          why == Lease.End.GONE
+              ? "its key was deleted or its lease expired"
+              : "its lease was not renewed in time";
       callbacks.execute(() -> LOG.warn("Lost the lock '" + lock.name() + "': " + cause));
     }
   }
