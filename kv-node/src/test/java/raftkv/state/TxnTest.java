@@ -30,6 +30,7 @@ import raftkv.state.model.RequestOutcome;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnResult;
+import raftkv.state.model.TxnRules;
 import raftkv.state.model.TxnStep;
 import raftkv.state.model.TxnStep.LeaseChange;
 
@@ -187,6 +188,10 @@ final class TxnTest {
         .isEqualTo(Rejection.Reason.DUPLICATE_KEY);
     assertThat(reason(apply(List.of(put("a", "1"), nested))))
         .isEqualTo(Rejection.Reason.DUPLICATE_KEY);
+    TxnBranches twiceOtherwise = new TxnBranches(List.of(), List.of(), List.of(nested, nested));
+    assertThat(reason(apply(List.of(new TxnStep.Nested(twiceOtherwise)))))
+        .isEqualTo(Rejection.Reason.DUPLICATE_KEY);
+    assertThat(TxnRules.refusalOf(twiceOtherwise, KvLimits.DEFAULTS)).isNotNull();
     assertThat(apply(List.of(nested, remove(only("b"))))).isInstanceOf(Txn.Done.class);
   }
 

@@ -27,7 +27,7 @@ public final class TxnRules {
     try {
       TxnRules rules = new TxnRules(limits);
       KvAnswer.Refused tooLarge = rules.sizes(branches, limits.maxBatchOperations());
-      if (tooLarge == null) {
+      if (tooLarge == null && (isCompound(branches.then()) || isCompound(branches.otherwise()))) {
         changes(branches);
       }
       return tooLarge;
@@ -60,6 +60,11 @@ public final class TxnRules {
       }
     }
     return null;
+  }
+
+  /** A single operation, as in most transactions, cannot change a key twice. */
+  private static boolean isCompound(List<TxnStep> steps) {
+    return steps.size() > 1 || (steps.size() == 1 && steps.get(0) instanceof TxnStep.Nested);
   }
 
   /** The keys that a list of operations may change. */
