@@ -26,7 +26,8 @@ import raftkv.state.model.KvEntry;
  * @param size the number of bytes that the writer writes
  */
 record WireMessage(long size, Writer writer) {
-  private static final int BUFFER_BYTES = 4 << 10;
+  /** What does not fit goes straight to gRPC, so a small buffer saves a copy of large values. */
+  private static final int BUFFER_BYTES = 512;
 
   /** Writes the fields of a message. */
   interface Writer {
