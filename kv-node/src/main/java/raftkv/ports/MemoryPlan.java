@@ -85,6 +85,14 @@ public final class MemoryPlan {
     return heapBytes / 16;
   }
 
+  /**
+   * Writes that wait for their turn. They share the heap of the held writes, of which the nodes'
+   * write windows admit only a few megabytes.
+   */
+  public static long queuedWrites(long heapBytes) {
+    return Math.min(48L << 20, heldWrites(heapBytes));
+  }
+
   /** Large requests, which are received into direct memory and parsed into the heap. */
   public static long largeRequests(long heapBytes, long directBytes) {
     return Math.min(heapBytes / 32, directBytes / 16);

@@ -13,6 +13,7 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
 import raftkv.ports.FormatLevel;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
@@ -83,13 +84,14 @@ public final class KvService {
       KvStateMachine machine,
       EventLoop loop,
       OutboundBudget budget,
-      Reads reads) {
+      Reads reads,
+      long heapBytes) {
     this.requests = requests;
     this.machine = machine;
     this.budget = budget;
     this.activity = new Activity(loop);
     this.watchStarts = new WatchStarts(machine);
-    this.window = new WriteWindow(requests, loop, watchStarts);
+    this.window = new WriteWindow(requests, loop, watchStarts, MemoryPlan.queuedWrites(heapBytes));
     Worker worker = reads.values.reading(reads.worker);
     ValueLoader loader = new ValueLoader(loop, reads.values, worker, machine.valueCache());
     this.scheduler = new ReadScheduler(requests, loop, worker, loader, reads.workPerTurn);

@@ -26,9 +26,6 @@ final class WriteWindow {
   /** Light writes need not wait for a full window, up to this total. */
   private static final long MAX_BYPASS_COST = MAX_COST / 8;
 
-  /** The heap of waiting writes. A client's first one may use an eighth more. */
-  private static final long MAX_WAITING_BYTES = 48 << 20;
-
   /** The approximate heap of a waiting write without its command. */
   private static final long OVERHEAD_BYTES = 1 << 10;
 
@@ -37,6 +34,10 @@ final class WriteWindow {
   private final Requests requests;
   private final EventLoop loop;
   private final WatchStarts watches;
+
+  /** The heap of waiting writes. A client's first one may use an eighth more. */
+  private final long maxWaitingBytes;
+
   private final FairQueue<Waiting> queue = new FairQueue<>(Waiting::cost);
   private long inFlight;
   private long bypassing;
@@ -64,15 +65,17 @@ final class WriteWindow {
       PendingWrite<?> late = write;
       write = null;
       if (late != null) {
-        late.exchange().run(() -> late.exchange().refuse(OVERLOADED));
+        Refusal cause = requests.header().leader() == null ? Refusal.noLeader() : OVERLOADED;
+        late.exchange().run(() -> late.exchange().refuse(cause));
       }
     }
   }
 
-  WriteWindow(Requests requests, EventLoop loop, WatchStarts watches) {
+  WriteWindow(Requests requests, EventLoop loop, WatchStarts watches, long maxWaitingBytes) {
     this.requests = requests;
     this.loop = loop;
     this.watches = watches;
+    this.maxWaitingBytes = maxWaitingBytes;
   }
 
   /** Proposes the write, after all earlier ones of its client, or refuses it. */
@@ -87,7 +90,7 @@ final class WriteWindow {
     long bytes = OVERHEAD_BYTES + write.request().command().length();
     if (cost <= LIGHT_COST) {
       propose(write, cost, true);
-    } else if (waitingBytes + bytes > MAX_WAITING_BYTES + (first ? MAX_WAITING_BYTES / 8 : 0)) {
+    } else if (waitingBytes + bytes > maxWaitingBytes + (first ? maxWaitingBytes / 8 : 0)) {
       write.exchange().refuse(OVERLOADED);
     } else {
       waitingBytes += bytes;

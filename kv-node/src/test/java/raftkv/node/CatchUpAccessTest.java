@@ -150,7 +150,7 @@ final class CatchUpAccessTest extends ValueCluster {
 
     AnonymousClient(RebuildMonitor monitor) {
       var reads = new KvService.Reads(new NoValues(), loop::execute, KvService.READ_WORK_PER_TURN);
-      service = new KvService(third.requests(), third.machine, loop, budget, reads);
+      service = new KvService(third.requests(), third.machine, loop, budget, reads, 1 << 30);
       watches =
           new WatchRegistry(
               service, third.requests(), third.machine, loop, WatchLimits.forHeap(64 << 20));

@@ -49,6 +49,7 @@ final class FairnessTest extends ValueCluster {
 
   private final VirtualTime.Loop loop = time.new Loop();
   private final Map<KvNode, KvService> services = new HashMap<>();
+  private long heapBytes = 1 << 30;
 
   private record Caller(Client client) implements Credentials {
     @Override
@@ -156,15 +157,26 @@ final class FairnessTest extends ValueCluster {
   }
 
   @Test
-  void aFullQueueRefusesItsClientButTakesTheFirstWriteOfAnother() {
+  void aWriteThatExpiresInTheQueueOfANodeWithoutALeaderSaysSo() {
+    fillWindowWithoutQuorum();
+
+    var late = send(leader, HEAVY, smallPut(), 10_000);
+
+    assertThat(await(late).refusal()).isEqualTo(Refusal.noLeader());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"256, 16", "1024, 48", "8192, 48"})
+  void aFullQueueRefusesItsClientButTakesTheFirstWriteOfAnother(long heapMib, int queueMib) {
+    heapBytes = heapMib << 20;
     fillWindowWithoutQuorum();
     KvCommand large = putOf((1 << 20) - 2_000);
 
-    var heavy = repeat(49, i -> send(leader, HEAVY, large, 10));
+    var heavy = repeat(queueMib + 1, i -> send(leader, HEAVY, large, 10));
     var other = send(leader, BYSTANDER, large);
 
-    assertThat(heavy.subList(0, 48)).noneMatch(Answer::isThere);
-    assertThat(heavy.get(48).get().refusal()).isEqualTo(OVERLOADED);
+    assertThat(heavy.subList(0, queueMib)).noneMatch(Answer::isThere);
+    assertThat(heavy.get(queueMib).get().refusal()).isEqualTo(OVERLOADED);
     pass(10);
     second.start();
     assertThat(await(other).refusal()).isNull();
@@ -277,6 +289,6 @@ final class FairnessTest extends ValueCluster {
   private KvService serviceOf(KvNode node) {
     var budget = new OutboundBudget(loop, OutboundBudget.Limits.of(32 << 20));
     var reads = new KvService.Reads(new NoValues(), loop::execute, KvService.READ_WORK_PER_TURN);
-    return new KvService(node.requests(), node.machine, loop, budget, reads);
+    return new KvService(node.requests(), node.machine, loop, budget, reads, heapBytes);
   }
 }

@@ -238,7 +238,8 @@ final class RemovalTest extends MemberCluster {
     Streams(KvNode node) {
       KvService.Reads reads =
           new KvService.Reads(new NoValues(), loop::execute, KvService.READ_WORK_PER_TURN);
-      KvService service = new KvService(node.requests(), node.machine, loop, budget, reads);
+      KvService service =
+          new KvService(node.requests(), node.machine, loop, budget, reads, 1 << 30);
       watches =
           new WatchRegistry(
               service, node.requests(), node.machine, loop, WatchLimits.forHeap(64 << 20));

@@ -251,7 +251,8 @@ final class NodeHost implements Platform.Host {
             machine,
             loop,
             budget,
-            new KvService.Reads(values, readWorker, KvService.READ_WORK_PER_TURN));
+            new KvService.Reads(values, readWorker, KvService.READ_WORK_PER_TURN),
+            startup.dependencies().heapBytes());
     service.activity().logSlowRequests(config.slowRequestMs() * 1_000_000L, LOG::info);
     return service;
   }

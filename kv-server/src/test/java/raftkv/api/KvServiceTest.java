@@ -51,7 +51,12 @@ class KvServiceTest {
   private final OutboundBudget budget = new OutboundBudget(loop, OutboundBudget.Limits.of(1 << 20));
   private final KvService service =
       new KvService(
-          requests, machine, loop, budget, new KvService.Reads(new NoValues(), worker::add, 640));
+          requests,
+          machine,
+          loop,
+          budget,
+          new KvService.Reads(new NoValues(), worker::add, 640),
+          1 << 30);
 
   /** A client whose responses are their own size: that of the values in them. */
   private final class Client implements Responder<Long> {

@@ -53,7 +53,8 @@ class LockServiceTest {
           machine,
           loop,
           new OutboundBudget(loop, OutboundBudget.Limits.of(1 << 24)),
-          new KvService.Reads(new NoValues(), this::scanOnWorker, 8));
+          new KvService.Reads(new NoValues(), this::scanOnWorker, 8),
+          1 << 30);
   private final WatchRegistry watches =
       new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(1 << 28));
   private final LockService locks = new LockService(service, machine, watches, loop, MAX_KEYS);

@@ -99,7 +99,8 @@ final class ServiceFixture implements AutoCloseable {
             machine,
             loop,
             budget,
-            new KvService.Reads(values, this::runOnWorker, KvService.READ_WORK_PER_TURN));
+            new KvService.Reads(values, this::runOnWorker, KvService.READ_WORK_PER_TURN),
+            1 << 30);
     ApiServer.Node node = node(endpoints);
     watches = new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(64 << 20));
     ApiServer.Shared shared = new ApiServer.Shared(service, errors, watches, users(service));

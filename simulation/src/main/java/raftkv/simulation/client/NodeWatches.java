@@ -55,7 +55,8 @@ final class NodeWatches {
             loop,
             new OutboundBudget.Limits(
                 capacity, 0, 1 << 10, powerOfTwo(10, 14), capacity, 2 * Timeline.SECOND));
-    KvService service = new KvService(requests, node.machine(), loop, budget, node.reads());
+    KvService service =
+        new KvService(requests, node.machine(), loop, budget, node.reads(), 1 << 30);
     WatchLimits limits =
         new WatchLimits(1 << 20, powerOfTwo(8, 15), powerOfTwo(4, 14), Timeline.SECOND);
     this.registry = new WatchRegistry(service, requests, node.machine(), loop, limits);

@@ -164,7 +164,7 @@ public final class SimNode {
       requests = node;
       budget = new OutboundBudget(running, pressure.outbound());
       reads = new KvService.Reads(values, new SimWorker(reader), pressure.readWork());
-      service = new KvService(node, machine, running, budget, reads);
+      service = new KvService(node, machine, running, budget, reads, 1 << 30);
     }
 
     @Override
