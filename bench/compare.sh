@@ -1,22 +1,22 @@
 #!/usr/bin/env bash
-# This system and its peers side by side, on this machine, in turn.
+# Measures puts and gets of small values on raft-kv, etcd, ZooKeeper and RheaKV, in turns.
 #
-#   bench/compare.sh [--run NAME] [--rounds N] [--seconds N] [--systems LIST] [--no-rest] [--quick]
+#   bench/compare.sh [--run NAME] [--rounds N] [--seconds N] [--levels LIST] [--systems LIST] [--no-rest] [--quick]
 #
-#   --run      where results go: bench/results/NAME (default: today's date). A level that stands there
-#              is not measured again, so a run that was broken off goes on when it is called again.
+#   --run      results go to bench/results/NAME (default: today's date). Levels that are already there
+#              are skipped, so an interrupted run resumes.
 #   --rounds   how often each level is measured (default 5)
 #   --seconds  how long each level lasts, after a warm-up of 1.6 s (default 16)
-#   --systems  of raftkv, etcd, zookeeper, rheakv and echo; default: those that bench/peers.sh has got
-#   --no-rest  only the matrix, not what is measured once: stale gets, mixed, at a fixed rate, echo
-#   --quick    one round of a few short levels, in four minutes, into bench/target: for a look
+#   --levels   operations and numbers in flight
+#              (default get:1024,get:256,put:1024,put:256,put:64,put:1,get:1)
+#   --systems  of raftkv, etcd, zookeeper, rheakv and echo; default: those that bench/peers.sh has fetched
+#   --no-rest  skip what is measured only once: stale gets, mixed load, a fixed rate, echo
+#   --quick    one round of three short levels, in four minutes, into bench/target
 #
-# In each round all systems are started once, with fresh directories, filled with all keys and warmed.
-# Then level by level one after the other is measured, and all are killed: on a machine whose speed changes
-# from one minute to the next, what is compared has to be measured within minutes. Those that are not
-# measured have no load. Each level has a fresh client. The systems change places from round to round.
-# Prints a line a level and tables at the end; docs/benchmarks.md says how to read them. The matrix takes
-# an hour and a half, the rest a quarter of one.
+# All systems are started with fresh directories, filled and warmed up. Each level is then measured on one
+# system after the other, with a fresh client, while the others are idle: this machine's speed may change
+# within minutes. The order rotates from round to round. Prints a line per level, and tables at the end.
+# The defaults take about an hour.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
@@ -24,6 +24,7 @@ home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 run=$(date +%F)
 rounds=5
 seconds=16
+levels=get:1024,get:256,put:1024,put:256,put:64,put:1,get:1
 warm_up=1.6
 heat_slices=18
 heat_seconds=8
@@ -45,6 +46,7 @@ while [ $# -gt 0 ]; do
     --run) run=${2:?}; shift ;;
     --rounds) rounds=${2:?}; shift ;;
     --seconds) seconds=${2:?}; shift ;;
+    --levels) levels=${2:?}; shift ;;
     --systems) systems=${2//,/ }; shift ;;
     --no-rest) rest=no ;;
     --quick) quick=yes ;;
@@ -54,23 +56,19 @@ while [ $# -gt 0 ]; do
   shift
 done
 case $rounds$seconds in *[!0-9]*) die "--rounds and --seconds take whole numbers" ;; esac
+[[ $levels, =~ ^((get|put):[1-9][0-9]*,)+$ ]] || die "--levels takes a list such as get:256,put:1"
 results=$home/bench/results/$run
 if [ $quick = yes ]; then
-  rounds=1 seconds=3 warm_up=1 heat_slices=1 heat_seconds=3 rest=no
+  rounds=1 seconds=3 warm_up=1 heat_slices=1 heat_seconds=3 rest=no levels=get:256,put:256,put:1
   results=$home/bench/target/results/quick-$(date +%H%M%S)
 fi
 
 # --- what is measured: "target operation in-flight rate", a line each
 
-# matrix_of SYSTEM...: many in flight come first and one comes last: servers that compile while they run
-# have then seen more than a hundred thousand requests.
+# matrix_of SYSTEM...
 matrix_of() {
   local level
-  if [ $quick = yes ]; then
-    for level in "get 256" "put 256" "put 1"; do turn "$level" "$@"; done
-    return
-  fi
-  for level in "get 1024" "get 256" "put 1024" "put 256" "put 64" "put 1" "get 1"; do turn "$level" "$@"; done
+  for level in ${levels//,/ }; do turn "${level/:/ }" "$@"; done
 }
 
 # turn "OPERATION IN-FLIGHT" SYSTEM...: that level, of each system with all its targets.
@@ -227,7 +225,7 @@ measure_part() {
   todo=$("${part}_of" "${@:3}" | missing "$part" "$round")
   if [ -z "$todo" ]; then return; fi
   for one in $(cut -d ' ' -f 1 <<<"$todo" | while read -r level; do system_of "$level"; done | awk '!seen[$0]++'); do
-    bring_up "$one"
+    if [ -z "${pids_of[$one]:-}" ]; then bring_up "$one"; fi
   done
   while read -r level; do
     one=$(system_of "${level%% *}")
@@ -239,7 +237,6 @@ measure_part() {
     # shellcheck disable=SC2086 # four words
     measure "$part" "$round" $level
   done <<<"$todo"
-  all_down
 }
 
 # rotated N WORD...: the words, beginning with the N-th.
@@ -281,7 +278,7 @@ todo=$(
   if [ $rest = yes ]; then rest_of $systems | missing rest 1; fi
 )
 if [ -n "$todo" ]; then total=$(wc -l <<<"$todo"); fi
-echo "$total levels of $seconds s, about $(((total * (seconds + 3) + rounds * 390) / 60)) minutes, into ${results#"$home"/}"
+echo "$total levels of $seconds s, about $(((total * (seconds + 3) + 390) / 60)) minutes, into ${results#"$home"/}"
 for system in $systems; do
   version=$(system_version "$system" || true)
   [ -n "$version" ] || die "$system does not say its version: is ${ETCD_BIN:-what bench/peers.sh got} that program?"

@@ -78,11 +78,11 @@ final class Comparison {
 
   List<String> tables() {
     List<String> tables = new ArrayList<>(circumstances());
-    tables.addAll(rates("Operations a second, by operations in flight; p99 in ms", matrix));
+    tables.addAll(rates("Operations per second, by operations in flight; p99 in ms", matrix));
     tables.addAll(ratios());
     tables.addAll(costs());
     if (!rest.isEmpty()) {
-      tables.addAll(rates("Measured once: operations a second; p99 in ms", rest));
+      tables.addAll(rates("Measured once: operations per second; p99 in ms", rest));
     }
     return tables;
   }
@@ -107,8 +107,8 @@ final class Comparison {
         "",
         String.format(
             Locale.ROOT,
-            "%,d levels, %,.0f operations, %,.0f errors; %,.0f answers checked, %,.0f keys wrong."
-                + " Processors at %.2f of their best speed in the median, %.2f at least.",
+            "%,d measurements, %,.0f operations, %,.0f errors; %,.0f responses checked, %,.0f keys wrong."
+                + " The machine ran at a median of %.2f of its best speed, and at least %.2f.",
             all.size(),
             sum("operations"),
             sum("errors"),
@@ -172,7 +172,7 @@ final class Comparison {
       rows.add(ratios(load, "p99", TAIL));
     }
     rows.removeIf(row -> row.stream().skip(1).allMatch(Markdown.NOTHING::equals));
-    return Markdown.table("How many times better than its peers, within a round", head, rows);
+    return Markdown.table("How many times better raft-kv is", head, rows);
   }
 
   private List<String> ratios(Load load, String words, String field) {
@@ -226,32 +226,13 @@ final class Comparison {
               Markdown.number(of(matrix, target, put, "rss_peak_mib").median())));
     }
     return Markdown.table(
-        "What 256 in flight cost the servers, all three together",
+        "Cost for all three nodes, with 256 in flight",
         List.of(
             " ",
-            "processor, s per 10,000 puts",
-            "s per 10,000 gets",
+            "CPU, s per 10,000 puts",
+            "CPU, s per 10,000 gets",
             "disk, MiB per 10,000 puts",
-            "memory at most, MiB"),
+            "peak memory, MiB"),
         rows);
-  }
-
-  /** Operations a second over those in flight, a line for each target. */
-  Plot plot(String operation) {
-    Plot plot = new Plot(operation + "s a second", "operations in flight", operation + "s/s");
-    for (String target : targets(matrix)) {
-      List<Load> loads =
-          Load.in(matrix).stream()
-              .filter(load -> load.operation().equals(operation))
-              .filter(load -> of(matrix, target, load, RATE).count() > 0)
-              .toList();
-      if (!loads.isEmpty()) {
-        plot.line(
-            target,
-            loads.stream().mapToDouble(Load::inFlight).toArray(),
-            loads.stream().mapToDouble(load -> of(matrix, target, load, RATE).median()).toArray());
-      }
-    }
-    return plot;
   }
 }

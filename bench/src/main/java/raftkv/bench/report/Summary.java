@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -56,11 +55,7 @@ public final class Summary {
     List<Section> sections = new ArrayList<>();
     List<JsonObject> levels = read("levels.jsonl");
     if (!levels.isEmpty()) {
-      Comparison comparison = new Comparison(levels);
-      Map<String, Plot> plots = new LinkedHashMap<>();
-      plots.put("put-rate.png", comparison.plot("put"));
-      plots.put("get-rate.png", comparison.plot("get"));
-      sections.add(new Section("comparison", comparison.tables(), plots));
+      sections.add(new Section("comparison", new Comparison(levels).tables(), Map.of()));
     }
     List<JsonObject> sizes = read("growth.jsonl");
     if (!sizes.isEmpty()) {

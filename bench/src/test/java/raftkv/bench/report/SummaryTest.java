@@ -71,7 +71,7 @@ class SummaryTest {
         .contains("| etcd | 200; 50 |")
         .contains("| put, 256: rate | 2.50 (0.90–4.00) | – | – | – |")
         .contains("| put, 256: p99 | 2.50 (0.90–4.00) | – | – | – |")
-        .contains("Processors at 0.50 of their best speed in the median, 0.25 at least.");
+        .contains("The machine ran at a median of 0.50 of its best speed, and at least 0.25.");
   }
 
   @Test
@@ -84,12 +84,17 @@ class SummaryTest {
 
   @Test
   void aPlotIsDrawnOfWhatWasMeasured() throws IOException {
-    threeRounds();
+    Path results = directory.resolve("growth.jsonl");
+    Path plot = directory.resolve("growth-connections.png");
+    String line = "{\"part\":\"%s\",\"system\":\"raftkv\",\"what\":\"9\",\"per_second\":50}\n";
+    Files.writeString(results, line.replace("%s", "keys"));
+    summary();
+    assertThat(plot).doesNotExist();
 
+    Files.writeString(results, line.replace("%s", "connections"));
     summary();
 
-    assertThat(ImageIO.read(directory.resolve("put-rate.png").toFile()).getWidth()).isEqualTo(760);
-    assertThat(directory.resolve("get-rate.png")).doesNotExist();
+    assertThat(ImageIO.read(plot.toFile()).getWidth()).isEqualTo(760);
   }
 
   @Test

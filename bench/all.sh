@@ -1,0 +1,68 @@
+#!/usr/bin/env bash
+# Measures everything in docs/benchmarks.md, in about 45 minutes. Run it on an otherwise idle machine.
+#
+#   bench/all.sh [PART...]    default: all parts, in the order below
+#
+#   control-plane  Kubernetes-style load on 100 MB, against etcd
+#   small-values   puts and gets against etcd, ZooKeeper and RheaKV
+#   failover       a killed leader and a lost machine, against etcd
+#   overload       a bystander beside clients that overload a node
+#   bystander      a bystander beside a heavy client, against etcd
+#   cold-starts    elections in 20 starts under full load
+#   attribution    the cost of the counters behind kv-cli top and the slow-request log
+#   large          the control-plane load on 2 GB, against etcd
+#
+# Each part replaces its files in bench/results. bench/peers.sh must have fetched the other systems.
+set -euo pipefail
+
+home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
+bench=$home/bench
+results=$bench/results
+all=(control-plane small-values failover overload bystander cold-starts attribution large)
+
+usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
+
+measure() {
+  case $1 in
+    control-plane)
+      "$bench/control-plane.sh" --rounds 3 --compact-seconds 10 --seconds 15 \
+        --phases cold,load,warm-up:25,updates,watchers:5,list:5,sigterm:6
+      "$bench/control-plane.sh" --phases idle:25
+      ;;
+    small-values)
+      rm -f "$results/levels.jsonl"
+      "$bench/compare.sh" --run . --no-rest --rounds 3 --seconds 6 --levels get:256,put:256,put:1
+      rm "$results/comparison.md"
+      ;;
+    failover)
+      rm -f "$results/failover.jsonl"
+      "$bench/failover.sh" --rounds 1 --trials 9 --etcd-trials 5 --faults KILL,CUT \
+        --contenders raftkv,etcd,etcd-30-150 --story-above-ms 5000
+      "$bench/failover.sh" --rounds 1 --trials 9 --faults KILL --contenders raftkv-150-300 --story-above-ms 5000
+      ;;
+    overload)
+      "$bench/bystander.sh" --systems raftkv --warm-up 24 --seconds 3 --apis etcd,kv --placements LL,FF \
+        watch-churn unread-connections large-txns
+      ;;
+    bystander) "$bench/bystander.sh" --warm-up 15 --seconds 4 ;;
+    cold-starts) "$bench/cold-starts.sh" ;;
+    attribution) "$bench/jmh.sh" Attribution -f 1 -wi 2 -w 1 -i 3 -r 1 ;;
+    large)
+      "$bench/control-plane.sh" --sizes 2g --compact-seconds 10 --seconds 15 \
+        --phases load,warm-up,updates,watchers:5,list:5
+      ;;
+  esac
+}
+
+case ${1:-} in -h | --help) usage; exit 0 ;; esac
+if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
+for part; do
+  [[ " ${all[*]} " == *" $part "* ]] || { echo "all.sh: unknown part '$part'; see --help" >&2; exit 2; }
+done
+
+# The scripts write their own logs to the current directory.
+mkdir -p "$bench/target" "$results"
+cd "$bench/target"
+for part; do
+  measure "$part" 2>&1 | sed -u "s|$home|.|g" | tee "$results/$part.txt"
+done
