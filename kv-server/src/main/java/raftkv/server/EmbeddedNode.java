@@ -66,10 +66,9 @@ public final class EmbeddedNode {
    *     {@link #kill} it
    */
   public static EmbeddedNode start(Settings settings, Consumer<NodeFailure> failures) {
-    String version = EmbeddedNode.class.getPackage().getImplementationVersion();
     Server.Dependencies dependencies =
         new Server.Dependencies(
-            version == null ? "dev" : version,
+            "test",
             MachineRandom.secure().nextLong(),
             failures,
             settings.wallMillis(),
@@ -78,7 +77,7 @@ public final class EmbeddedNode {
     return new EmbeddedNode(Server.start(config(settings), dependencies, () -> {}));
   }
 
-  static ServerConfig config(Settings settings) {
+  private static ServerConfig config(Settings settings) {
     Options options = new Options();
     options.peers = new ArrayList<>();
     for (int i = 0; settings.founders().size() > 1 && i < settings.founders().size(); i++) {

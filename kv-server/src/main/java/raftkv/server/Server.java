@@ -202,7 +202,7 @@ public final class Server {
     return host.machine;
   }
 
-  /** The requests to this node, for tests. */
+  /** The requests to this node. */
   Requests requests() {
     return node.requests();
   }

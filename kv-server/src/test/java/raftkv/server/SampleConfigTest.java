@@ -5,14 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.net.NodeMemory;
+import raftkv.net.TestPorts;
+import raftkv.node.contract.NodeFailure;
 import raftkv.state.model.KvLimits;
+import raftkv.storage.wal.WalConfig;
 
 /** The packages' sample configuration and the manual's table follow the options. */
 class SampleConfigTest {
@@ -54,14 +62,27 @@ class SampleConfigTest {
 
   @Test
   void sampleStartsANode() {
-    // The cluster's flags replace the sample's port and directory.
-    try (LocalCluster cluster = new LocalCluster(directory, 1)) {
-      cluster.start(1, "--config", SAMPLE.toString());
+    ServerConfig config =
+        parse("--config=" + SAMPLE, "--port=" + TestPorts.next(), "--data-dir=" + directory);
+    List<NodeFailure> failures = new CopyOnWriteArrayList<>();
+    Server.Dependencies dependencies =
+        new Server.Dependencies(
+            "test", 1, failures::add, () -> 0, NodeMemory.ofThisProcess(), WalConfig.DEFAULT);
 
-      cluster.awaitServing();
-
-      assertThat(cluster.failures).isEmpty();
+    Server server = Server.start(config, dependencies, () -> {});
+    try {
+      Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> isServing(server));
+    } finally {
+      assertThat(server.stop()).isNull();
     }
+
+    assertThat(failures).isEmpty();
+  }
+
+  private static boolean isServing(Server server) {
+    CompletableFuture<Boolean> serving = new CompletableFuture<>();
+    server.requests().status(status -> serving.complete(status.isServing()));
+    return serving.join();
   }
 
   private static List<String> options() {
@@ -73,7 +94,10 @@ class SampleConfigTest {
   }
 
   private static ServerConfig parse(Path file) {
-    String[] arguments = {"--config", file.toString()};
+    return parse("--config", file.toString());
+  }
+
+  private static ServerConfig parse(String... arguments) {
     return ((OptionParser.Serve) OptionParser.parse(arguments, Map.of(), "test")).config();
   }
 }

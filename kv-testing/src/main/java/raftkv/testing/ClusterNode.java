@@ -41,7 +41,13 @@ final class ClusterNode {
   private void fail(NodeFailure cause) {
     synchronized (failure) {
       if (!failure.isDone()) {
-        String message = "node " + id + " failed: " + cause.sentence();
+        String message =
+            "node "
+                + id
+                + " failed with exit code "
+                + cause.exitCode().code()
+                + ": "
+                + cause.sentence();
         failures.accept(new IllegalStateException(message, cause.cause()));
         failure.complete(cause);
       }

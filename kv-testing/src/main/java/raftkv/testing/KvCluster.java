@@ -1,6 +1,9 @@
 // One thing: the public API of a cluster, with its builder.
 package raftkv.testing;
 
+import io.grpc.Channel;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -53,6 +56,7 @@ public final class KvCluster implements AutoCloseable {
   private final Queue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
 
   private final Map<Integer, List<String>> ownOptions = new TreeMap<>();
+  private final Map<Integer, ManagedChannel> channels = new TreeMap<>();
   private @Nullable KvClient client;
   private boolean closed;
 
@@ -232,6 +236,25 @@ public final class KvCluster implements AutoCloseable {
     return client;
   }
 
+  /**
+   * A plaintext gRPC channel to one node, for generated stubs. It is closed when the node is
+   * stopped, so that the next one does not wait for a reconnect backoff.
+   */
+  public synchronized Channel channel(int id) {
+    checkOpen();
+    return channels.computeIfAbsent(
+        id,
+        node ->
+            NettyChannelBuilder.forAddress(ReservedPort.HOST, port(node)).usePlaintext().build());
+  }
+
+  private void closeChannel(int id) {
+    ManagedChannel channel = channels.remove(id);
+    if (channel != null) {
+      channel.shutdownNow();
+    }
+  }
+
   /** Whether a node is running. */
   public synchronized boolean isRunning(int id) {
     ClusterNode node = nodes.get(checked(id));
@@ -251,8 +274,8 @@ public final class KvCluster implements AutoCloseable {
       throw new IllegalStateException("node " + id + " is already running");
     }
     kill(id); // Waits until a failed node has released its port and directory.
-    ownOptions.put(id, List.of(options));
     nodes.put(id, ClusterNode.start(nodeSettings(id, options), failures::add));
+    ownOptions.put(id, List.of(options));
   }
 
   EmbeddedNode.Settings nodeSettings(int id, String... options) {
@@ -269,6 +292,7 @@ public final class KvCluster implements AutoCloseable {
   /** Stops a node, if it runs, as SIGTERM would: a leader transfers leadership first. */
   public synchronized void stop(int id) {
     ClusterNode node = nodes.get(checked(id));
+    closeChannel(id);
     if (node != null) {
       node.stop();
     }
@@ -277,6 +301,7 @@ public final class KvCluster implements AutoCloseable {
   /** Stops a node, if it runs, without transferring leadership or finishing its requests. */
   public synchronized void kill(int id) {
     ClusterNode node = nodes.get(checked(id));
+    closeChannel(id);
     if (node != null) {
       node.kill();
     }
@@ -398,8 +423,12 @@ public final class KvCluster implements AutoCloseable {
     }
   }
 
-  /** Throws the failures since the last call, each only once. */
-  void checkFailures() {
+  /**
+   * Reports the nodes that have failed, each only once.
+   *
+   * @throws IllegalStateException with the cause of the first failure, and the others suppressed
+   */
+  public void checkFailures() {
     RuntimeException first = failures.poll();
     if (first != null) {
       for (RuntimeException next = failures.poll(); next != null; next = failures.poll()) {
@@ -425,7 +454,7 @@ public final class KvCluster implements AutoCloseable {
         client.close();
       }
     } finally {
-      nodes.values().forEach(ClusterNode::kill);
+      IntStream.rangeClosed(1, size()).forEach(this::kill);
       ports.forEach(ReservedPort::close);
       if (settings.directory == null) {
         deleteDirectory();
