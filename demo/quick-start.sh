@@ -32,6 +32,11 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/kv-quick-start.XXXXXX")
 export COMPOSE_PROJECT_NAME=$project
 cd "$home"
 
+cluster_stop() {
+  docker rm -fv "$project-ui" >/dev/null 2>&1 || true
+  compose down -v -t 1 >>"$work/docker.out" 2>&1 || true
+}
+
 trap finish EXIT
 trap 'exit 130' INT TERM
 
@@ -67,4 +72,9 @@ expect_page http://localhost:9002 'href="http://localhost:19002"'
 say "== tutorial"
 check "the value through the alias" "$(follow "$(docker_block docs/tutorial.md)"$'\nkv-cli --port 9002 get greeting')" hello
 expect_page http://localhost:19001 Healthy
+
+say "== key browser"
+launch ui compose run --rm --name "$project-ui" ui
+wait_until 120 "the link of the key browser" grep -qs 'each link works once' "$work/ui.out"
+expect_page "$(grep -o -m 1 'http://.*' "$work/ui.out")" greeting
 say "passed in $SECONDS s"

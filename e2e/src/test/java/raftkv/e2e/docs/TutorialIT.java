@@ -37,6 +37,7 @@ final class TutorialIT extends ExamplesFixture {
     killTheLeader(first);
     shell.replay(step("undo-a-mistake"));
     shell.replay(step("undo-a-mistake/2"));
+    browse();
     shell.replay(step("use-etcdctl-and-curl"));
     shell.replay(step("use-etcdctl-and-curl/2"));
   }
@@ -49,6 +50,15 @@ final class TutorialIT extends ExamplesFixture {
     first.process().onExit().join();
     shell.replay(step("kill-the-leader/3"));
     shell.start(NODE).awaitReady();
+  }
+
+  private void browse() throws IOException {
+    Job browser = shell.start(step("browse-the-keys"));
+    // The note follows the link, so the link is complete.
+    String printed = browser.awaitOutput("each link works once");
+    shell.export("LINK", printed.substring(printed.indexOf("http://")).strip());
+    assertThat(shell.run("curl -L \"$LINK\"")).contains("app/", "orders/");
+    browser.kill();
   }
 
   private Block step(String section) {
