@@ -7,22 +7,17 @@ import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
-import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.ConfigurableEnvironment;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
 
 /**
- * Provides a {@link KvClient} unless the application defines its own, a health indicator, and
- * {@link LiveConfig}. The last exists even with {@code raftkv.enabled=false}, so that its users run
- * without a cluster.
+ * Provides a {@link KvClient} unless the application defines its own, and {@link LiveConfig}. The
+ * latter exists even with {@code raftkv.enabled=false}, so that its users run without a cluster.
  */
 @AutoConfiguration
 public final class RaftKvAutoConfiguration {
@@ -85,19 +80,5 @@ public final class RaftKvAutoConfiguration {
   @Bean
   ConfigRefresher raftKvConfigRefresher(ConfigurableApplicationContext context, LiveConfig live) {
     return new ConfigRefresher(context, live);
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(HealthIndicator.class)
-  @ConditionalOnEnabledHealthIndicator("raftkv")
-  @ConditionalOnBooleanProperty(name = "raftkv.enabled", matchIfMissing = true)
-  static final class HealthConfiguration {
-    @Bean
-    @ConditionalOnMissingBean(name = "raftkvHealthIndicator")
-    HealthIndicator raftkvHealthIndicator(
-        KvClient client, ConfigurableEnvironment environment, ConfigRefresher refresher) {
-      return new RaftKvHealthIndicator(
-          client, RaftKvProperties.of(environment).health().timeout(), refresher);
-    }
   }
 }

@@ -18,7 +18,7 @@ import raftkv.testing.KvCluster;
 
 /** Starts Spring Boot applications that have only the starter's beans. */
 final class Applications {
-  @ImportAutoConfiguration(RaftKvAutoConfiguration.class)
+  @ImportAutoConfiguration({RaftKvAutoConfiguration.class, RaftKvHealthAutoConfiguration.class})
   static final class Empty {}
 
   private Applications() {}

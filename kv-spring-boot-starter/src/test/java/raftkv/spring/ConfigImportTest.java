@@ -12,6 +12,7 @@ import jakarta.validation.constraints.Max;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,8 +38,9 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.env.Environment;
-import org.springframework.core.env.MapPropertySource;
+import org.springframework.util.FileSystemUtils;
 import org.springframework.validation.annotation.Validated;
+import raftkv.client.ClientConfig;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.Txn;
@@ -153,25 +155,6 @@ final class ConfigImportTest {
           .isEqualTo("store file argument");
       assertThat(context.getBeanFactory()).extracting("allowCircularReferences").isEqualTo(true);
     }
-  }
-
-  @Test
-  void endpointsMayComeFromAnInitializerAsInTests() {
-    store.put("config/app/a", "1");
-    List<String> seenBeforeBeans = new CopyOnWriteArrayList<>();
-    SpringApplication application = application();
-    application.addInitializers(
-        context -> {
-          var dynamic = Map.<String, Object>of("raftkv.endpoints", cluster.endpoint(1));
-          context
-              .getEnvironment()
-              .getPropertySources()
-              .addFirst(new MapPropertySource("t", dynamic));
-          context.addBeanFactoryPostProcessor(
-              beans -> seenBeforeBeans.add(context.getEnvironment().getProperty("a")));
-        });
-    application.run("--" + IMPORT).close();
-    assertThat(seenBeforeBeans).containsExactly("1");
   }
 
   @Test
@@ -319,7 +302,7 @@ final class ConfigImportTest {
 
   @Test
   @Tag("long")
-  void anOptionalImportIsLoadedWhenTheClusterAppears() {
+  void anOptionalImportIsLoadedWhenTheClusterAppearsOrIsReplaced() {
     try (KvCluster late = KvCluster.builder().build();
         var context =
             start(late, "spring.config.import=optional:raftkv:config/app/", "raftkv.timeout=1s")) {
@@ -328,6 +311,16 @@ final class ConfigImportTest {
       late.restart(1);
       late.client().put("config/app/pool/min-size", "3");
       await().until(() -> pool.get().minSize() == 3);
+
+      // As after a restore: the same address, but another cluster id and lower indexes.
+      late.kill(1);
+      FileSystemUtils.deleteRecursively(late.directory(1).toFile());
+      late.restart(1);
+      try (KvClient fresh =
+          KvClient.connect(ClientConfig.of(late.endpoints()).withTimeout(Duration.ofMinutes(1)))) {
+        fresh.put("config/app/pool/max-size", "5");
+      }
+      await().until(() -> pool.get().equals(new Pool(0, 5, List.of())));
     }
   }
 

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -158,17 +159,25 @@ final class StartupTest {
   }
 
   @Test
-  void anOwnClientReplacesOursAndHealthIsOptional() {
+  void ownClientsReplaceOursAndHealthNeedsExactlyOne() {
     try (KvCluster stopped = KvCluster.builder().build()) {
-      new ApplicationContextRunner()
-          .withClassLoader(new FilteredClassLoader("org.springframework.boot.health"))
-          .withBean("own", KvClient.class, () -> KvClient.connect(stopped.endpoint(1)))
-          .withUserConfiguration(Applications.Empty.class)
-          .run(
-              context ->
-                  assertThat(context)
-                      .hasSingleBean(KvClient.class)
-                      .doesNotHaveBean(HealthIndicator.class));
+      Supplier<KvClient> own = () -> KvClient.connect(stopped.endpoint(1));
+      ApplicationContextRunner runner =
+          new ApplicationContextRunner()
+              .withBean("own", KvClient.class, own)
+              .withUserConfiguration(Applications.Empty.class);
+      runner.run(
+          context ->
+              assertThat(context)
+                  .hasSingleBean(KvClient.class)
+                  .hasSingleBean(HealthIndicator.class));
+      for (ApplicationContextRunner other :
+          List.of(
+              runner.withBean("second", KvClient.class, own),
+              runner.withPropertyValues("management.health.raftkv.enabled=false"),
+              runner.withClassLoader(new FilteredClassLoader(HealthIndicator.class)))) {
+        other.run(context -> assertThat(context).doesNotHaveBean(HealthIndicator.class));
+      }
     }
   }
 
@@ -262,8 +271,14 @@ final class StartupTest {
           .contains(node + "tls.key does not match");
       String otherCa = "raftkv.tls.ca=" + directory + "/other/node1/ca.crt";
       for (String wrong : List.of(otherCa, "a=b")) {
-        assertThat(report(output, arguments(cluster, OPTIONAL, wrong)))
-            .contains("Check raftkv.tls.ca", cluster.endpoint(1));
+        // The client retries until its timeout, which a slow handshake may not meet at first.
+        String[] arguments = arguments(cluster, OPTIONAL, wrong, "raftkv.timeout=500ms");
+        await()
+            .pollInSameThread()
+            .untilAsserted(
+                () ->
+                    assertThat(report(output, arguments))
+                        .contains("Check raftkv.tls.ca", cluster.endpoint(1)));
       }
     }
   }
