@@ -145,7 +145,7 @@ final class CacheFeed implements ResumingWatch.Receiver {
           }
           if (page.nextPageToken().isEmpty()) {
             needsList = false;
-            cache.publish(new CacheView(checkIndex, entries));
+            publish(new CacheView(checkIndex, entries), "listed");
             catchUp();
           } else {
             list(request.after(page), entries);
@@ -240,8 +240,15 @@ final class CacheFeed implements ResumingWatch.Receiver {
 
   private void advance(long index, EntryTree entries) {
     if (index > cache.view().index()) {
-      cache.publish(new CacheView(index, entries));
+      publish(new CacheView(index, entries), "has");
       finishCheck();
+    }
+  }
+
+  private void publish(CacheView view, String verb) {
+    cache.publish(view);
+    if (engine.isTraced()) {
+      engine.trace(cache + " " + verb + " " + view);
     }
   }
 
