@@ -114,6 +114,9 @@ final class ExamplesIT extends ExamplesFixture {
     java(block("kv-client#getting-started/4")).run();
     assertThat(Security.getProperty("networkaddress.cache.ttl")).isEqualTo("0");
 
+    java(block("kv-client#cache")).run();
+    assertThat(valueOf("settings/color")).isEqualTo("green");
+
     java(block("kv-client#error-handling")).run();
     assertThat(valueOf("order/17")).isEqualTo("paid");
 

@@ -26,6 +26,7 @@ public abstract class Snippet {
   private static final String SOURCE =
       """
       import java.security.*;
+      import java.time.*;
       import java.util.*;
       import java.util.concurrent.*;
       import raftkv.client.*;
