@@ -43,7 +43,6 @@ import raftkv.server.EmbeddedNode;
  * #close}, throws an {@link IllegalStateException} with the cause. This class is thread-safe.
  */
 public final class KvCluster implements AutoCloseable {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 5;
   private static final int START_ATTEMPTS = 5;
 
@@ -75,6 +74,7 @@ public final class KvCluster implements AutoCloseable {
     LongSupplier wallMillis = System::currentTimeMillis;
     Supplier<ReservedPort> ports = ReservedPort::any;
     boolean listsPeers = true;
+    Duration timeout = Duration.ofSeconds(60);
 
     private Builder() {}
 
@@ -88,6 +88,7 @@ public final class KvCluster implements AutoCloseable {
       copy.wallMillis = wallMillis;
       copy.ports = ports;
       copy.listsPeers = listsPeers;
+      copy.timeout = timeout;
       return copy;
     }
 
@@ -354,12 +355,15 @@ public final class KvCluster implements AutoCloseable {
   /** Polls the states of all running nodes until the function finds a node's id in them. */
   private int await(
       String problem, Function<Map<Integer, EmbeddedNode.State>, @Nullable Integer> find) {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
+    long deadline = System.nanoTime() + settings.timeout.toNanos();
     try {
       while (true) {
         Map<Integer, ClusterNode> running = running();
         checkOpen();
         checkFailures();
+        if (running.isEmpty()) {
+          throw new IllegalStateException("no node is running");
+        }
         Map<Integer, EmbeddedNode.State> states = states(running);
         Integer found = states.size() == running.size() ? find.apply(states) : null;
         if (found != null) {
@@ -367,7 +371,7 @@ public final class KvCluster implements AutoCloseable {
         }
         if (System.nanoTime() - deadline > 0) {
           throw new IllegalStateException(
-              problem + " after " + TIMEOUT.toSeconds() + " s: " + describe(states));
+              problem + " after " + settings.timeout.toSeconds() + " s: " + describe(states));
         }
         Thread.sleep(POLL_MILLIS);
       }

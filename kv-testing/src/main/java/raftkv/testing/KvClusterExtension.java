@@ -1,5 +1,7 @@
 package raftkv.testing;
 
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -27,8 +29,8 @@ public final class KvClusterExtension
   private final KvCluster.Builder settings;
   private @Nullable KvCluster cluster;
 
-  /** The class or test whose end closes the cluster. */
-  private @Nullable String owner;
+  /** The classes and tests that are running. The last one to end closes the cluster. */
+  private final Set<String> users = new HashSet<>();
 
   /** For a cluster of one node. */
   public KvClusterExtension() {
@@ -73,7 +75,7 @@ public final class KvClusterExtension
 
   @Override
   public synchronized void afterEach(ExtensionContext context) {
-    closeIfOwner(context);
+    release(context);
     if (cluster != null) {
       cluster.checkFailures();
     }
@@ -81,24 +83,20 @@ public final class KvClusterExtension
 
   @Override
   public void afterAll(ExtensionContext context) {
-    closeIfOwner(context);
+    release(context);
   }
 
   private synchronized void open(ExtensionContext context) {
-    if (owner == null) {
-      owner = context.getUniqueId();
-    }
+    users.add(context.getUniqueId());
     cluster();
   }
 
-  private synchronized void closeIfOwner(ExtensionContext context) {
-    if (context.getUniqueId().equals(owner)) {
-      KvCluster closing = cluster;
+  private synchronized void release(ExtensionContext context) {
+    users.remove(context.getUniqueId());
+    KvCluster closing = cluster;
+    if (closing != null && users.isEmpty()) {
       cluster = null;
-      owner = null;
-      if (closing != null) {
-        closing.close();
-      }
+      closing.close();
     }
   }
 

@@ -71,13 +71,14 @@ final class ManualTest {
     assertThat(CommandCheck.errorIn(command)).isPresent();
   }
 
-  @Test
-  void dependencyIsTheClientModule() throws IOException {
-    String pom = Files.readString(Installation.home().resolve("kv-client/pom.xml"));
+  @ParameterizedTest
+  @CsvSource({"kv-client, kv-client", "testing, kv-testing"})
+  void dependencyIsTheModule(String page, String module) throws IOException {
+    String pom = Files.readString(Installation.home().resolve(module + "/pom.xml"));
     String beforeDependencies =
         pom.substring(0, pom.indexOf("<dependencies>"))
             .replace("${revision}", Installation.version());
-    Block coordinates = manual.block("kv-client#getting-started/2").only(" +<.*");
+    Block coordinates = manual.block(page + "#getting-started/2").only(" +<(?!scope).*");
 
     assertThat(coordinates.text().lines().map(String::strip))
         .hasSize(3)

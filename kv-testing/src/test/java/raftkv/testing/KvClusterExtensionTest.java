@@ -1,0 +1,107 @@
+package raftkv.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
+import org.junit.platform.launcher.listeners.TestExecutionSummary;
+import raftkv.client.KvClient;
+
+/** Runs the static classes below as a user's tests, and inspects what they leave behind. */
+@Timeout(180)
+final class KvClusterExtensionTest {
+  private static final List<KvCluster> USED = new ArrayList<>();
+
+  @BeforeEach
+  void forget() {
+    USED.clear();
+  }
+
+  @Test
+  void staticFieldSharesOneClusterWithNestedClasses() {
+    assertThat(run(PerClass.class).getFailures()).isEmpty();
+
+    assertThat(USED).hasSize(4).containsOnly(USED.get(0)).noneMatch(used -> used.isRunning(1));
+  }
+
+  static final class PerClass {
+    @RegisterExtension static final KvClusterExtension KV = new KvClusterExtension();
+
+    @RepeatedTest(2)
+    void test(KvCluster cluster, KvClient client) {
+      assertThat(client).isSameAs(KV.client());
+      USED.add(cluster);
+    }
+
+    @Nested
+    final class First {
+      @Test
+      void test() {
+        USED.add(KV.cluster());
+      }
+    }
+
+    @Nested
+    final class Second {
+      @Test
+      void test() {
+        USED.add(KV.cluster());
+      }
+    }
+  }
+
+  @Test
+  void instanceFieldGivesEachTestANewCluster() {
+    assertThat(run(PerTest.class).getFailures()).isEmpty();
+
+    assertThat(USED).hasSize(2).doesNotHaveDuplicates().noneMatch(used -> used.isRunning(1));
+  }
+
+  static final class PerTest {
+    @RegisterExtension final KvClusterExtension kv = new KvClusterExtension();
+
+    @RepeatedTest(2)
+    void test() {
+      USED.add(kv.cluster());
+    }
+  }
+
+  @Test
+  void failureOfANodeFailsTheTestThatRan() {
+    assertThat(run(Failing.class).getFailures())
+        .singleElement()
+        .satisfies(
+            failure -> {
+              assertThat(failure.getTestIdentifier().isTest()).isTrue();
+              assertThat(failure.getException()).hasRootCauseMessage("planted");
+            });
+  }
+
+  @ExtendWith(KvClusterExtension.class)
+  static final class Failing {
+    @Test
+    void test(KvCluster cluster) {
+      assertThat(KvClusterTest.breakNode(cluster)).isNotNull();
+    }
+  }
+
+  private static TestExecutionSummary run(Class<?> tests) {
+    SummaryGeneratingListener summary = new SummaryGeneratingListener();
+    LauncherFactory.create()
+        .execute(
+            LauncherDiscoveryRequestBuilder.request().selectors(selectClass(tests)).build(),
+            summary);
+    return summary.getSummary();
+  }
+}
