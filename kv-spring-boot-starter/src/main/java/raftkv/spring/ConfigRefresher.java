@@ -10,7 +10,6 @@ import java.util.concurrent.BlockingQueue;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.NestedExceptionUtils;
@@ -26,7 +25,7 @@ import raftkv.client.WatchEvent;
  * after the application's beans are created, so they all see the same revision. It has its own
  * client, because the application's bean may belong to another cluster or user.
  */
-final class ConfigRefresher implements SmartLifecycle, DisposableBean {
+final class ConfigRefresher implements SmartLifecycle {
   private static final Log LOG = LogFactory.getLog(ConfigRefresher.class);
   private static final long FIRST_PAUSE_MILLIS = 100;
   private static final long MAX_PAUSE_MILLIS = 5_000;
@@ -90,12 +89,6 @@ final class ConfigRefresher implements SmartLifecycle, DisposableBean {
         Thread.currentThread().interrupt();
       }
     }
-  }
-
-  /** A context that fails late in its startup destroys its beans without stopping them. */
-  @Override
-  public void destroy() {
-    stop();
   }
 
   private void apply(List<ImportedProperties> next, long index) {

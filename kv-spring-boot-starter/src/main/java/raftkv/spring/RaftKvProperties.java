@@ -122,10 +122,10 @@ record RaftKvProperties(
 
   /** Names the properties behind a failed request. */
   StartupException explain(String attempt, KvException failure) {
-    String user = nonEmpty(username) == null ? "this client" : "raftkv.username " + username;
+    String user = nonEmpty(username) == null ? "this client" : "user '" + username + "'";
     String action =
         switch (failure.reason()) {
-          case KvException.AUTH_FAILED -> "Correct raftkv.password, or " + user + ".";
+          case KvException.AUTH_FAILED -> "Correct raftkv.username or raftkv.password.";
           case KvException.UNAUTHENTICATED -> "Set raftkv.username and raftkv.password.";
           case KvException.PERMISSION_DENIED, KvException.NOT_PERMITTED ->
               "Grant " + user + " read access, or correct spring.config.import.";

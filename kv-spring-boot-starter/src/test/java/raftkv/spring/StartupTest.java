@@ -196,7 +196,9 @@ final class StartupTest {
 
   @Test
   @Tag("long")
-  void credentialsAndPermissionsAreChecked(CapturedOutput output) {
+  void credentialsAndPermissionsAreChecked(@TempDir Path secrets, CapturedOutput output)
+      throws IOException {
+    Files.writeString(secrets.resolve("raftkv.password"), SECRET + "\n");
     Permission read = Permission.of(Permission.Access.READ, KeyRange.prefix("config/app/"));
     try (KvCluster cluster =
         KvCluster.builder()
@@ -212,13 +214,13 @@ final class StartupTest {
       assertThat(report(output, arguments(cluster))).contains("Set raftkv.username");
       for (String mode : List.of("a=b", IMPORT, OPTIONAL)) {
         assertThat(report(output, arguments(cluster, mode, user, password + "x")))
-            .contains("raftkv.password", "raftkv.username web");
+            .contains("raftkv.password", "'web'");
       }
       String profile = "spring.profiles.active=dev";
       assertThat(report(output, arguments(cluster, OPTIONAL, user, password, profile)))
-          .contains("config/app,dev/", "Grant raftkv.username web");
+          .contains("config/app,dev/", "Grant user 'web'");
 
-      try (var context = start(cluster, IMPORT, user, password)) {
+      try (var context = start(cluster, IMPORT + ",configtree:" + secrets + "/", user)) {
         assertThat(health(context).getStatus()).isEqualTo(Status.UP);
         auth.revokePermission("reader", read).join();
         cluster.client().put("config/app/a", "1");
