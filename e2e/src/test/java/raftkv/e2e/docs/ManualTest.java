@@ -72,7 +72,7 @@ final class ManualTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"kv-client, kv-client", "testing, kv-testing"})
+  @CsvSource({"kv-client, kv-client", "testing, kv-testing", "spring, kv-spring-boot-starter"})
   void dependencyIsTheModule(String page, String module) throws IOException {
     String pom = Files.readString(Installation.home().resolve(module + "/pom.xml"));
     String beforeDependencies =
