@@ -114,7 +114,8 @@ final class AccessOptions {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
       for (List<?> name : names == null ? List.<List<?>>of() : names) {
         if (name.get(1) instanceof String uri && uri.startsWith("raftkv://")) {
-          return uri.substring(uri.lastIndexOf('/') + 1);
+          // Operators and nodes are not subject to a user's permissions.
+          return uri.contains("/client/") ? uri.substring(uri.lastIndexOf('/') + 1) : "";
         }
       }
       return new LdapName(certificate.getSubjectX500Principal().getName())

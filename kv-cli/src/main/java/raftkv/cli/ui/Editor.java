@@ -81,7 +81,7 @@ final class Editor {
     place = isNew ? Place.prefix(form.escapedKey("prefix")) : Place.key(form.escapedKey("key"));
     base = form.number("base");
     format = ValueFormat.named(form.text("format"));
-    text = new String(form.bytes("value"), UTF_8);
+    text = new String(form.bytes("value"), UTF_8).replace("\r\n", "\n");
     Page page = start();
     try {
       byte[] value = format.parse(form.bytes("value"));
@@ -142,12 +142,27 @@ final class Editor {
           .end();
       return 0;
     }
-    if (modIndex(current) != base) {
-      addConflict(page, key, current);
-    }
     addPreview(page, current, value);
     previewed = digest;
     return 0;
+  }
+
+  private void addPreview(Page page, @Nullable KvEntry current, byte[] value) {
+    isConflict = modIndex(current) != base;
+    if (isConflict) {
+      String what = current == null ? "deleted" : "changed";
+      page.problem(
+          409,
+          "The key was " + what + " while you were editing",
+          "Nothing was saved. Your text is below: merge the changes, or overwrite theirs.");
+    }
+    page.html.open("div", "columns");
+    if (isConflict && current != null && base > 0) {
+      addTheirChange(page, current);
+    }
+    base = modIndex(current);
+    addOwnChange(page, current, value);
+    page.html.end();
   }
 
   private static long modIndex(@Nullable KvEntry entry) {
@@ -161,28 +176,18 @@ final class Editor {
     return wasBytes || Keys.isBinary(asText) ? KvValue.of(value) : KvValue.of(asText);
   }
 
-  private void addConflict(Page page, String key, @Nullable KvEntry current) {
-    String title =
-        "The key was " + (current == null ? "deleted" : "changed") + " while you were editing";
-    page.problem(
-        409,
-        title,
-        "Nothing was saved. Your text is below: merge the changes, or overwrite theirs.");
+  private void addTheirChange(Page page, KvEntry current) {
     // The version that the user has edited may have been compacted.
     GetResult old =
-        base == 0
-            ? null
-            : Futures.orNull(store.client().async().get(key, ReadMode.LINEARIZABLE.at(base)));
+        Futures.orNull(store.client().async().get(current.key(), ReadMode.LINEARIZABLE.at(base)));
     KvEntry edited = old == null ? null : old.entry();
-    if (edited != null && current != null) {
+    if (edited != null) {
       page.html.open("section", "card").add("h2", "", "Their change");
       page.diff(Page.compare(edited.value(), current.value(), KeyPage.DIFF_LINES)).html.end();
     }
-    base = modIndex(current);
-    isConflict = true;
   }
 
-  private void addPreview(Page page, @Nullable KvEntry current, byte[] value) {
+  private void addOwnChange(Page page, @Nullable KvEntry current, byte[] value) {
     String size = ByteSizes.format(value.length);
     boolean isLeased = current != null && current.leaseId() != 0;
     page.html.open("section", "card").open("header", "");

@@ -218,7 +218,7 @@ final class FolderPage {
     long bytes = 0;
     for (KvEntry entry : entries.entries()) {
       byte[] value = entry.value().toBytes();
-      bytes += Span.bytes(entry.key()).size() + value.length;
+      bytes += value.length + (row.place.isKey() ? 0 : Span.bytes(entry.key()).size());
       if (row.place.isKey()) {
         byte[] start = Arrays.copyOf(value, Math.min(value.length, 4 * PREVIEW_BYTES));
         String text = Page.shorten(Keys.of(start).replaceAll("\\s+", " "), PREVIEW_BYTES);

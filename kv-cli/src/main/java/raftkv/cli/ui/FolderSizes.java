@@ -2,6 +2,7 @@ package raftkv.cli.ui;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -17,10 +18,12 @@ final class FolderSizes {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final long REUSE_NANOS = Duration.ofSeconds(15).toNanos();
   private static final int MAX_FOLDERS = 1_000;
+  private static final int MAX_PREFIXES = 8;
+
+  private record Measurement(long startedNanos, CompletableFuture<Map<String, Long>> sizes) {}
 
   private final ClusterCalls cluster;
-  private @Nullable String prefix;
-  private long startedNanos;
+  private final Map<String, Measurement> recent = new LinkedHashMap<>();
   private CompletableFuture<Map<String, Long>> latest = CompletableFuture.completedFuture(Map.of());
 
   /** The last endpoint that responded. */
@@ -35,12 +38,11 @@ final class FolderSizes {
    * root, or no node has the call. Null means that another prefix is being measured.
    */
   synchronized @Nullable CompletableFuture<Map<String, Long>> under(String wanted) {
-    boolean isSame = wanted.equals(prefix);
-    if (!latest.isDone() || (isSame && System.nanoTime() - startedNanos < REUSE_NANOS)) {
-      return isSame ? latest : null;
+    Measurement known = recent.get(wanted);
+    if (!latest.isDone()
+        || (known != null && System.nanoTime() - known.startedNanos < REUSE_NANOS)) {
+      return known == null ? null : known.sizes;
     }
-    prefix = wanted;
-    startedNanos = System.nanoTime();
     PrefixUsageRequest request =
         PrefixUsageRequest.newBuilder()
             .setPrefix(Span.bytes(wanted))
@@ -48,6 +50,11 @@ final class FolderSizes {
             .setLimit(MAX_FOLDERS)
             .build();
     latest = ask(request, preferred, cluster.endpoints().size());
+    recent.remove(wanted);
+    recent.put(wanted, new Measurement(System.nanoTime(), latest));
+    if (recent.size() > MAX_PREFIXES) {
+      recent.remove(recent.keySet().iterator().next());
+    }
     return latest;
   }
 

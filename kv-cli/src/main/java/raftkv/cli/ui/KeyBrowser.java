@@ -38,11 +38,11 @@ public final class KeyBrowser implements AutoCloseable {
 
   private static final int MAX_CONNECTIONS = 64;
 
-  /** Holds the longest key, percent-encoded. */
-  private static final int MAX_FORM_BYTES = 256 << 10;
+  /** Holds the longest key. Escaped and percent-encoded, a byte can take six characters. */
+  private static final int MAX_FORM_BYTES = 512 << 10;
 
-  /** Holds the largest value as well, at six characters per byte. */
-  private static final int MAX_EDIT_BYTES = 11 << 20;
+  /** Holds the largest value as well. */
+  private static final int MAX_EDIT_BYTES = 12 << 20;
 
   static {
     // The JDK's server has no other way to configure it. The times are in seconds.

@@ -243,8 +243,8 @@ final class Page {
 
   /** Compares two values for {@link #diff}. Null stands for a key that does not exist. */
   static List<String> compare(@Nullable KvValue before, @Nullable KvValue after, int maxLines) {
-    KvValue old = indented(before);
-    KvValue now = indented(after);
+    KvValue old = readable(before);
+    KvValue now = readable(after);
     // Indenting would hide a change of white space.
     List<String> lines = Objects.equals(old, now) ? Diff.of(before, after) : Diff.of(old, now);
     List<String> shown = new ArrayList<>();
@@ -257,15 +257,20 @@ final class Page {
     return shown;
   }
 
-  /** JSON on one line has no useful diff. */
-  private static @Nullable KvValue indented(@Nullable KvValue value) {
+  /** Binary values and JSON on one line have no useful diff as they are. */
+  private static @Nullable KvValue readable(@Nullable KvValue value) {
     if (value == null) {
       return null;
     }
     byte[] bytes = value.toBytes();
-    String text = bytes.length > Diff.MAX_BYTES / 4 ? "" : Keys.of(bytes).stripTrailing();
-    String json = text.contains("\n") || Keys.isBinary(text) ? null : JsonText.indent(text);
-    return json == null ? KvValue.of(bytes) : KvValue.of(json.getBytes(UTF_8));
+    if (bytes.length > Diff.MAX_BYTES / 4) {
+      return KvValue.of(bytes);
+    }
+    ValueFormat format = ValueFormat.of(bytes);
+    String text = format.isText() ? Keys.of(bytes) : format.write(bytes);
+    boolean isOneLine = format.isText() && !text.stripTrailing().contains("\n");
+    String json = isOneLine ? JsonText.indent(text) : null;
+    return KvValue.of((json == null ? text : json).getBytes(UTF_8));
   }
 
   Page diff(List<String> lines) {

@@ -1,0 +1,176 @@
+package raftkv.cli.ui;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import raftkv.cli.common.Futures;
+import raftkv.client.Keys;
+import raftkv.client.KvClient;
+import raftkv.client.KvEntry;
+import raftkv.client.KvValue;
+import raftkv.client.Lifetime;
+import raftkv.client.WriteOptions;
+import raftkv.testing.KvClusterExtension;
+
+/** The key browser in a real browser, which applies its own rules to forms, markup and scripts. */
+@Tag("long")
+class ChromiumTest {
+  @RegisterExtension
+  static final KvClusterExtension CLUSTER = new KvClusterExtension(Visitor.patientCluster());
+
+  private static KvClient client;
+  private static Visitor visitor;
+  private static Chromium tab;
+
+  @BeforeAll
+  static void start() throws IOException {
+    Assumptions.assumeTrue(Chromium.isInstalled(), "there is no chromium on the PATH");
+    client = CLUSTER.client();
+    visitor = new Visitor(client);
+    // Not a @TempDir: Chromium's last processes may still write while it is deleted.
+    Path profile = Files.createTempDirectory(Path.of("target"), "chromium").toAbsolutePath();
+    tab = new Chromium(profile);
+    tab.connect(profile);
+    tab.open(visitor.links.get(1));
+    tab.awaitText("There are no keys here");
+  }
+
+  @AfterEach
+  void theScriptAndStyleWorked() {
+    assertThat(tab.errors).isEmpty();
+  }
+
+  @AfterAll
+  static void stop() {
+    if (tab != null) {
+      tab.close();
+      visitor.close();
+    }
+  }
+
+  private static void open(String link) {
+    tab.open(visitor.root + link);
+  }
+
+  private static String value(String key) {
+    return client.get(key).entry().value().toText();
+  }
+
+  @Test
+  void browsesByKeyboardAndFollowsChanges() {
+    client.put("browse/db/settings", "{\"pool\":8}");
+    open("");
+    tab.press("/");
+    tab.awaitValue("document.activeElement.name", "to");
+    tab.type("[name=to]", "browse/");
+    tab.pressToLeave("Enter");
+    tab.awaitText("db/", "1 key");
+    tab.press("j");
+
+    client.put("browse/later", "arrived");
+    tab.awaitText("arrived");
+
+    tab.pressToLeave("Enter");
+    tab.click("settings");
+    tab.awaitText("\"pool\": 8");
+    tab.click("Hex");
+    tab.awaitText("7b 22 70 6f");
+    tab.pressToLeave("u");
+    tab.awaitValue("location.search", "?prefix=browse/db/");
+  }
+
+  @Test
+  void anUnchangedSaveKeepsEveryByteAndTheLease() {
+    long lease = Futures.on(client.leases().grant(Duration.ofHours(1))).leaseId();
+    for (String sample : Samples.STRINGS) {
+      String key = "same/" + sample;
+      KvValue value = KvValue.of(Keys.toBytes(sample));
+      client.put(key, value, new Lifetime.OfLease(lease), WriteOptions.DEFAULT);
+
+      open(Place.key(key).link("edit"));
+      tab.click("Preview");
+      tab.click("Save");
+
+      assertThat(tab.evaluate("document.images.length")).isEqualTo("0");
+      assertThat(client.get(key).entry())
+          .extracting(KvEntry::value, KvEntry::leaseId, KvEntry::version)
+          .containsExactly(value, lease, 2L);
+    }
+  }
+
+  @Test
+  void createsAndEditsThroughAConflict() {
+    open("edit?prefix=edit/");
+    tab.type("#key", "edit/motd");
+    tab.type("#value", "first\nline");
+    tab.click("Preview");
+    tab.click("Save");
+    assertThat(value("edit/motd")).isEqualTo("first\nline");
+
+    tab.click("Edit");
+    tab.type("#value", "\nmine");
+    tab.click("Preview");
+    client.put("edit/motd", "theirs");
+    tab.click("Save");
+    tab.awaitText("changed while you were editing", "theirs");
+    assertThat(value("edit/motd")).isEqualTo("theirs");
+
+    tab.click("Overwrite");
+    assertThat(value("edit/motd")).isEqualTo("\nmine");
+  }
+
+  @Test
+  void deletesAndReverts() {
+    client.put("undo/a", "precious");
+    client.put("undo/b", "too");
+    open("key?key=undo/a");
+    tab.click("Delete…");
+    tab.awaitText("precious");
+    tab.click("Delete");
+    assertThat(client.get("undo/a").found()).isFalse();
+    tab.click("History");
+    tab.click("Revert to before this…");
+    tab.click("Revert 1 key");
+    tab.awaitText("Reverted 1 key");
+    assertThat(value("undo/a")).isEqualTo("precious");
+
+    open("?prefix=undo/");
+    tab.click("Delete…");
+    tab.click("Delete 2 keys");
+    tab.awaitText("Deleted 2 keys");
+    tab.click("Undo…");
+    tab.click("Revert 2 keys");
+    tab.awaitText("Reverted 2 keys");
+    assertThat(value("undo/b")).isEqualTo("too");
+  }
+
+  @Test
+  void noPageIsWiderThanAPhone() {
+    String key = "wide/" + "k".repeat(300);
+    client.put(key, "v".repeat(300));
+    tab.call(
+        "Emulation.setDeviceMetricsOverride",
+        Map.of("width", 360, "height", 700, "deviceScaleFactor", 1, "mobile", false));
+    for (String page :
+        List.of(
+            "?prefix=wide/", "key?view=hex&key=" + key, "edit?key=" + key, "history?key=" + key)) {
+      open(page);
+      assertThat(tab.evaluate("document.documentElement.scrollWidth <= 360"))
+          .as(page)
+          .isEqualTo("true");
+    }
+    tab.call("Emulation.clearDeviceMetricsOverride", Map.of());
+  }
+}
