@@ -70,12 +70,6 @@
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-jul</artifactId>
     </dependency>
-    <!-- For tests of the client with real nodes. -->
-    <dependency>
-      <groupId>raftkv</groupId>
-      <artifactId>kv-client</artifactId>
-      <scope>test</scope>
-    </dependency>
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
