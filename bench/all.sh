@@ -32,7 +32,7 @@ measure() {
     small-values)
       rm -f "$results/levels.jsonl"
       "$bench/compare.sh" --run . --no-rest --rounds 3 --seconds 6 --levels get:256,put:256,put:1
-      rm "$results/comparison.md"
+      rm "$results"/*.md
       ;;
     failover)
       rm -f "$results/failover.jsonl"
