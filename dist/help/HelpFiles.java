@@ -60,7 +60,10 @@ final class HelpFiles {
     CommandLine server = server(arguments[1]);
     writePages(server, version, pages);
     offerCertActions(server.getSubcommands().get("cert").getCommandSpec());
-    Files.writeString(scripts.resolve("kv-server"), AutoComplete.bash("kv-server", server));
+    // picocli completes file names only for options of type Path, but --config and others are text.
+    Files.writeString(
+        scripts.resolve("kv-server"),
+        AutoComplete.bash("kv-server", server).replace("compopt +o default", "compopt -o default"));
   }
 
   /** Deletes the files of an earlier build, which may belong to commands that are gone. */
