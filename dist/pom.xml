@@ -212,6 +212,12 @@
                   </mapper>
                 </data>
                 <data>
+                  <type>template</type>
+                  <paths>
+                    <path>/etc/raftkv</path>
+                  </paths>
+                </data>
+                <data>
                   <src>${project.basedir}/kv-server.service</src>
                   <dst>/usr/lib/systemd/system/kv-server.service</dst>
                   <type>file</type>
