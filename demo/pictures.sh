@@ -47,12 +47,13 @@ traffic() {
   done
 }
 
+# The fallback font, DejaVu Sans, is so wide that the legends of the charts wrap.
 export FONTCONFIG_FILE=$work/fonts.conf
 cat >"$FONTCONFIG_FILE" <<'END'
 <fontconfig>
   <include>/etc/fonts/fonts.conf</include>
   <match>
-    <test name="family" compare="eq" qual="first"><string>sans</string></test>
+    <test name="family" qual="all" compare="not_eq"><string>monospace</string></test>
     <edit name="family" mode="prepend" binding="strong"><string>Inter</string></edit>
   </match>
 </fontconfig>
@@ -66,7 +67,7 @@ for id in 1 2 3; do
   node_start $id
 done
 await_healthy 120s
-sample_keys | cli load - >/dev/null 2>&1 || fail "cannot load the sample keys"
+sample_keys | at 2 load - >/dev/null 2>&1 || fail "cannot load the sample keys"
 cli transfer 1 >/dev/null
 cli backup "$work/backup" >/dev/null 2>&1 || fail "cannot take a backup"
 
