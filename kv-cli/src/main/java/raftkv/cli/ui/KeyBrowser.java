@@ -1,4 +1,5 @@
 package raftkv.cli.ui;
+import java.io.InputStream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -99,10 +100,20 @@ public final class KeyBrowser implements AutoCloseable {
     server.setExecutor(threads);
     server.createContext("/", this::serve);
     server.start();
+threads.execute(this::warmUp);
     announce.accept("http://" + host + "/?token=" + token);
   }
 
-  static String secret() {
+  /** Connects and loads the classes while the user is still opening the link. */
+private void warmUp() {
+try {
+get("", Form.read(InputStream.nullInputStream(), 0));
+} catch (KvException | IOException | InterruptedException ignored) {
+// The user's first request reports it.
+}
+}
+
+static String secret() {
     byte[] random = new byte[16];
     new SecureRandom().nextBytes(random);
     return HexFormat.of().formatHex(random);

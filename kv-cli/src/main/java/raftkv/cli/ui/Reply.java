@@ -39,6 +39,11 @@ record Reply(int status, Map<String, String> headers, List<String> text, ByteStr
   void send(HttpExchange exchange) throws IOException {
     Headers all = exchange.getResponseHeaders();
     headers.forEach(all::set);
+    String location = headers.get("Location");
+    if (location != null) {
+      // curl resolves "./?" incorrectly.
+      all.set("Location", exchange.getRequestURI().resolve(location).toString());
+    }
     all.set("Content-Security-Policy", Page.POLICY);
     all.set("Cache-Control", "no-store");
     all.set("X-Content-Type-Options", "nosniff");
