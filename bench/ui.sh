@@ -101,8 +101,8 @@ page "check for live changes" poll "poll?key=old/key&since=$((keys - 1000))"
 page "revert of a key" 'Revert\|Preparing' plan -d "key=flat/0000001&to=$((keys - 1000))"
 page "revert of all keys" 'Revert\|Preparing' plan -d "to=$((keys - 1000))"
 page "deletion of a large folder" 'Delete\|Preparing' plan -d 'prefix=flat/&delete=all'
-page "locks" 'holder\|Continue' locks
-grep -q holder "$work/page" || say "  the search for locks needs another page"
+page "locks" '>holder<\|Continue' locks
+grep -q '>holder<' "$work/page" || say "  the search for locks needs another page"
 page "clients" Busiest clients
 
 elections=$(($(term) - first_term))
