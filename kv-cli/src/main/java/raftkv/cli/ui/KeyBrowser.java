@@ -1,5 +1,4 @@
 package raftkv.cli.ui;
-import java.io.InputStream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -8,6 +7,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -100,20 +100,20 @@ public final class KeyBrowser implements AutoCloseable {
     server.setExecutor(threads);
     server.createContext("/", this::serve);
     server.start();
-threads.execute(this::warmUp);
+    threads.execute(this::warmUp);
     announce.accept("http://" + host + "/?token=" + token);
   }
 
   /** Connects and loads the classes while the user is still opening the link. */
-private void warmUp() {
-try {
-get("", Form.read(InputStream.nullInputStream(), 0));
-} catch (KvException | IOException | InterruptedException ignored) {
-// The user's first request reports it.
-}
-}
+  private void warmUp() {
+    try {
+      get("", Form.read(InputStream.nullInputStream(), 0));
+    } catch (KvException | IOException | InterruptedException ignored) {
+      // The user's first request reports it.
+    }
+  }
 
-static String secret() {
+  static String secret() {
     byte[] random = new byte[16];
     new SecureRandom().nextBytes(random);
     return HexFormat.of().formatHex(random);
