@@ -199,12 +199,30 @@ final class CacheFeed implements ResumingWatch.Receiver {
       open.requestProgress(checkIndex);
       open.request(Long.MAX_VALUE);
       open.start();
+      warnUnlessCaughtUp();
     } else {
       ResumingWatch lagging = open;
-      cancelTimer =
-          engine.loop().schedule(() -> lagging.requestProgress(checkIndex), SHORT_PAUSE_NANOS);
+      Runnable hurry =
+          () -> {
+            warnUnlessCaughtUp();
+            lagging.requestProgress(checkIndex);
+          };
+      cancelTimer = engine.loop().schedule(hurry, SHORT_PAUSE_NANOS);
     }
     finishCheck();
+  }
+
+  /** A watch retries silently and without end, so an outage that begins now causes no error. */
+  private void warnUnlessCaughtUp() {
+    Runnable late = () -> warn("its watch has not reached index " + checkIndex);
+    cancelTimer = engine.loop().schedule(late, intervalNanos);
+  }
+
+  private void warn(@Nullable String why) {
+    if (!failing && started.isDone()) {
+      failing = true;
+      KvCache.LOG.log(Level.WARNING, cache + " may be out of date, and retries: " + why);
+    }
   }
 
   private void finishCheck() {
@@ -276,13 +294,8 @@ final class CacheFeed implements ResumingWatch.Receiver {
       stop(error);
       return;
     }
-    boolean compacted = error.reason().equals(KvException.COMPACTED);
-    if (!failing && started.isDone()) {
-      failing = true;
-      KvCache.LOG.log(
-          Level.WARNING, cache + " may be out of date, and retries: " + error.getMessage());
-    }
-    idle(compacted ? SHORT_PAUSE_NANOS : intervalNanos);
+    warn(error.getMessage());
+    idle(error.reason().equals(KvException.COMPACTED) ? SHORT_PAUSE_NANOS : intervalNanos);
   }
 
   void stop(KvException cause) {

@@ -305,6 +305,24 @@ class CacheTest {
   }
 
   @Test
+  void aWatchThatCannotCatchUpIsLogged() {
+    client.cache("c/", OFTEN);
+    Runnable loseAChange =
+        () -> {
+          lastWatch().forget();
+          store.deleteNow("c/a");
+          node.hang();
+        };
+
+    node.next(Treatment.then(loseAChange, answer()));
+
+    await().until(() -> node.watches().size() > 1 && !log.isEmpty());
+    assertThat(log.get(0)).startsWith("WARNING the cache of \"c/\" may be out of date");
+    lastWatch().send(deletionAt4("c/a"));
+    await().until(() -> log.contains("INFO the cache of \"c/\" is up to date again"));
+  }
+
+  @Test
   void aRevokedPermissionStopsTheCache() throws InterruptedException {
     KvCache cache = listenedCache(NEVER);
 
