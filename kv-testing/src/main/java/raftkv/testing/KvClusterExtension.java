@@ -3,7 +3,6 @@ package raftkv.testing;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -21,16 +20,22 @@ import raftkv.client.KvClient;
  * method, each test gets a new one.
  */
 public final class KvClusterExtension
-    implements BeforeAllCallback,
-        BeforeEachCallback,
-        AfterEachCallback,
-        AfterAllCallback,
-        ParameterResolver {
+    implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, ParameterResolver {
   private final KvCluster.Builder settings;
   private @Nullable KvCluster cluster;
 
   /** The classes and tests that are running. The last one to end closes the cluster. */
   private final Set<String> users = new HashSet<>();
+
+  /**
+   * JUnit closes this after all {@code afterAll} callbacks, in which Spring may close an
+   * application that still needs the cluster. Before 5.13, it closes only the deprecated type.
+   */
+  @SuppressWarnings("deprecation")
+  private interface EndOfClass extends AutoCloseable, ExtensionContext.Store.CloseableResource {
+    @Override
+    void close();
+  }
 
   /** For a cluster of one node. */
   public KvClusterExtension() {
@@ -65,6 +70,8 @@ public final class KvClusterExtension
 
   @Override
   public void beforeAll(ExtensionContext context) {
+    EndOfClass end = () -> release(context);
+    context.getStore(ExtensionContext.Namespace.create(this)).put(context.getUniqueId(), end);
     open(context);
   }
 
@@ -79,11 +86,6 @@ public final class KvClusterExtension
     if (cluster != null) {
       cluster.checkFailures();
     }
-  }
-
-  @Override
-  public void afterAll(ExtensionContext context) {
-    release(context);
   }
 
   private synchronized void open(ExtensionContext context) {

@@ -10,7 +10,9 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -58,6 +60,31 @@ final class KvClusterExtensionTest {
       void test() {
         USED.add(KV.cluster());
       }
+    }
+  }
+
+  /** Spring's extension is registered first, and so closes its application last. */
+  @Test
+  void sharedClusterOutlivesTheCleanupOfOtherExtensions() {
+    assertThat(run(WithApplication.class).getFailures()).isEmpty();
+
+    assertThat(USED).hasSize(1).noneMatch(used -> used.isRunning(1));
+  }
+
+  static final class Application implements AfterAllCallback {
+    @Override
+    public void afterAll(ExtensionContext context) {
+      assertThat(USED.get(0).isRunning(1)).isTrue();
+    }
+  }
+
+  @ExtendWith(Application.class)
+  static final class WithApplication {
+    @RegisterExtension static final KvClusterExtension KV = new KvClusterExtension();
+
+    @Test
+    void test() {
+      USED.add(KV.cluster());
     }
   }
 
