@@ -107,7 +107,7 @@ final class ConfigRefresher implements SmartLifecycle {
       state = "rejected the changes of " + event.keys() + " at index " + index;
       Throwable root = NestedExceptionUtils.getRootCause(invalid);
       String why = invalid.getMessage() + (root == null ? "" : ": " + root.getMessage());
-      LOG.error("Keeping the last valid configuration, and " + state + ". " + why);
+      LOG.error("Kept the last valid configuration, and " + state + ": " + why);
       return;
     }
     applied = next;

@@ -51,7 +51,11 @@ import raftkv.testing.KvClusterExtension;
 final class ConfigImportTest {
   private static final String IMPORT = "spring.config.import=raftkv:config/app/";
 
-  @RegisterExtension static final KvClusterExtension KV = new KvClusterExtension();
+  private static final KvCluster.Builder PATIENT =
+      KvCluster.builder()
+          .client(config -> KvClient.connect(config.withTimeout(Duration.ofMinutes(1))));
+
+  @RegisterExtension static final KvClusterExtension KV = new KvClusterExtension(PATIENT);
 
   private final KvCluster cluster = KV.cluster();
   private final KvClient store = KV.client();
@@ -303,7 +307,7 @@ final class ConfigImportTest {
   @Test
   @Tag("long")
   void anOptionalImportIsLoadedWhenTheClusterAppearsOrIsReplaced() {
-    try (KvCluster late = KvCluster.builder().build();
+    try (KvCluster late = PATIENT.build();
         var context =
             start(late, "spring.config.import=optional:raftkv:config/app/", "raftkv.timeout=1s")) {
       Supplier<Pool> pool = bind(context, Pool.class);
@@ -327,7 +331,7 @@ final class ConfigImportTest {
   @Test
   @Tag("long")
   void refreshSurvivesTheLossOfTheLeaderAndOfTheQuorum() {
-    try (KvCluster three = KvCluster.start(3);
+    try (KvCluster three = PATIENT.nodes(3).start();
         var context = start(three, IMPORT, "spring.profiles.active=dev")) {
       int first = three.leader();
       three.kill(first);
