@@ -73,6 +73,7 @@ final class Inventory {
       String name = String.valueOf(file.getFileName());
       if (FileName.parse(file) == null
           && !name.equals(FileName.LOCK)
+          && !name.equals("lost+found")
           && !name.endsWith(FileName.UNFINISHED)) {
         problems.add(new Problem(Problem.Kind.NOTE, file + " is not part of the archive"));
       }

@@ -160,6 +160,7 @@ class ArchiveTest {
   void unknownFilesAreOnlyMentioned() throws IOException {
     chainFrom10To40();
     Files.writeString(directory.resolve("log-1.part"), "unfinished");
+    Files.createDirectory(directory.resolve("lost+found"));
     Path unknown = Files.writeString(directory.resolve("README"), "hello");
 
     assertThat(verify(directory).problems())
