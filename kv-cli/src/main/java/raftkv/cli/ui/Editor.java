@@ -154,7 +154,9 @@ final class Editor {
       page.problem(
           409,
           "The key was " + what + " while you were editing",
-          "Nothing was saved. Your text is below: merge the changes, or overwrite theirs.");
+          current == null
+              ? "Nothing was saved. Overwrite creates the key again, without a lease, so it would never expire."
+              : "Nothing was saved. Your text is below: merge the changes, or overwrite theirs.");
     }
     page.html.open("div", "columns");
     if (isConflict && current != null && base > 0) {
@@ -218,9 +220,19 @@ final class Editor {
   }
 
   private Reply finish(Page page) {
-    Html html = page.html.open("form", "card editor", "method", "post", "action", "edit");
+    boolean isSubmitted = !form.text("format").isEmpty();
+    Html html = page.html;
+    html.open(
+        "form",
+        "card editor",
+        "method",
+        "post",
+        "action",
+        "edit",
+        "data-unsaved",
+        Boolean.toString(isSubmitted));
     page.hidden("base", Long.toString(base), "format", format.name(), "previewed", previewed);
-    boolean startsAtKey = isNew && form.text("format").isEmpty();
+    boolean startsAtKey = isNew && !isSubmitted;
     if (isNew) {
       page.hidden("new", "1", "prefix", Page.shown(place.name()));
       html.add("label", "", "Key", "for", "key");
@@ -236,9 +248,16 @@ final class Editor {
     } else {
       page.hidden("key", typedKey);
     }
+    addValue(html, !isSubmitted && !isNew);
+    addButtons(page);
+    html.end();
+    return page.reply();
+  }
+
+  private void addValue(Html html, boolean hasFocus) {
     html.open("div", "spread").add("label", "", "Value", "for", "value");
     html.add("small", "", format.help).end();
-    String focus = form.text("format").isEmpty() && !isNew ? "autofocus" : "data-typed";
+    String focus = hasFocus ? "autofocus" : "data-typed";
     html.verbatim(
         "textarea",
         "",
@@ -253,9 +272,6 @@ final class Editor {
         "off",
         focus,
         "");
-    addButtons(page);
-    html.end();
-    return page.reply();
   }
 
   private void addButtons(Page page) {
@@ -274,7 +290,8 @@ final class Editor {
           "value",
           "1",
           "id",
-          "save");
+          // Ctrl-Enter presses only "save".
+          isConflict ? "overwrite" : "save");
     }
     page.button("", "Cancel", place.link(), "").html.end();
     html.open("div", "tabs", "role", "group", "aria-label", "Format");

@@ -190,7 +190,9 @@ public final class KeyBrowser implements AutoCloseable {
       String query = Objects.requireNonNullElse(exchange.getRequestURI().getRawQuery(), "");
       return get(name, Form.read(new ByteArrayInputStream(query.getBytes(UTF_8)), MAX_FORM_BYTES));
     } catch (KvException failure) {
-      Page page = new Page(store, "Error", Page.Tab.NONE, isPost ? null : Page.ALWAYS);
+      // The script retries pages until the cluster is back. A download is not a page.
+      boolean isLive = !isPost && !name.equals("download") && !Page.isDenial(failure);
+      Page page = new Page(store, "Error", Page.Tab.NONE, isLive ? Page.ALWAYS : null);
       return page.failure(failure).reply();
     } catch (UsageError invalid) {
       return problem(400, "Invalid request", String.valueOf(invalid.getMessage()));

@@ -226,8 +226,7 @@ final class Page {
     if (failure.outcome() != Outcome.NOT_APPLIED) {
       return problem(503, "The write may have been applied", text + " It is safe to repeat it.");
     }
-    if (failure.reason().equals(KvException.PERMISSION_DENIED)
-        || failure.reason().equals(KvException.NOT_PERMITTED)) {
+    if (isDenial(failure)) {
       return problem(
           403,
           "Permission denied",
@@ -239,6 +238,11 @@ final class Page {
     return failure.isTransient()
         ? problem(503, "The cluster is unavailable", text)
         : problem(422, "The cluster rejected the request", text);
+  }
+
+  static boolean isDenial(KvException failure) {
+    return failure.reason().equals(KvException.PERMISSION_DENIED)
+        || failure.reason().equals(KvException.NOT_PERMITTED);
   }
 
   /** Compares two values for {@link #diff}. Null stands for a key that does not exist. */

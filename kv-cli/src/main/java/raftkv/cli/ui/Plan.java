@@ -15,6 +15,7 @@ import raftkv.cli.undo.Revert;
 import raftkv.cli.undo.RevertPlan;
 import raftkv.cli.undo.RevertPlan.Action;
 import raftkv.client.KvException;
+import raftkv.client.session.Outcome;
 import raftkv.html.Tone;
 
 /**
@@ -296,9 +297,11 @@ final class Plan {
               + (conflicting > conflicts.size() ? ", …" : ""));
     }
     String done = (target == 0 ? "Deleted " : "Reverted ") + Page.count(written, "key");
+    boolean isUncertain =
+        failure instanceof KvException refused && refused.outcome() != Outcome.NOT_APPLIED;
     page.notice(
         isComplete ? Tone.GOOD : Tone.NEUTRAL,
-        written == 0 && failure == null ? "Nothing was changed" : done,
+        written == 0 && !isUncertain ? "Nothing was changed" : done,
         isCancelled && !isComplete ? "It was stopped." : "");
     page.html.open("div", "actions");
     page.button("primary", place.isKey() ? "Show the key" : "Show the folder", place.link(), "");

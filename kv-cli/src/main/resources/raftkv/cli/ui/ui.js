@@ -9,7 +9,7 @@ let pressing = false;
 addEventListener('keydown', (event) => {
   const modified = event.ctrlKey || event.metaKey;
   if (modified && event.key === 'Enter') {
-    (one('#save') ?? one('#preview'))?.click();
+    if (!event.repeat) (one('#save') ?? one('#preview'))?.click();
   } else if (event.target.matches('input, textarea')) {
     if (event.key === 'Escape') event.target.blur();
   } else if (modified || event.altKey) {
@@ -29,6 +29,17 @@ addEventListener('keydown', (event) => {
 });
 const name = one('#key[autofocus]');
 name?.setSelectionRange(name.value.length, name.value.length);
+
+// The browser asks before unsaved text is lost, except after the editor's own buttons.
+function setUnsaved(element, unsaved) {
+  element?.closest('[data-unsaved]')?.setAttribute('data-unsaved', unsaved);
+}
+addEventListener('input', (event) => setUnsaved(event.target, true));
+addEventListener('submit', (event) => setUnsaved(event.target, false));
+addEventListener('click', (event) => setUnsaved(event.target.closest('a'), false));
+addEventListener('beforeunload', (event) => {
+  if (one('[data-unsaved=true]')) event.preventDefault();
+});
 
 addEventListener('pointerdown', () => (pressing = true));
 for (const type of ['pointerup', 'pointercancel', 'pointermove']) {
@@ -61,11 +72,14 @@ function replace(next) {
   }
 }
 
+/** Without a timeout, a dead SSH tunnel would leave the page "Live" forever. */
+const request = (address) => fetch(address, { signal: AbortSignal.timeout(30_000) });
+
 /** Returns whether the server and the cluster have responded. */
 async function update() {
   const main = one('main');
   if (main.dataset.poll) {
-    const response = await fetch(main.dataset.poll);
+    const response = await request(main.dataset.poll);
     const text = await response.text();
     if (response.status >= 500) return false;
     if (response.ok && text !== 'changed') {
@@ -73,7 +87,9 @@ async function update() {
       return true;
     }
   }
-  const response = await fetch(location.href);
+  const response = await request(location.href);
+  // Anything else could be a stored value, which must never be parsed as markup.
+  if (!response.headers.get('Content-Type').startsWith('text/html')) return false;
   const page = new DOMParser().parseFromString(await response.text(), 'text/html');
   const next = page.querySelector('main');
   // During an outage, the last content is more useful than the error.

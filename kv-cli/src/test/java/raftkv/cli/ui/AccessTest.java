@@ -181,12 +181,12 @@ class AccessTest {
               "history?key=mixed/secret",
               "download?key=secret/a",
               "clients")) {
-        assertThat(visitor.get(page).text()).contains("Permission denied");
+        // A live page would repeat the denied request, and fill the audit log.
+        assertThat(visitor.get(page).html)
+            .contains("Permission denied")
+            .doesNotContain("data-poll");
       }
-      Shown denied =
-          visitor.get("edit?key=mixed/open").press("Preview", "value", "mine").press("Save");
-      assertThat(denied.status).isEqualTo(403);
-      assertThat(denied.textArea()).isEqualTo("mine");
+      assertThatWritesAreDenied(visitor);
 
       Futures.on(root.auth().changePassword("alice", "second"));
       assertThat(visitor.get("key?key=app/a").text()).contains("Cannot log in");
@@ -195,6 +195,16 @@ class AccessTest {
           .atMost(Visitor.PATIENCE)
           .until(() -> visitor.get("").rows().equals(List.of("app/", "mixed/")));
     }
+  }
+
+  private static void assertThatWritesAreDenied(Visitor visitor) {
+    Shown denied =
+        visitor.get("edit?key=mixed/open").press("Preview", "value", "mine").press("Save");
+    assertThat(denied.status).isEqualTo(403);
+    assertThat(denied.textArea()).isEqualTo("mine");
+    Shown deletion = visitor.get("?prefix=mixed/").press("Delete…").finished();
+    assertThat(deletion.press("Delete 1 key").finished().text())
+        .contains("Permission denied", "Nothing was changed");
   }
 
   private void enableUsers() {
@@ -232,7 +242,11 @@ class AccessTest {
               .until(() -> editor.press("Preview", "value", "mine"), page -> page.status == 200);
       cluster.kill(1);
 
-      assertThat(visitor.get("").text()).contains("The cluster is unavailable");
+      assertThat(visitor.get("").html).contains("The cluster is unavailable", "data-poll");
+      // A reload would fetch the value in place of a page.
+      assertThat(visitor.get("download?key=app/a").html)
+          .contains("The cluster is unavailable")
+          .doesNotContain("data-poll");
       Shown failed = preview.press("Save");
       assertThat(failed.status).isEqualTo(503);
 

@@ -158,6 +158,11 @@ final class Chromium implements AutoCloseable, WebSocket.Listener {
     leave(() -> press(key));
   }
 
+  void pressControlEnterToLeave() {
+    Map<String, Object> event = Map.of("type", "keyDown", "key", "Enter", "modifiers", 2);
+    leave(() -> call("Input.dispatchKeyEvent", event));
+  }
+
   /** Replaces the text of a field. */
   void type(String selector, String text) {
     evaluate(

@@ -120,8 +120,11 @@ class ChromiumTest {
     assertThat(value("edit/motd")).isEqualTo("first\nline");
 
     tab.click("Edit");
+    assertThat(asksBeforeLeaving()).isFalse();
     tab.type("#value", "\nmine");
+    assertThat(asksBeforeLeaving()).isTrue();
     tab.click("Preview");
+    assertThat(asksBeforeLeaving()).isTrue();
     client.put("edit/motd", "theirs");
     tab.click("Save");
     tab.awaitText("changed while you were editing", "theirs");
@@ -129,6 +132,37 @@ class ChromiumTest {
 
     tab.click("Overwrite");
     assertThat(value("edit/motd")).isEqualTo("\nmine");
+  }
+
+  private static boolean asksBeforeLeaving() {
+    return tab.evaluate("dispatchEvent(new Event('beforeunload', {cancelable: true}))")
+        .equals("false");
+  }
+
+  @Test
+  void theShortcutForSavingDoesNotOverwriteAConflictingChange() {
+    client.put("shortcut", "old");
+    open("edit?key=shortcut");
+    client.put("shortcut", "theirs");
+    tab.pressControlEnterToLeave();
+    tab.awaitText("changed while you were editing");
+
+    tab.pressControlEnterToLeave();
+    assertThat(value("shortcut")).isEqualTo("theirs");
+
+    tab.pressControlEnterToLeave();
+    assertThat(value("shortcut")).isEqualTo("old");
+  }
+
+  @Test
+  void aLiveUpdateNeverShowsAValueAsMarkup() {
+    client.put("markup", "<main><h1>injected</h1></main>");
+    open("locks");
+
+    tab.evaluate("history.replaceState(null, '', 'download?key=markup')");
+
+    tab.awaitValue("document.querySelector('#live').textContent", "Disconnected");
+    tab.awaitText("Locks and elections");
   }
 
   @Test

@@ -161,7 +161,7 @@ class KeyBrowserTest {
 
     client.delete("conflict/a");
     Shown deleted = conflict.press("Overwrite");
-    assertThat(deleted.text()).contains("was deleted while");
+    assertThat(deleted.text()).contains("was deleted while", "without a lease");
     deleted.press("Overwrite");
     assertThat(value("conflict/a")).isEqualTo("\nmine");
   }
