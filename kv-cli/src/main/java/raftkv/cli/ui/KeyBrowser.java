@@ -108,7 +108,7 @@ public final class KeyBrowser implements AutoCloseable {
   private void warmUp() {
     try {
       get("", Form.read(InputStream.nullInputStream(), 0));
-    } catch (KvException | IOException | InterruptedException ignored) {
+    } catch (RuntimeException | IOException | InterruptedException ignored) {
       // The user's first request reports it.
     }
   }

@@ -179,14 +179,13 @@ class AccessTest {
               "key?key=secret/a",
               "?prefix=secret/",
               "history?key=mixed/secret",
-              "download?key=secret/a",
-              "clients")) {
+              "download?key=secret/a")) {
         // A live page would repeat the denied request, and fill the audit log.
         assertThat(visitor.get(page).html)
             .contains("Permission denied")
             .doesNotContain("data-poll");
       }
-      assertThatWritesAreDenied(visitor);
+      assertThatClientsAndWritesAreDenied(visitor);
 
       Futures.on(root.auth().changePassword("alice", "second"));
       assertThat(visitor.get("key?key=app/a").text()).contains("Cannot log in");
@@ -197,7 +196,12 @@ class AccessTest {
     }
   }
 
-  private static void assertThatWritesAreDenied(Visitor visitor) {
+  private static void assertThatClientsAndWritesAreDenied(Visitor visitor) {
+    // The Clients page waits only briefly for each node.
+    await()
+        .pollDelay(Duration.ZERO)
+        .atMost(Visitor.PATIENCE)
+        .until(() -> visitor.get("clients").text().contains("Permission denied"));
     Shown denied =
         visitor.get("edit?key=mixed/open").press("Preview", "value", "mine").press("Save");
     assertThat(denied.status).isEqualTo(403);
