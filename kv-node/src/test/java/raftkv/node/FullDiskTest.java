@@ -2,6 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -11,6 +12,7 @@ import raftkv.state.model.Delete;
 import raftkv.state.model.GrantLease;
 
 /** Deletes free a full disk. */
+@Tag("long")
 final class FullDiskTest extends SmallDisks {
   @Test
   void anEmptiedStoreOfSmallValuesAcceptsWritesForGood() {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -32,6 +33,7 @@ import raftkv.state.model.RaiseLevel;
 import raftkv.values.ValueHandle;
 
 /** {@code restore} and {@code verify} of an archive: keys, indexes, times and bad files. */
+@Tag("long")
 final class ArchiveRestoreTest extends ArchiveFixture {
   private static final String LARGE = "large".repeat(200);
 

@@ -12,6 +12,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.proto.etcd.WatchCreateRequest;
 import raftkv.proto.etcd.WatchResponse;
@@ -27,6 +28,7 @@ import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 
 /** etcd's watches over the wire: order, revisions, and what bounds their memory and work. */
+@Tag("long")
 class EtcdWatchTest {
   private static final int ALL = 1_000_000;
   private static final int MIB = 1 << 20;

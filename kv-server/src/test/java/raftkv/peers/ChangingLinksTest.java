@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.errors.Outcome;
@@ -31,6 +32,7 @@ import raftkv.raft.NodeId;
 
 /** The links while members are added, moved, replaced and removed. */
 @Timeout(60)
+@Tag("long")
 final class ChangingLinksTest {
   private static final String REFUSED = "refused: does not fit";
   private static final NodeId ONE = new NodeId(1);

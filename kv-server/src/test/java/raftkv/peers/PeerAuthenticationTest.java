@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.Outcome;
 import raftkv.net.NettyLoop;
@@ -29,6 +30,7 @@ import raftkv.tls.NodeCertificate;
 import raftkv.tls.TestCertificates;
 
 /** Which nodes link up, by their secrets and certificates. */
+@Tag("long")
 final class PeerAuthenticationTest {
   private static final String REFUSED = "refused: not authenticated";
   private static final ExternalCa CA = ExternalCa.root("root").intermediate("intermediate");

@@ -26,6 +26,7 @@ import raftkv.errors.ExitCode;
 import raftkv.identity.Identity;
 
 /** Each certificate that the tool creates starts keytool, so most tests use the fixture's CA. */
+@Tag("long")
 final class CertToolTest {
   @TempDir Path temporary;
 
@@ -47,7 +48,6 @@ final class CertToolTest {
   }
 
   @Test
-  @Tag("long")
   void newClusterHasItsIdentitiesNamesAndPrivateKeys() throws Exception {
     certs = temporary.resolve("certs");
     assertThat(run(certs, "init", "--nodes", "1=localhost,2=kv2,2=10.0.0.2,3=[::1]:9001").code())

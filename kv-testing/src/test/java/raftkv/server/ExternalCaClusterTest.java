@@ -33,6 +33,7 @@ import raftkv.tls.TlsFiles;
 
 /** Whole nodes with certificates from an external CA, from their options to their port. */
 @Timeout(120)
+@Tag("long")
 final class ExternalCaClusterTest {
   private static final ExternalCa CA = ExternalCa.root("root").intermediate("intermediate");
   private static final String OPERATORS_ONLY = "/v3/maintenance/defragment";
@@ -46,7 +47,6 @@ final class ExternalCaClusterTest {
     cluster.close();
   }
 
-  @Tag("long")
   @Test
   void commonNamesDecideWhoMayDoWhat() throws Exception {
     Path secret = Files.writeString(directory.resolve("secret"), "s".repeat(32));
@@ -99,7 +99,6 @@ final class ExternalCaClusterTest {
     assertThat(responseTo("\u0016\u0003\u0001\u0002\u0000")).startsWith("HTTP/1.1 400");
   }
 
-  @Tag("long")
   @Test
   void contradictingOptionsEndTheStart() {
     cluster = Internals.clusterIn(directory, 1).build();

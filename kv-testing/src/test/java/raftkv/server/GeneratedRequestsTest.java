@@ -39,6 +39,7 @@ import raftkv.testing.KvCluster;
  * none may leave threads, memory or a logged fault behind.
  */
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("long")
 class GeneratedRequestsTest {
   private static final boolean EXHAUSTIVE = Boolean.getBoolean("exhaustive");
   private static final List<ServiceDescriptor> SERVICES =
@@ -89,7 +90,6 @@ class GeneratedRequestsTest {
   }
 
   @Test
-  @Tag("long")
   void oneNodeAnswersManyRequests() throws Exception {
     start(1);
     sendMany(Integer.getInteger("random.runs", EXHAUSTIVE ? 100_000 : 10_000));
@@ -97,7 +97,6 @@ class GeneratedRequestsTest {
 
   /** Nodes that do not lead ask the leader, and some requests choose another leader. */
   @Test
-  @Tag("long")
   void threeNodesAnswer() throws Exception {
     start(3);
     sendMany(Integer.getInteger("random.runs", EXHAUSTIVE ? 10_000 : 2_000));

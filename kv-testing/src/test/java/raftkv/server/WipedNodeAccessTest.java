@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -12,6 +13,7 @@ import raftkv.net.TestPorts;
 
 /** What a node answers before it has rebuilt its users and permissions (safety rule 14.10). */
 @Timeout(120)
+@Tag("long")
 class WipedNodeAccessTest {
   private static final String STALE_GET =
       "{'key':'a/1','read':{'consistency':'CONSISTENCY_STALE'}}";
