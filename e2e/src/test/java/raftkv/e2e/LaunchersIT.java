@@ -241,6 +241,7 @@ class LaunchersIT {
   }
 
   @Test
+  @Tag("long")
   void clusterStartsThoughAStatusPortIsInUse() throws IOException {
     Files.createFile(directory.resolve("busy"));
     Path output = directory.resolve("output");
@@ -293,6 +294,7 @@ class LaunchersIT {
   }
 
   @Test
+  @Tag("long")
   void clusterSaysHowToStartALostNodeFromAnyDirectory() throws IOException {
     Path home = directory.resolve("a path");
     Path server = home.resolve("bin/kv-server");

@@ -46,6 +46,7 @@ class GuardedCommandTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"lock", "elect"})
+  @Tag("long")
   void grandchildGetsItsGracePeriodWhenTheKeyIsDeleted(String command) {
     CompletableFuture<Call> call =
         start(

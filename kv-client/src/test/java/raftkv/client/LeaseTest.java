@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.proto.kv.v1.LeaseKeepAliveRequest;
@@ -50,6 +51,7 @@ class LeaseTest {
 
   /** The client counts from the last keep-alive that was answered, at its sending. */
   @Test
+  @Tag("long")
   void ownerIsToldWhenNoNodeConfirmsTheLeaseInTime() {
     Lease lease = fixture.client().openLease(TTL);
     await().until(() -> keepAlives(1) >= 1);
@@ -64,6 +66,7 @@ class LeaseTest {
   }
 
   @Test
+  @Tag("long")
   void anotherNodeKeepsTheLeaseAlive() {
     Lease lease = fixture.client().openLease(TTL);
     fixture.cluster().lead(2, 2);

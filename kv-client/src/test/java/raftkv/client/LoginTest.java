@@ -304,6 +304,7 @@ class LoginTest {
   }
 
   @Test
+  @Tag("long")
   void lockOutlivesItsToken() {
     LockOptions brief = LockOptions.DEFAULT.withTtl(Duration.ofSeconds(4));
     try (Lock lock = connect(CallStyle.UNARY).tryLock("job", brief)) {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -216,6 +217,7 @@ class OwnSessionTest {
    * session cannot tell the fate.
    */
   @Test
+  @Tag("long")
   void failureContainsTheRequestIdForAskingItsFate() {
     fixture.cluster().store().skipTo(500);
     KvClient pinned = fixture.clientFor(Duration.ofSeconds(2), 1);

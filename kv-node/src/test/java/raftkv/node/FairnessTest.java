@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +40,7 @@ import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 
 /** Counts the writes of a heavy client that get into the log ahead of a bystander's (ADR 78). */
+@Tag("long")
 final class FairnessTest extends ValueCluster {
   private static final int BYSTANDER = 0;
   private static final int HEAVY = 1;

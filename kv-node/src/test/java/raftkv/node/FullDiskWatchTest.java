@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,6 +33,7 @@ final class FullDiskWatchTest extends SmallDisks {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("long")
   void aSlowWatchKeepsDeletedValuesUntilItReadsThemOrCloses(boolean reads) {
     start(16);
     fill(LARGE);

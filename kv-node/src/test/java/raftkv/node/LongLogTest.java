@@ -5,6 +5,7 @@ import static raftkv.node.SnapshotFixture.awaitEqual;
 import static raftkv.node.SnapshotFixture.fill;
 import static raftkv.node.VirtualTime.MILLI;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.ExitCode;
 import raftkv.node.contract.NodeFailure;
@@ -97,6 +98,7 @@ final class LongLogTest {
   }
 
   @Test
+  @Tag("long")
   void throttlesWritesUntilASlowFollowerHasCaughtUp() {
     writeDuringATransfer(1 << 30);
     leader.forceNanos = 10 * MILLI;

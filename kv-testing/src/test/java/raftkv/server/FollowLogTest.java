@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.errors.StorageFailure;
@@ -83,6 +84,7 @@ class FollowLogTest {
   }
 
   @Test
+  @Tag("long")
   void noTokenKeyLeavesTheNodeAndOfflineReplayReachesTheSameHash() throws IOException {
     Bytes first = TokenKey.newSecret(new Random(1), 1_800_000_000_000L);
     Bytes second = TokenKey.newSecret(new Random(2), 1_800_000_000_000L);

@@ -113,6 +113,7 @@ class MonitoringTest {
   }
 
   @Test
+  @Tag("long")
   void followerSeesTheWholeClusterWithoutCountingThePolls() throws Exception {
     try (KvCluster cluster = Internals.clusterIn(directory, 3).build()) {
       cluster.startNode(2);
@@ -224,6 +225,7 @@ class MonitoringTest {
   }
 
   @Test
+  @Tag("long")
   void statusPageShowsNoDataAndAnswersWhileTheLoopIsStalled() throws Exception {
     try (KvCluster cluster = Internals.clusterIn(directory, 1).build()) {
       cluster.startNode(1, "--http-port", "" + port);

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -97,6 +98,7 @@ class RemovedNodeTest {
   }
 
   @Test
+  @Tag("long")
   void streamsEndAndRequestsAreRefusedButLeasesSurvive() {
     List<Stream<?>> ownStreams = List.of(watch(), pipeline());
     List<Stream<?>> etcdStreams = List.of(lockWaiter(), etcdWatch(), keepAlive());

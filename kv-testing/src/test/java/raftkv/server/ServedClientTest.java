@@ -79,6 +79,7 @@ class ServedClientTest {
   }
 
   @Test
+  @Tag("long")
   void keyWithATimeEnds() {
     assertThat(client.putWithTtl("short", "v", Duration.ofMillis(300)).leaseId()).isNotZero();
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +57,7 @@ class ServedLeasesTest {
   }
 
   @Test
+  @Tag("long")
   void aKeyEndsWithItsTimeAndEveryNodeTellsIt() {
     List<Iterator<WatchResponse>> watches = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {

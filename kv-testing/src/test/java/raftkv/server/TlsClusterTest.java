@@ -188,6 +188,7 @@ class TlsClusterTest {
 
   /** Calls each method with an empty request, and with each kind of certificate. */
   @Test
+  @Tag("long")
   void everyMethodIsOpenToItsCallersOnly() throws InterruptedException {
     Map<String, Identity> holders =
         Map.of(

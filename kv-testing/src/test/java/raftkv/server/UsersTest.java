@@ -30,6 +30,7 @@ import raftkv.proto.kv.v1.PipelineResponse;
 
 /** Logins, tokens, streams that lose their rights, and the audit log, on a running node. */
 @Timeout(120)
+@Tag("long")
 class UsersTest {
   private static final String WATCH = "{'create_request':{" + PREFIX + "}}";
   private static final String KEY = "{'key':'<a/x>'}";
@@ -80,7 +81,6 @@ class UsersTest {
   }
 
   @Test
-  @Tag("long")
   void losingARoleEndsARangeStreamAndABackupHalfway() {
     String put = "{'key':'a/%d','value':'" + "x".repeat(1 << 20) + "'}";
     for (int i = 0; i < 24; i++) {
@@ -201,7 +201,6 @@ class UsersTest {
     }
   }
 
-  @Tag("long")
   @Test
   void tokensAreIgnoredWhileAuthenticationIsOffAndWinOverCertificates() throws IOException {
     node.anonymous.withToken("nonsense").ok("KV/Put", KEY);
@@ -278,7 +277,6 @@ class UsersTest {
     }
   }
 
-  @Tag("long")
   @Test
   void auditLogHasEachChangeBeforeItsResponseAndNoSecrets() throws IOException {
     Path file = node.dataDirectory.resolve(AuditFile.NAME);

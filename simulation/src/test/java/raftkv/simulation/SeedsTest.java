@@ -39,6 +39,7 @@ class SeedsTest {
 
   /** Each of these seeds fails unless it commits at least five CONFIG entries amid its faults. */
   @Test
+  @Tag("long")
   void seedsWithMembershipChangesPass() throws Exception {
     EventCounts total = run(Scenario.MEMBERS, Long.getLong("sim.seeds", 2));
 
@@ -55,6 +56,7 @@ class SeedsTest {
   }
 
   @Test
+  @Tag("long")
   void seedsOfTheRecoveryScenarioPass() throws Exception {
     EventCounts total = run(Scenario.RECOVERY, Long.getLong("sim.seeds", 6));
 
