@@ -94,7 +94,11 @@ class PortFuzzTest {
 
   private Request damaged(Request valid) {
     return switch (fuzzer.any(List.of("path", "header", "body"))) {
-      case "path" -> new Request(mutate(valid.methodAndPath), valid.header, valid.body);
+      case "path" -> {
+        // A connection that begins with "PRI " is HTTP/2, and gets no response in HTTP/1.1.
+        String line = mutate(valid.methodAndPath);
+        yield line.startsWith("PRI ") ? valid : new Request(line, valid.header, valid.body);
+      }
       case "header" -> new Request(valid.methodAndPath, mutate(valid.header), valid.body);
       default -> new Request(valid.methodAndPath, valid.header, mutate(valid.body));
     };
