@@ -1,12 +1,14 @@
 package raftkv.boot;
 
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateImage;
 import raftkv.ports.StateMachine;
+import raftkv.ports.StateReader;
 import raftkv.raft.DurableState;
 import raftkv.raft.SnapshotMeta;
 import raftkv.storage.DataDirectory;
@@ -71,18 +73,22 @@ public sealed interface DirectoryRecovery {
       StateMachine machine,
       Consumer<String> snapshotWarnings,
       Consumer<String> logWarnings) {
+    LogRecovery logRecovery = new LogRecovery(directory, wal, logWarnings);
+    Supplier<StateReader> building =
+        () -> {
+          logRecovery.reserveBuffer();
+          return machine.reader();
+        };
     SnapshotRecovery.Found snapshots =
         SnapshotRecovery.recover(
-            directory,
-            new FileSnapshotStore.Readers(machine::reader, machine::checker),
-            snapshotWarnings);
+            directory, new FileSnapshotStore.Readers(building, machine::checker), snapshotWarnings);
     StateImage image = snapshots.image();
     if (image != null) {
       machine.restore(image);
     }
     SnapshotMeta snapshot = metaOf(snapshots);
     try {
-      RecoveredLog log = LogRecovery.recover(directory, wal, logWarnings);
+      RecoveredLog log = logRecovery.recover();
       log.checkReaches(snapshot);
       return new Intact(snapshots, log);
     } catch (StorageFailure failure) {

@@ -72,7 +72,8 @@ public final class LogRecovery {
     }
   }
 
-  private LogRecovery(DataDirectory directory, WalConfig config, Consumer<String> warnings) {
+  /** Prepares a recovery, without reading anything. */
+  public LogRecovery(DataDirectory directory, WalConfig config, Consumer<String> warnings) {
     this.directory = directory;
     this.disk = directory.disk();
     this.config = config;
@@ -80,22 +81,38 @@ public final class LogRecovery {
   }
 
   /**
+   * Allocates the buffer for segments now, before the state fills the heap. The collector may not
+   * find that much contiguous space afterwards, even if enough is free.
+   */
+  public void reserveBuffer() {
+    if (image == null) {
+      image = SegmentImage.spare(config.segmentSizeBytes());
+    }
+  }
+
+  /** Runs a {@linkplain #recover() recovery} without a reserved buffer. */
+  public static RecoveredLog recover(
+      DataDirectory directory, WalConfig config, Consumer<String> warnings) {
+    return new LogRecovery(directory, config, warnings).recover();
+  }
+
+  /**
    * Reads the log, or creates one in an empty directory. Blocks.
    *
-   * @param warnings takes a line that an operator should see
    * @throws StorageFailure in one sentence, with {@link ExitCode#DAMAGED}, {@link
    *     ExitCode#NEWER_FORMAT}, {@link ExitCode#IDENTITY} for another node's or cluster's segment,
    *     {@link ExitCode#UNAVAILABLE} if the disk is full or a file cannot be opened, or {@link
    *     ExitCode#WRITE_FAILED}
    */
-  public static RecoveredLog recover(
-      DataDirectory directory, WalConfig config, Consumer<String> warnings) {
+  public RecoveredLog recover() {
     try {
-      return new LogRecovery(directory, config, warnings).run();
+      return run();
     } catch (IOException e) {
       throw notOpened(directory, e);
     } catch (WriteStall stalled) {
       throw notOpened(directory, stalled.error());
+    } finally {
+      image = null;
     }
   }
 

@@ -40,6 +40,11 @@ final class SegmentImage {
     return read(disk, number, null);
   }
 
+  /** An image without a file, whose buffer a later read can use. */
+  static SegmentImage spare(int sizeBytes) {
+    return new SegmentImage(0, "", ByteBuffer.allocate(sizeBytes), 0);
+  }
+
   /** Reads the file into the buffer of an image that is no longer needed, if that fits. */
   static SegmentImage read(Disk disk, long number, @Nullable SegmentImage spare) {
     String name = Segments.name(number);
