@@ -76,7 +76,7 @@ final class OutageDrill {
     Incarnation old = view(node).incarnation();
     await("a follower does not catch up", () -> isAcknowledgedBy(node));
     SimNode leader = leader();
-    long term = view(leader).term();
+    NodeView before = view(leader);
     if (node.equals(leader)) {
       return;
     }
@@ -85,12 +85,20 @@ final class OutageDrill {
     await(
         "node " + node.id() + " runs on an older copy of its directory, and is not retired",
         () ->
-            view(leader).term() != term
+            !hasEvidence(view(leader), before)
                 || (world.checker().counts(node.id()) && !view(node).incarnation().equals(old)));
     world
         .eventCounts()
-        .count(EventCounts.Kind.OLD_COPY_RETIRED, view(leader).term() == term ? 1 : 0);
+        .count(EventCounts.Kind.OLD_COPY_RETIRED, hasEvidence(view(leader), before) ? 1 : 0);
     RecoveryPhase.expectAll(world);
+  }
+
+  /**
+   * Whether the leader can still notice that a follower lost the entries that it had before. It
+   * cannot in another term, or once it has to send a snapshot in place of an append after them.
+   */
+  private static boolean hasEvidence(NodeView leader, NodeView before) {
+    return leader.term() == before.term() && leader.firstIndex() <= before.lastIndex() + 1;
   }
 
   private boolean isAcknowledgedBy(SimNode node) {
