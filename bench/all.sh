@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures everything in docs/benchmarks.md, in about 45 minutes. Run it on an otherwise idle machine.
+# Measures everything in docs/benchmarks.md, in about an hour. Run it on an otherwise idle machine.
 #
 #   bench/all.sh [PART...]    default: all parts, in the order below
 #
@@ -31,7 +31,7 @@ measure() {
       ;;
     small-values)
       rm -f "$results/levels.jsonl"
-      "$bench/compare.sh" --run . --no-rest --rounds 3 --seconds 6 --levels get:256,put:256,put:1
+      "$bench/compare.sh" --run . --no-rest --rounds 3 --seconds 12 --levels get:256,put:256,put:1
       rm "$results"/*.md
       ;;
     failover)
@@ -44,9 +44,9 @@ measure() {
       "$bench/bystander.sh" --systems raftkv --warm-up 24 --seconds 3 --apis etcd,kv --placements LL,FF \
         watch-churn unread-connections large-txns
       ;;
-    bystander) "$bench/bystander.sh" --warm-up 15 --seconds 4 ;;
+    bystander) "$bench/bystander.sh" --seconds 12 ;;
     cold-starts) "$bench/cold-starts.sh" ;;
-    attribution) "$bench/jmh.sh" Attribution -f 1 -wi 2 -w 1 -i 3 -r 1 ;;
+    attribution) "$bench/jmh.sh" Attribution -f 1 -wi 8 -w 1 -i 8 -r 1 ;;
     large)
       "$bench/control-plane.sh" --sizes 2g --compact-seconds 10 --seconds 15 \
         --phases load,warm-up,updates,watchers:5,list:5

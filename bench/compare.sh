@@ -26,6 +26,7 @@ rounds=5
 seconds=16
 levels=get:1024,get:256,put:1024,put:256,put:64,put:1,get:1
 warm_up=1.6
+min_heat_slices=8
 heat_slices=18
 heat_seconds=8
 systems=
@@ -149,11 +150,11 @@ fill() {
   return 1
 }
 
-# heat TARGET: puts and gets, a slice at a time, until two slices in a row have not brought a twentieth more
-# than any before them. How long a Java system needs until it has compiled depends on the machine.
+# heat TARGET: sends puts and gets, a slice at a time, until two slices in a row have not raised the best rate by 5%.
+# The minimum keeps a slow spell of the machine from ending the warm-up while the JIT compiler is still at work.
 heat() {
   local slice rate best=0 flat=0
-  for ((slice = 0; slice < heat_slices && flat < 2; slice++)); do
+  for ((slice = 0; slice < heat_slices && (flat < 2 || slice < min_heat_slices); slice++)); do
     load "$1" --operation mixed --seconds "$heat_seconds" --warm-up 0 --in-flight 256 \
       --json "$work/heat.jsonl" >"$work/heat.out" 2>&1 || true
     rate=$(field per_second "$work/heat.jsonl" 2>/dev/null || true)
