@@ -62,6 +62,10 @@ public final class WriteRouter {
   private final WaitingWrites waiting;
 
   private @Nullable Deadline reroute;
+
+  /** Created up front: linking a lambda takes milliseconds, which would delay a first failover. */
+  private final Runnable rerouteTask = this::onReroute;
+
   private long ledTerm;
 
   /** Limits the answers to undecided writes that were proposed on this node. */
@@ -304,7 +308,7 @@ public final class WriteRouter {
   private void armReroute() {
     if (reroute == null) {
       long at = context.now() + context.config.rerouteNanos();
-      reroute = context.deadlines.at(at, this::onReroute);
+      reroute = context.deadlines.at(at, rerouteTask);
     }
   }
 
@@ -313,7 +317,7 @@ public final class WriteRouter {
     if (reroute != null) {
       context.deadlines.cancel(reroute);
     }
-    reroute = context.deadlines.at(context.now(), this::onReroute);
+    reroute = context.deadlines.at(context.now(), rerouteTask);
     context.wake();
   }
 
