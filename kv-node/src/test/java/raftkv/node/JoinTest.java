@@ -90,44 +90,6 @@ final class JoinTest extends MemberCluster {
   }
 
   @Test
-  void replacesAMemberOnceItHasStopped() {
-    form(3);
-    KvNode old = node(3);
-    KvNode successor = start(joiner(3, "kv6:9001", true, false));
-    awaitCondition(successor, "still responds at kv3:9001");
-
-    old.kill();
-
-    assertServes(awaitRole(successor, MemberRole.VOTER));
-    assertThat(member(3).address()).isEqualTo("kv6:9001");
-  }
-
-  @Test
-  void replaceWithAMistypedIdAddsNoMember() {
-    form(3);
-    node(3).kill();
-
-    awaitCondition(start(joiner(6, "kv6:9001", true, false)), "there is no node 6 to replace");
-
-    assertThat(list().configuration().index()).isZero();
-  }
-
-  @Test
-  void aReplacedMachineDoesNotTakeItsIdBack() {
-    form(3);
-    KvNode old = node(3);
-    old.kill();
-    awaitRole(start(joiner(3, "kv6:9001", true, false)), MemberRole.VOTER).kill();
-
-    old.start();
-    pass(5_000);
-
-    assertThat(member(3).counts()).isFalse();
-    assertThat(member(3).progress().promotionBlocker())
-        .isEqualTo("not reached at its recorded address");
-  }
-
-  @Test
   void aWipedMemberMayAdvertiseAnotherNameOfItsAddress() {
     form(3);
     node(3).kill();

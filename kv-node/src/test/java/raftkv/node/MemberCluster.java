@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
+import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -10,6 +11,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.logging.log4j.Level;
+import org.apache.logging.log4j.core.Appender;
+import org.apache.logging.log4j.core.LoggerContext;
+import org.apache.logging.log4j.core.appender.WriterAppender;
+import org.apache.logging.log4j.core.config.LoggerConfig;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Fate;
@@ -139,6 +145,25 @@ abstract class MemberCluster extends KvCluster {
       assertThat(millis).as(this::conditions).isLessThan(30_000);
       pass(10);
     }
+  }
+
+  /** Returns the warnings and errors that the nodes log while the action runs. */
+  static List<String> warningsDuring(Runnable action) {
+    StringWriter log = new StringWriter();
+    Appender appender = WriterAppender.newBuilder().setName("warnings").setTarget(log).build();
+    LoggerConfig logger = new LoggerConfig("raftkv.node", Level.WARN, false);
+    logger.addAppender(appender, Level.WARN, null);
+    appender.start();
+    LoggerContext context = LoggerContext.getContext(false);
+    context.getConfiguration().addLogger(logger.getName(), logger);
+    context.updateLoggers();
+    try {
+      action.run();
+    } finally {
+      context.getConfiguration().removeLogger(logger.getName());
+      context.updateLoggers();
+    }
+    return log.toString().lines().toList();
   }
 
   private String conditions() {

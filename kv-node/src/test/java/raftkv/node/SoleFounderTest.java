@@ -2,13 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.StringWriter;
 import java.util.List;
-import org.apache.logging.log4j.Level;
-import org.apache.logging.log4j.core.Appender;
-import org.apache.logging.log4j.core.LoggerContext;
-import org.apache.logging.log4j.core.appender.WriterAppender;
-import org.apache.logging.log4j.core.config.LoggerConfig;
 import org.junit.jupiter.api.Test;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.turn.JoinSettings;
@@ -53,24 +47,15 @@ final class SoleFounderTest extends MemberCluster {
 
   @Test
   void bothOfTwoVotersWarnThatTheyTolerateNoFailure() {
-    StringWriter log = new StringWriter();
-    Appender appender = WriterAppender.newBuilder().setName("voters").setTarget(log).build();
-    LoggerConfig logger = new LoggerConfig("raftkv.node", Level.WARN, false);
-    logger.addAppender(appender, Level.WARN, null);
-    appender.start();
-    LoggerContext context = LoggerContext.getContext(false);
-    context.getConfiguration().addLogger(logger.getName(), logger);
-    context.updateLoggers();
-    try {
-      form(1);
-      joinAsVoter(2);
-      joinAsVoter(3);
-    } finally {
-      context.getConfiguration().removeLogger(logger.getName());
-      context.updateLoggers();
-    }
+    List<String> warnings =
+        warningsDuring(
+            () -> {
+              form(1);
+              joinAsVoter(2);
+              joinAsVoter(3);
+            });
 
-    assertThat(log.toString().lines().filter(line -> line.contains("tolerate no failure")))
+    assertThat(warnings.stream().filter(line -> line.contains("tolerate no failure")))
         .map(line -> line.substring(line.indexOf("node=")))
         .containsExactly("node=1", "node=2");
   }

@@ -209,8 +209,7 @@ final class Joiner {
     }
   }
 
-  private static Attempt attemptOf(
-      String address, Outcome<Bytes> reply, @Nullable JoinResponse response) {
+  private Attempt attemptOf(String address, Outcome<Bytes> reply, @Nullable JoinResponse response) {
     if (response == null) {
       Refusal failure = reply.refusal();
       String reason = failure == null ? "its response is unreadable" : reasonOf(failure);
@@ -222,7 +221,9 @@ final class Joiner {
       return new Attempt(
           Result.NO_CLUSTER, "the node at " + address + " is not part of a cluster yet");
     } else if (refusal == null) {
-      return new Attempt(Result.ACCEPTED, "listed as a member, waiting for the leader");
+      return new Attempt(
+          Result.ACCEPTED,
+          "listed as a member, waiting for the leader to connect to " + settings.advertised());
     }
     boolean isDecision =
         refusal.reason().retry() == Refusal.Retry.UNSAID
@@ -256,13 +257,20 @@ final class Joiner {
         top.result().compareTo(Result.NO_CLUSTER) <= 0
             && attempts.size() < settings.addresses().size();
     if (isNews && awaitsCluster() && !isPremature && !gaveUp) {
+      boolean isRepeat = top.result() == logged;
       logged = top.result();
       quietUntilNanos = context.now() + REPEAT_LOG_NANOS;
-      if (top.result() == Result.ACCEPTED) {
-        LOG.info("joining: {} node={}", top.sentence(), context.self());
-      } else {
+      if (top.result() != Result.ACCEPTED) {
         Level level = top.result() == Result.REFUSED ? Level.ERROR : Level.WARN;
         LOG.log(level, "cannot join: {}; retrying node={}", top.sentence(), context.self());
+      } else if (isRepeat && !context.hasLeaderContact()) {
+        LOG.warn(
+            "joining: {}; if that is not this node's address, correct --advertise or --peers"
+                + " node={}",
+            top.sentence(),
+            context.self());
+      } else {
+        LOG.info("joining: {} node={}", top.sentence(), context.self());
       }
     }
   }
