@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures everything in docs/benchmarks.md, in about an hour. Run it on an otherwise idle machine.
+# Measures everything in docs/benchmarks.md, in about 75 minutes. Run it on an otherwise idle machine.
 #
 #   bench/all.sh [PART...]    default: all parts, in the order below
 #
@@ -10,6 +10,7 @@
 #   bystander      a bystander beside a heavy client, against etcd
 #   cold-starts    elections in 20 starts under full load
 #   attribution    the cost of the counters behind kv-cli top and the slow-request log
+#   key-browser    the pages of kv-cli ui with a million keys
 #   large          the control-plane load on 2 GB, against etcd
 #
 # Each part replaces its files in bench/results. bench/peers.sh must have fetched the other systems.
@@ -18,7 +19,7 @@ set -euo pipefail
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 bench=$home/bench
 results=$bench/results
-all=(control-plane small-values failover overload bystander cold-starts attribution large)
+all=(control-plane small-values failover overload bystander cold-starts attribution key-browser large)
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
@@ -47,8 +48,9 @@ measure() {
     bystander) "$bench/bystander.sh" --seconds 12 ;;
     cold-starts) "$bench/cold-starts.sh" ;;
     attribution) "$bench/jmh.sh" Attribution -f 1 -wi 8 -w 1 -i 8 -r 1 ;;
+    key-browser) "$bench/ui.sh" ;;
     large)
-      "$bench/control-plane.sh" --sizes 2g --compact-seconds 10 --seconds 15 \
+      "$bench/control-plane.sh" --rounds 3 --sizes 2g --compact-seconds 10 --seconds 15 \
         --phases load,warm-up,updates,watchers:5,list:5
       ;;
   esac
