@@ -3,6 +3,7 @@
 # `bench/report.sh bench/results/NAME`. Writes *.md and *.png beside them, and prints the tables; with
 # --into FILE it puts the tables there instead, between marks.
 set -eu
+case ${1:-} in -h | --help) sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0 ;; esac
 self=$0
 if [ -L "$self" ]; then self=$(readlink -f "$self"); fi
 case $self in */*) here=${self%/*} ;; *) here=. ;; esac
