@@ -2,8 +2,12 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.node.contract.MemberRole;
+import raftkv.node.turn.JoinSettings;
+import raftkv.ports.PeerMessage;
+import raftkv.raft.RaftMessage;
 
 /** A node that takes over a dead member's id with {@code --replace}. */
 final class ReplacementTest extends MemberCluster {
@@ -44,8 +48,28 @@ final class ReplacementTest extends MemberCluster {
         .hasSize(2)
         .allSatisfy(line -> assertThat(line).contains("kv3:9001", "--advertise or --peers"));
 
-    mistaken.kill();
-    assertServes(awaitRole(start(joiner(3, "kv6:9001", true, false)), MemberRole.VOTER));
+    JoinSettings corrected = new JoinSettings(List.of(address(1)), "kv6:9001", true, false);
+    mistaken.tuning = config -> configWith(id(3), List.of()).withJoin(corrected);
+    mistaken.restart();
+    assertServes(awaitRole(mistaken, MemberRole.VOTER));
+  }
+
+  @Test
+  void aReplacementThatHearsTheLeaderDoesNotDoubtItsAddress() {
+    form(3);
+    node(3).kill();
+    network.loses =
+        (from, message) ->
+            message instanceof PeerMessage.Core core
+                && core.envelope().to().equals(id(3))
+                && core.envelope().message() instanceof RaftMessage.AppendEntries append
+                && !append.entries().isEmpty();
+    KvNode successor = start(joiner(3, "kv6:9001", true, false));
+    awaitCondition(successor, "catching up with the leader");
+
+    assertThat(warningsDuring(() -> pass(65_000))).noneMatch(line -> line.startsWith("joining"));
+
+    assertThat(successor.status().raft().lastIndex()).isZero();
   }
 
   @Test
