@@ -52,7 +52,7 @@ final class LeaderHistory {
   }
 
   /** Looks for a new leader. Called once a turn. */
-  void watch() {
+  void check() {
     NodeId now = context.raft.leader();
     if (now == null || (now.equals(leader) && context.raft.term() == term)) {
       return;

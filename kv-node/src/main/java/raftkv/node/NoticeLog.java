@@ -92,8 +92,8 @@ final class NoticeLog {
   }
 
   /** Logs when the node is ready. Called once a turn. */
-  void watch() {
-    leaders.watch();
+  void check() {
+    leaders.check();
     NodeId leader = context.raft.leader();
     if (leader != null) {
       lastLeader = leader;

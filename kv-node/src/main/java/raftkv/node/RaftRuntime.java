@@ -228,43 +228,94 @@ public final class RaftRuntime {
     }
   }
 
+  /**
+   * The four steps of a turn. A part's periodic work is its method {@code check}, which is called
+   * once a turn and returns at once if nothing is due.
+   */
   private void runTurn() {
-    turnClock.begin(loop.nowNanos());
-    raft.tick(context.now());
-    takeCompletions();
-    takePeers();
-    capacityWatch.look();
-    routers.beforeRequests();
-    boolean more = inbox.runRequests();
-    patience.check();
-    context.deadlines.expire(context.now());
-    routers.beforeReady();
-    raft.expireTimers();
-    diskWatch.look();
-    if (raft.hasReady()) {
-      perform(raft.takeReady());
-    }
-    members.checkStanding();
-    partial.check(persistedTicket);
-    routers.watchLeadership();
-    leases.advance();
-    snapshots.watch();
-    level.watch();
-    limits.check();
-    tokenKeys.check();
-    notices.watch();
-    stopping.advance();
-    if (context.isEnded()) {
-      endRemainingRequests();
-    }
-    boolean changesLeft = !context.isEnded() && routers.changes.tell();
-    afterTurn.run();
-    values.check();
+    setTime();
+    boolean requestsLeft = takeArrivals();
+    expireTimers();
+    boolean changesLeft = act();
     long end = loop.nowNanos();
     turnClock.end(end);
     if (!context.isEnded()) {
-      goOn(more || changesLeft, end);
+      goOn(requestsLeft || changesLeft, end);
     }
+  }
+
+  /** Step 1. The whole turn sees this one time. */
+  private void setTime() {
+    turnClock.begin(loop.nowNanos());
+    raft.tick(context.now());
+  }
+
+  /**
+   * Step 2. Completions and peers come first, so that requests are routed and admitted by the
+   * newest leader and disk space. Writes that have been waiting go before new ones.
+   *
+   * @return whether requests are left for the next turn
+   */
+  private boolean takeArrivals() {
+    takeCompletions();
+    takePeers();
+    capacityWatch.check();
+    routers.beforeRequests();
+    boolean requestsLeft = inbox.runRequests();
+    patience.check();
+    return requestsLeft;
+  }
+
+  /**
+   * Step 3. It follows the arrivals, so that after a pause a waiting heartbeat or ack is seen
+   * before the timer that it resets. Requests expire before the reads are confirmed, so that no
+   * round is started for one that has expired.
+   */
+  private void expireTimers() {
+    context.deadlines.expire(context.now());
+    routers.beforeReady();
+    raft.expireTimers();
+    diskWatch.check();
+  }
+
+  /**
+   * Step 4. Performs the core's decisions, and lets the node's parts react to the result. What they
+   * propose goes into the next turn's {@link Ready}.
+   *
+   * @return whether watches or locks have work left for the next turn
+   */
+  private boolean act() {
+    if (raft.hasReady()) {
+      perform(raft.takeReady());
+    }
+    checkParts();
+    // Last of the parts: it ends the node if the writes that they have just settled were the last.
+    stopping.check();
+    if (context.isEnded()) {
+      endRemainingRequests();
+    }
+    boolean changesLeft = !context.isEnded() && routers.changes.check();
+    // Sends the responses that the turn has collected, including those of watches and locks.
+    afterTurn.run();
+    // Only now may values leave the cache: the watches have read them.
+    values.check();
+    return changesLeft;
+  }
+
+  /**
+   * First settles whether this node serves and who leads, because the other parts act on that.
+   * Their own order does not matter.
+   */
+  private void checkParts() {
+    members.checkStanding();
+    partial.check(persistedTicket);
+    routers.checkLeadership();
+    leases.check();
+    snapshots.check();
+    level.check();
+    limits.check();
+    tokenKeys.check();
+    notices.check();
   }
 
   private void endRemainingRequests() {

@@ -159,7 +159,7 @@ final class StateLevel {
   }
 
   /** Proposes to raise the level if nothing holds it back. Called once a turn. */
-  void watch() {
+  void check() {
     updateLinks();
     if (mayRise() && (context.raft.leader() == null || term != context.raft.term())) {
       term = context.raft.term();

@@ -127,7 +127,7 @@ final class StopSequence {
   }
 
   /** Continues with the next phase if possible. Called once a turn. */
-  void advance() {
+  void check() {
     if (!context.isStopping() || context.isEnded()) {
       return;
     }

@@ -144,7 +144,7 @@ final class LeaseClock {
   }
 
   /** Does one turn's share of the work, and schedules the next turn that is needed. */
-  void advance() {
+  void check() {
     if (adopting) {
       adoptBatch();
     }

@@ -177,7 +177,7 @@ public final class LeaseRouter {
   }
 
   /** Called once a turn. */
-  void advance() {
+  void check() {
     LeaseClock running = clock;
     if (mayUnblock && running != null) {
       mayUnblock = false;

@@ -38,14 +38,14 @@ public final class Leases implements LeaseBook.Listener {
   }
 
   /** Called at the end of each turn. */
-  public void advance() {
+  public void check() {
     if (clock != null && !clock.isRunning()) {
       clock = null;
       router.use(null);
     }
-    router.advance();
+    router.check();
     if (clock != null) {
-      clock.advance();
+      clock.check();
     }
   }
 

@@ -33,7 +33,7 @@ public final class ChangeListeners {
    *
    * @return whether a listener has more to do, so that another turn has to follow
    */
-  public boolean tell() {
+  public boolean check() {
     long applied = machine.appliedIndex();
     boolean readable = context.mayGiveResults() && applied >= context.replayTarget();
     if ((applied == toldIndex && !more) || !readable) {

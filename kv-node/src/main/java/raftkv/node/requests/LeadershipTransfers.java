@@ -58,7 +58,7 @@ public final class LeadershipTransfers {
   }
 
   /** Answers the waiting requests when another node leads. */
-  void watchLeadership() {
+  void checkLeadership() {
     NodeId leader = context.raft.leader();
     if (leader != null && !leader.equals(context.self())) {
       waiting.finishAll(Outcome.of(leader));

@@ -56,7 +56,7 @@ public final class RequestRouters {
 
   /** Called when the turn has taken its requests, so that its reads are confirmed together. */
   public void beforeReady() {
-    watchLeadership();
+    checkLeadership();
     reads.ask();
   }
 
@@ -66,7 +66,7 @@ public final class RequestRouters {
   }
 
   /** Routes waiting requests again after a change of leadership. */
-  public void watchLeadership() {
+  public void checkLeadership() {
     NodeId now = context.raft.leader();
     boolean same =
         term == context.raft.term() && (now == null ? leader == null : now.equals(leader));
@@ -75,8 +75,8 @@ public final class RequestRouters {
     }
     leader = now;
     term = context.raft.term();
-    writes.watchLeadership();
-    transfers.watchLeadership();
+    writes.checkLeadership();
+    transfers.checkLeadership();
     writes.routeWaiting();
   }
 

@@ -516,7 +516,7 @@ public final class WriteRouter {
    * entries are often committed soon after that, so they wait for two more election timeouts
    * (safety rule 3.2).
    */
-  void watchLeadership() {
+  void checkLeadership() {
     boolean leads = context.raft.isLeader() && context.raft.term() == ledTerm;
     if (ledTerm == 0 || leads) {
       return;

@@ -58,7 +58,7 @@ final class LogRetention {
   }
 
   /** Called once a turn. */
-  void watch() {
+  void check() {
     SnapshotMeta meta = covering;
     if (meta != null && context.now() >= checkNanos && context.mayGiveResults()) {
       checkNanos = context.now() + CHECK_NANOS;

@@ -178,7 +178,7 @@ final class SnapshotReceiving {
    * Abandons the arriving snapshot if the log contains its entries by now, or if its term has
    * ended. The sender does the same. Called once a turn.
    */
-  void watch() {
+  void check() {
     arrived = null;
     Arrival arrival = arriving;
     if (arrival != null && (arrival.isNeedless() || arrival.isOutdated())) {

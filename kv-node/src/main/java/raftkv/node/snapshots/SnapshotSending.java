@@ -276,7 +276,7 @@ public final class SnapshotSending {
   }
 
   /** Abandons transfers of an earlier leadership, and to removed members. Called once a turn. */
-  void watch() {
+  void check() {
     if (underWay.isEmpty()) {
       return;
     }

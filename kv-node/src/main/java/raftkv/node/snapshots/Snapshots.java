@@ -84,10 +84,10 @@ public final class Snapshots {
   }
 
   /** Called once a turn. */
-  public void watch() {
-    receiving.watch();
-    sending.watch();
-    own.watch();
+  public void check() {
+    receiving.check();
+    sending.check();
+    own.check();
   }
 
   /**

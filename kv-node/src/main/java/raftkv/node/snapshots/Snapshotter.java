@@ -241,7 +241,7 @@ public final class Snapshotter {
   }
 
   /** Continues with the next step if possible. Called once a turn. */
-  void watch() {
+  void check() {
     if ((wanted || isLate() || wouldMakeRoom() || mustReplaceDamage()) && !applied.isZero()) {
       maybeCapture();
     }
@@ -249,7 +249,7 @@ public final class Snapshotter {
     if (saving != null && (heapPressure() > 0.75 || context.isDiskFull() || mustReplaceDamage())) {
       ports.snapshots().hurry();
     }
-    retention.watch();
+    retention.check();
   }
 
   private LegacySchedule legacy() {

@@ -35,7 +35,7 @@ public final class CapacityWatch {
   }
 
   /** Reacts to the beginning and the end of a shortage. Called once a turn. */
-  public void look() {
+  public void check() {
     Shortage before = context.shortage();
     Shortage now = log.room(0) == LogCapacity.FREE ? null : shortage();
     if (now != null) {

@@ -50,7 +50,7 @@ public final class DiskWatch {
   }
 
   /** Reacts when the disk hangs or answers again. Called once a turn. */
-  public void look() {
+  public void check() {
     if (!isLate()) {
       if (reported) {
         LOG.warn("the disk answers again {}", place());

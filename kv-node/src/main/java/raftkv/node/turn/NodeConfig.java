@@ -1,5 +1,9 @@
 package raftkv.node.turn;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import raftkv.raft.Check;
 import raftkv.raft.RaftConfig;
 
@@ -117,22 +121,22 @@ public record NodeConfig(
   public static NodeConfig of(RaftConfig raft) {
     return new NodeConfig(
         raft,
-        256,
-        8 << 20,
-        8_192,
-        32 << 20,
-        16_384,
-        1_024,
-        1 << 20,
-        64L << 20,
-        16L << 20,
-        20_000_000L,
-        1_000_000_000L,
-        1_000_000_000L,
-        600_000_000_000L,
+        /* maxPeerMessages= */ 256,
+        /* maxPeerBytes= */ 8 << 20,
+        /* maxQueuedRequests= */ 8_192,
+        /* maxQueuedBytes= */ 32 << 20,
+        /* maxOpenRequests= */ 16_384,
+        /* maxTurnRequests= */ 1_024,
+        /* maxTurnBytes= */ 1 << 20,
+        /* maxUnwrittenBytes= */ 64L << 20,
+        /* maxAnswerBytes= */ 16L << 20,
+        /* rerouteNanos= */ MILLISECONDS.toNanos(20),
+        /* diskHangNanos= */ SECONDS.toNanos(1),
+        /* digestNanos= */ SECONDS.toNanos(1),
+        /* upgradeDelayNanos= */ MINUTES.toNanos(10),
         SnapshotPolicy.DEFAULT,
         LogPolicy.DEFAULT,
         JoinSettings.NONE,
-        false);
+        /* startsCold= */ false);
   }
 }
