@@ -31,7 +31,7 @@ record BugResult(Bug bug, long seeds, double seconds, @Nullable String failure) 
 
   /** Whether the simulator should have detected the bug but did not. */
   boolean isMissed() {
-    return !isCaught() && bug.open().isEmpty() && bug.breaks() == Bug.Breaks.SAFETY;
+    return !isCaught() && bug.open().isEmpty();
   }
 
   /** One line of progress output. */
@@ -43,7 +43,12 @@ record BugResult(Bug bug, long seeds, double seconds, @Nullable String failure) 
         bug.name(),
         seeds,
         seconds,
-        failure == null ? bug.open() : firstLine(failure));
+        failure == null ? whyUndetected() : firstLine(failure));
+  }
+
+  private String whyUndetected() {
+    String property = bug.breaks().name().toLowerCase(Locale.ROOT);
+    return isMissed() ? "no checker noticed that it breaks " + property : bug.open();
   }
 
   private static String firstLine(String text) {
@@ -57,11 +62,10 @@ record BugResult(Bug bug, long seeds, double seconds, @Nullable String failure) 
   String row() {
     return String.format(
         Locale.ROOT,
-        "| %s | %s | %s | %s | %s |",
+        "| %s | %s | %s | %s |",
         bug.name(),
         bug.words(),
         bug.rule(),
-        isCaught() ? Long.toString(seeds) : "more than " + seeds,
         isCaught() ? checker() : "open: " + bug.open());
   }
 }

@@ -18,8 +18,8 @@ import raftkv.simulation.Scenario;
  * Plants the bugs of {@code simulation/bugs}, one at a time, and runs seeds until a checker detects
  * each: {@code [NAME...] [--jobs N] [--table] [--reseed]}. With {@code --reseed} it searches beyond
  * the seeds that a bug names, and moves them to begin at the one that detects it. It has to run in
- * the root of the source tree. Exit code 1: a bug that breaks safety was not detected, and its file
- * does not say why. Exit code 2: a bug no longer fits the sources.
+ * the root of the source tree. Exit code 1: a bug was not detected, and its file has no {@code
+ * open:} line. Exit code 2: a bug no longer fits the sources, or a name matches no bug.
  */
 public final class PlantedBugs {
   private static final Path BUGS = Path.of("simulation/bugs");
@@ -28,6 +28,7 @@ public final class PlantedBugs {
   private static final String TABLE_END = "<!-- end of planted bugs -->";
   private static final int EXTRA_SEEDS = 500;
 
+  private final Path root;
   private final List<Bug> bugs;
   private final AtomicInteger next = new AtomicInteger();
   private final @Nullable BugResult[] results;
@@ -38,7 +39,8 @@ public final class PlantedBugs {
   // Guarded by this.
   private @Nullable Throwable thrown;
 
-  private PlantedBugs(List<Bug> bugs, Path scratch, boolean reseeds) {
+  private PlantedBugs(Path root, List<Bug> bugs, Path scratch, boolean reseeds) {
+    this.root = root;
     this.reseeds = reseeds;
     this.bugs = bugs;
     this.scratch = scratch;
@@ -48,6 +50,11 @@ public final class PlantedBugs {
   /** Runs the selected bugs. */
   public static void main(String[] options) throws IOException, InterruptedException {
     Configurator.setRootLevel(Level.OFF);
+    System.exit(run(Path.of(""), options));
+  }
+
+  /** Runs the selected bugs of the source tree at {@code root}, and returns the exit code. */
+  static int run(Path root, String... options) throws IOException, InterruptedException {
     int jobs = 1;
     boolean table = false;
     boolean reseeds = false;
@@ -60,13 +67,19 @@ public final class PlantedBugs {
         default -> names.add(options[i]);
       }
     }
-    List<Bug> selected = new ArrayList<>(Bug.readAll(BUGS));
+    List<Bug> selected = new ArrayList<>(Bug.readAll(root.resolve(BUGS)));
+    for (String name : names) {
+      if (selected.stream().noneMatch(bug -> bug.name().startsWith(name))) {
+        System.err.println("no bug in " + BUGS + " has a name that begins with " + name);
+        return 2;
+      }
+    }
     selected.removeIf(bug -> !names.isEmpty() && names.stream().noneMatch(bug.name()::startsWith));
     Path scratch = Files.createTempDirectory("planted");
     try {
-      PlantedBugs run = new PlantedBugs(selected, scratch, reseeds);
+      PlantedBugs run = new PlantedBugs(root, selected, scratch, reseeds);
       run.runAll(jobs);
-      System.exit(run.report(table));
+      return run.report(table);
     } finally {
       delete(scratch);
     }
@@ -103,7 +116,7 @@ public final class PlantedBugs {
 
   private BugResult search(Bug bug) throws IOException {
     long begun = System.nanoTime();
-    try (BuggyProduct planted = BuggyProduct.of(bug, Path.of(""), scratch.resolve(bug.name()))) {
+    try (BuggyProduct planted = BuggyProduct.of(bug, root, scratch.resolve(bug.name()))) {
       @Nullable String failure = null;
       long seed = bug.seeds().from() - 1;
       long last = bug.seeds().to() + (reseeds && bug.open().isEmpty() ? EXTRA_SEEDS : 0);
@@ -120,7 +133,7 @@ public final class PlantedBugs {
   }
 
   /** A seed that fails without the bug proves nothing about it. */
-  private static void reseed(Bug bug, long seed) throws IOException {
+  private void reseed(Bug bug, long seed) throws IOException {
     if (seed == bug.seeds().from()) {
       return;
     }
@@ -136,7 +149,7 @@ public final class PlantedBugs {
       throw new IllegalStateException(
           "seed " + seed + " fails without " + bug.name() + ": " + failure);
     }
-    bug.moveSeeds(BUGS, seed);
+    bug.moveSeeds(root.resolve(BUGS), seed);
   }
 
   private synchronized int report(boolean table) throws IOException {
@@ -146,16 +159,14 @@ public final class PlantedBugs {
     }
     List<BugResult> all = Stream.of(results).toList();
     List<BugResult> caught = all.stream().filter(BugResult::isCaught).toList();
-    List<Long> seeds = caught.stream().map(BugResult::seeds).sorted().toList();
     long unexpected = caught.stream().filter(result -> !result.isCaughtByExpectedChecker()).count();
     String summary =
         String.format(
             Locale.ROOT,
-            "%d bugs planted, %d caught, %d by another checker than expected, median %d seeds",
+            "%d bugs planted, %d caught, %d by another checker than expected",
             all.size(),
             caught.size(),
-            unexpected,
-            seeds.isEmpty() ? 0 : seeds.get(seeds.size() / 2));
+            unexpected);
     System.out.println(summary);
     System.out.printf(Locale.ROOT, "in %.0f s%n", (System.nanoTime() - begunNanos) / 1e9);
     if (table) {
@@ -164,19 +175,18 @@ public final class PlantedBugs {
     return all.stream().anyMatch(BugResult::isMissed) ? 1 : 0;
   }
 
-  private static void writeTable(List<BugResult> all, String summary) throws IOException {
+  private void writeTable(List<BugResult> all, String summary) throws IOException {
     StringBuilder rows = new StringBuilder(TABLE_BEGIN + "\n");
-    rows.append(summary)
-        .append(".\n\n| bug | mistake | rule | seeds | checker |\n|---|---|---|---|---|\n");
+    rows.append(summary).append(".\n\n| bug | mistake | rule | checker |\n|---|---|---|---|\n");
     all.forEach(result -> rows.append(result.row()).append('\n'));
-    String text = Files.readString(TABLE);
+    String text = Files.readString(root.resolve(TABLE));
     int begin = text.indexOf(TABLE_BEGIN);
     int end = text.indexOf(TABLE_END);
     if (begin < 0 || end < begin) {
       throw new IllegalArgumentException(
           TABLE + " lacks the marks around the table of planted bugs");
     }
-    Files.writeString(TABLE, text.substring(0, begin) + rows + text.substring(end));
+    Files.writeString(root.resolve(TABLE), text.substring(0, begin) + rows + text.substring(end));
   }
 
   private static void delete(Path directory) throws IOException {

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.simulation.Scenario;
 
 /**
@@ -62,6 +64,43 @@ class PlantedBugsTest {
       assertThat(planted.run(Scenario.ofLevel(1), 1)).startsWith("durable before it is said");
     }
     assertThat(SeedRun.run(1, false, false, false, 1)).isNull();
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({"breaks: safety, 1", "breaks: liveness, 1", "open: no checker reads names, 0"})
+  void undetectedBugFailsTheRunUnlessItIsOpen(String line, int exitCode, @TempDir Path root)
+      throws Exception {
+    plantHarmlessBug(root, line);
+
+    assertThat(PlantedBugs.run(root)).isEqualTo(exitCode);
+  }
+
+  @Test
+  void nameThatMatchesNoBugFailsTheRun(@TempDir Path root) throws Exception {
+    plantHarmlessBug(root, "breaks: safety");
+
+    assertThat(PlantedBugs.run(root, "misspelled")).isEqualTo(2);
+  }
+
+  /** Creates a source tree whose only bug changes a class that the product does not use. */
+  private static void plantHarmlessBug(Path root, String line) throws IOException {
+    Files.writeString(root.resolve("Unused.java"), "class Unused { int before; }");
+    Files.writeString(
+        Files.createDirectories(root.resolve("simulation/bugs")).resolve("harmless.bug"),
+        """
+        %s
+        rule: none
+        seeds: 1..1
+        A field has another name.
+        file: Unused.java
+        <<<<
+        before
+        ====
+        after
+        >>>>
+        """
+            .formatted(line));
   }
 
   @Test
