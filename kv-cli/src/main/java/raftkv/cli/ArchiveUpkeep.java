@@ -15,6 +15,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import raftkv.archive.Archive;
 import raftkv.archive.ArchiveException;
@@ -22,6 +23,7 @@ import raftkv.archive.ArchiveWriter;
 import raftkv.archive.Base;
 import raftkv.archive.Chain;
 import raftkv.archive.Problem;
+import raftkv.cli.backup.Retention;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
 import raftkv.proto.kv.v1.BackupRequest;
@@ -187,12 +189,25 @@ final class ArchiveUpkeep implements Runnable {
   private void tidy() throws IOException {
     boolean urgent = needsSpace;
     needsSpace = false;
+    Predicate<Path> isSettled = file -> urgent || isOlder(file, GRACE);
+    Retention retention =
+        new Retention(settings.keep(), settings.baseEvery(), file -> file.toFile().lastModified());
     Archive archive = scan();
-    for (Base base :
-        writer.prune(archive, settings.keep(), file -> urgent || isOlder(file, GRACE))) {
+    int keep = retention.chainsToKeep(settled(archive, isSettled));
+    for (Base base : writer.prune(archive, keep, isSettled)) {
       log.info("deleted the chain of " + base.path().getFileName());
     }
-    writer.merge(scan());
+    archive = scan();
+    for (Chain chain; (chain = retention.surplus(archive.chains())) != null; ) {
+      writer.delete(archive, chain);
+      log.warn("deleted the chain of " + chain.base().path().getFileName() + ", between two gaps");
+      archive = scan();
+    }
+    writer.merge(archive);
+  }
+
+  private static List<Chain> settled(Archive archive, Predicate<Path> isSettled) {
+    return archive.chains().stream().filter(chain -> isSettled.test(chain.base().path())).toList();
   }
 
   /** A file from the future counts too, or a clock that was set back would stop all upkeep. */

@@ -60,8 +60,8 @@ final class BackupCommand implements Callable<Integer> {
       names = "--follow",
       description =
           "Treat FILE as a directory, and archive every write there until stopped. Restore to any"
-              + " second with 'kv-server restore --until'. --keep counts base backups (default:"
-              + " 7).")
+              + " second with 'kv-server restore --until'. --keep counts scheduled base"
+              + " backups (default: 7).")
   private boolean follow;
 
   @Option(

@@ -333,6 +333,30 @@ class ArchiverTest {
   }
 
   @Test
+  void basesAfterGapsAreThinnedAndLeaveTheStateFromBeforeThem() throws Exception {
+    Member member = archivedFrom10To20();
+    for (long index = 30; index <= 70; index += 10) {
+      long base = index;
+      member.index = base;
+      member.compactedIndex = base;
+      followUntil(() -> archive().endIndex() == base);
+      member.index = base + 1;
+      followUntil(() -> archive().endIndex() == base + 1);
+    }
+    long millis = System.currentTimeMillis() - Duration.ofHours(5).toMillis();
+    int[] minutes = {0, 10, 40, 45, 65, 66};
+    for (int i = 0; i < minutes.length; i++) {
+      Path base = archive().chains().get(i).base().path();
+      Files.setLastModifiedTime(base, FileTime.fromMillis(millis + minutes[i] * 60_000L));
+    }
+
+    followUntil(() -> archive().chains().size() <= 4, "--keep", "2");
+
+    assertThat(ranges()).isEqualTo("10-20 30-31 50-51 70-71");
+    assertThat(archive().problems()).allMatch(problem -> problem.kind() == Problem.Kind.NOTE);
+  }
+
+  @Test
   void saysThatOlderNodesNeedAnUpgrade() {
     Call refused = fixture.call("backup", "--follow", directory.toString());
 

@@ -187,6 +187,22 @@ public final class ArchiveWriter implements AutoCloseable {
     return deleted;
   }
 
+  /**
+   * Deletes a chain that lies between two gaps, with all the log between those. The newest file
+   * goes first, so that a kill leaves a shorter chain.
+   */
+  public void delete(Archive archive, Chain chain) throws IOException {
+    long previousEnd = archive.chains().get(archive.chains().indexOf(chain) - 1).lastIndex();
+    List<Segment> segments = archive.allSegments();
+    for (int i = segments.size() - 1; i >= 0; i--) {
+      Segment segment = segments.get(i);
+      if (segment.firstIndex() > previousEnd && segment.lastIndex() <= chain.lastIndex()) {
+        Files.deleteIfExists(segment.path());
+      }
+    }
+    Files.deleteIfExists(chain.base().path());
+  }
+
   private void deleteBefore(Archive archive, long baseIndex) throws IOException {
     List<FileName> names = new ArrayList<>(archive.unusableFiles());
     archive.allSegments().forEach(segment -> names.add(segment.name()));
