@@ -62,6 +62,7 @@ final class ArchiveUpkeep implements Runnable {
   private List<Problem> reported = List.of();
   private Duration basePause = Duration.ZERO;
   private long baseDueNanos = System.nanoTime();
+  private volatile String clusterId = "";
   private volatile long baseBytes;
   private volatile long restorableIndex;
   private volatile boolean needsSpace;
@@ -101,8 +102,14 @@ final class ArchiveUpkeep implements Runnable {
     damagedFiles.add(damage.fileName());
   }
 
+  /** Of several clusters, takes the one with the highest index, which the members must confirm. */
   Archive scan() throws IOException {
-    return Archive.scan(writer.directory(), damagedFiles);
+    Archive archive = Archive.scan(writer.directory(), damagedFiles);
+    List<String> ids = archive.clusterIds();
+    if (clusterId.isEmpty() && !ids.isEmpty()) {
+      clusterId = ids.get(ids.size() - 1);
+    }
+    return ids.size() < 2 ? archive : archive.of(clusterId);
   }
 
   @Override

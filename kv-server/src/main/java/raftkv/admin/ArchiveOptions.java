@@ -13,13 +13,16 @@ import raftkv.units.PointInTime;
  * @param until an index or an absolute time; null for the archive's end
  * @param end the index at which the archive counts as ending; 0 for its real end
  * @param scratch the directory of the {@link ScratchFile}; null for the tool's default
+ * @param cluster whose files to read; null if the directory must have those of only one
  */
-record ArchiveOptions(@Nullable PointInTime until, long end, @Nullable Path scratch) {
-  static final ArchiveOptions NONE = new ArchiveOptions(null, 0, null);
+record ArchiveOptions(
+    @Nullable PointInTime until, long end, @Nullable Path scratch, @Nullable String cluster) {
+  static final ArchiveOptions NONE = new ArchiveOptions(null, 0, null, null);
 
   static final String UNTIL = "--until";
   static final String END = "--end";
   static final String SCRATCH = "--scratch-dir";
+  static final String CLUSTER = "--from-cluster";
 
   /** The options that both tools have, as typed. */
   static final class Words {
@@ -39,11 +42,18 @@ record ArchiveOptions(@Nullable PointInTime until, long end, @Nullable Path scra
                 + " and its log")
     @Nullable String scratch;
 
+    @Option(
+        names = CLUSTER,
+        paramLabel = "ID",
+        description = "from an archive that has the files of several clusters, read this one's")
+    @Nullable String cluster;
+
     ArchiveOptions parse(long end, long nowMillis) throws Wrong {
       return new ArchiveOptions(
           until == null ? null : pointOf(until, nowMillis),
           end,
-          scratch == null ? null : ToolArguments.path(scratch));
+          scratch == null ? null : ToolArguments.path(scratch),
+          cluster);
     }
 
     private static PointInTime pointOf(String text, long nowMillis) throws Wrong {
@@ -61,8 +71,8 @@ record ArchiveOptions(@Nullable PointInTime until, long end, @Nullable Path scra
   /** Throws if a point was chosen for a source that has only one state. */
   void rejectPoints(Path source) throws Wrong {
     ToolArguments.check(
-        until == null && end == 0,
-        (until == null ? END : UNTIL)
+        until == null && end == 0 && cluster == null,
+        (until != null ? UNTIL : end != 0 ? END : CLUSTER)
             + (" needs an archive from 'kv-cli backup --follow', and " + source + " is not one"));
   }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.admin.etcd.EtcdSnapshot;
+import raftkv.archive.Archive;
 import raftkv.archive.Chain;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
@@ -43,9 +44,7 @@ final class ArchiveSource implements RestoreSource {
       throws IOException, ToolArguments.Wrong {
     RestorePoint point = RestorePoint.choose(request.source(), request.archive(), progress, notes);
     long highest = point.archive().highestIndex();
-    ToolArguments.check(
-        highest < point.end() + request.indexGap(),
-        "the archive reaches index " + highest + ", so indexes would repeat: raise --index-gap");
+    requireNewIndexes(point, request.indexGap());
     boolean withUsers = !request.flags().withoutUsers();
     List<String> users = new ArrayList<>();
     if (withUsers) {
@@ -68,6 +67,21 @@ final class ArchiveSource implements RestoreSource {
               + (" " + ArchiveOptions.END + " " + point.end()));
     }
     return source;
+  }
+
+  /** Another cluster in the directory may have been restored from this one, and needs a gap too. */
+  private static void requireNewIndexes(RestorePoint point, long gap) throws ToolArguments.Wrong {
+    Archive archive = point.archive();
+    long unit = RestoreRequest.DEFAULT_GAP;
+    long used =
+        archive.clusterIds().stream()
+            .filter(id -> !id.equals(archive.clusterId()))
+            .mapToLong(id -> archive.of(id).highestIndex() + unit - 1)
+            .reduce(archive.highestIndex(), Math::max);
+    ToolArguments.check(
+        used < point.end() + gap,
+        "the archive also has later indexes, so fencing tokens would repeat: add --index-gap "
+            + ((used - point.end()) / unit + 1) * unit);
   }
 
   /** A target in an older chain needs two replays. Only one of their states is held at a time. */

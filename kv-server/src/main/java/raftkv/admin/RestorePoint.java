@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,7 @@ record RestorePoint(
   static RestorePoint choose(
       Path directory, ArchiveOptions options, Progress progress, Consumer<String> notes)
       throws IOException {
-    Archive archive = check(directory, progress);
+    Archive archive = chosen(check(directory, progress), directory, options.cluster());
     for (Problem problem : archive.problems()) {
       if (problem.kind() != Problem.Kind.NOTE) {
         notes.accept("warning: " + Printer.printable(problem.message()));
@@ -67,6 +68,32 @@ record RestorePoint(
   static Archive check(Path directory, Progress progress) throws IOException {
     progress.begin("checking the archive", Archive.sizeBytes(directory));
     return Archive.verify(directory, progress::advance);
+  }
+
+  private static Archive chosen(Archive all, Path directory, @Nullable String cluster)
+      throws IOException {
+    List<String> ids = all.clusterIds();
+    if (cluster == null ? ids.size() < 2 : ids.contains(cluster)) {
+      return cluster == null ? all : all.of(cluster);
+    }
+    StringBuilder text = new StringBuilder(directory.toString());
+    text.append(
+        cluster == null ? " has the files of several clusters" : " has no cluster " + cluster);
+    text.append(". Choose one; a restored cluster has higher indexes than its source:");
+    for (String id : ids) {
+      text.append("\n  " + ArchiveOptions.CLUSTER + " " + id + "  " + summary(all.of(id)));
+    }
+    throw new StorageFailure(ExitCode.USAGE, text.toString());
+  }
+
+  private static String summary(Archive archive) throws IOException {
+    List<Archive.Range> ranges = archive.ranges();
+    if (ranges.isEmpty()) {
+      return "has no base, only log such as " + archive.log().get(0).path();
+    }
+    Mark last = ranges.get(ranges.size() - 1).lastMark();
+    return ("indexes " + ranges.get(0).firstIndex() + " to " + archive.endIndex())
+        + (last == null ? "" : ", until " + timeOf(last));
   }
 
   private static Archive.Moment momentAt(Instant time, Archive archive) throws IOException {

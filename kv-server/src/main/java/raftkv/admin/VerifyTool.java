@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +67,24 @@ record VerifyTool(Path path) implements Tool {
   }
 
   private void archive(Printer printer, Progress progress) throws IOException {
-    Archive archive = RestorePoint.check(path, progress);
+    Archive all = RestorePoint.check(path, progress);
+    Set<Problem> printed = new HashSet<>();
+    if (all.clusterIds().size() < 2) {
+      cluster(all, printed, printer);
+      return;
+    }
+    for (String id : all.clusterIds()) {
+      cluster(all.of(id), printed, printer);
+    }
+    warn(
+        printer,
+        ".",
+        "several clusters have files here: a restore needs " + ArchiveOptions.CLUSTER);
+  }
+
+  /** A file that cannot be read is among the problems of every cluster, and is printed once. */
+  private static void cluster(Archive archive, Set<Problem> printed, Printer printer)
+      throws IOException {
     printer.accept(
         DumpLine.of("archive", ".", 0)
             .with("cluster", archive.clusterId())
@@ -73,6 +92,9 @@ record VerifyTool(Path path) implements Tool {
             .with("segments", archive.log().size())
             .with("end", archive.highestIndex()));
     for (Problem problem : archive.problems()) {
+      if (!printed.add(problem)) {
+        continue;
+      }
       if (problem.kind() == Problem.Kind.NOTE) {
         warn(printer, ".", problem.message());
       } else {

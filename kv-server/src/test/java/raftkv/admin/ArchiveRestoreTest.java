@@ -136,7 +136,6 @@ final class ArchiveRestoreTest extends ArchiveFixture {
   private enum Fault {
     MISSING,
     TRUNCATED,
-    FOREIGN,
     FLIPPED
   }
 
@@ -165,14 +164,53 @@ final class ArchiveRestoreTest extends ArchiveFixture {
       case MISSING -> Files.delete(file);
       case TRUNCATED -> Files.write(file, Arrays.copyOf(Files.readAllBytes(file), 100));
       case FLIPPED -> flipABit(file);
-      case FOREIGN -> {
-        Path own = archive;
-        old = new OldCluster(new ClusterId(1, 1), 3);
-        archive = temporary.resolve("other");
-        Files.write(file, Files.readAllBytes(threeSegments().get(1)));
-        archive = own;
-      }
     }
+  }
+
+  @Test
+  void aCopyWithTheFilesOfTwoClustersNeedsAChoice() throws IOException {
+    threeSegments();
+    String first = old.machine.clusterId().toString();
+    old.continueAsRestored(new ClusterId(1, 1), GAP);
+    String second = old.machine.clusterId().toString();
+    old.archiveBase(archive);
+    old.put("after the restore", "x");
+    old.archiveLog(archive);
+
+    assertThat(restore().expect(USAGE).err())
+        .contains(
+            "--from-cluster " + first + "  indexes 2 to 8, until 2026-12-26T14:00:03Z\n",
+            "--from-cluster " + second + "  indexes 1000000008 to 1000000009, until");
+    assertThat(directory).doesNotExist();
+    ToolRun.of("extract", archive, "--prefix=").expect(USAGE);
+    assertThat(restore("--from-cluster=ab").expect(USAGE).err()).contains("no cluster ab", second);
+    assertThat(ToolRun.of("verify", archive).expect(CLEAN).out())
+        .containsSubsequence(
+            first, "lastIndex=8 ", second, "lastIndex=1000000009", "--from-cluster");
+
+    restore("--from-cluster", second).expect(CLEAN);
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+    assertThat(restore("--from-cluster", first).expect(USAGE).err())
+        .contains("fencing tokens would repeat: add --index-gap 3000000000");
+    restore("--from-cluster", first, "--index-gap=3000000000").expect(CLEAN);
+    assertThat(restored().keyCount()).isEqualTo(6);
+  }
+
+  @Test
+  void aSegmentOfAnotherClusterIsNamedAndFillsNoGap() throws IOException {
+    Path replaced = threeSegments().get(1);
+    String own = "--from-cluster=" + old.machine.clusterId();
+    Path ownArchive = archive;
+    old = new OldCluster(new ClusterId(1, 1), 3);
+    archive = temporary.resolve("other");
+    Files.write(replaced, Files.readAllBytes(threeSegments().get(1)));
+    archive = ownArchive;
+
+    assertThat(ToolRun.of("verify", archive).expect(DAMAGED).out())
+        .contains("for " + replaced + " of cluster " + old.machine.clusterId());
+    assertThat(restore().expect(USAGE).err()).contains("has no base, only log such as " + replaced);
+    assertThat(restore(own).expect(DAMAGED).err()).contains("the loss with --until 4\n");
+    restore(own, "--until=4").expect(CLEAN);
   }
 
   @Test

@@ -20,10 +20,13 @@ import raftkv.raft.EntryKind;
 import raftkv.raft.Incarnation;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
+import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 import raftkv.raft.Settings;
 import raftkv.state.ArchivedEntries;
 import raftkv.state.KvStateMachine;
+import raftkv.state.image.KvCapture;
+import raftkv.state.image.NewBeginning;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.AuthChange;
 import raftkv.state.model.AuthCommand;
@@ -61,6 +64,13 @@ final class OldCluster {
     append(
         EntryKind.SETTINGS, new Settings(id, List.of(member), KvLimits.DEFAULTS.encode()).encode());
     apply(RaiseLevel.withDefaults(level, 1 << 20));
+  }
+
+  /** Becomes the cluster that a restore of the present state gives. */
+  void continueAsRestored(ClusterId id, long gap) {
+    Membership.Named member = new Membership.Named(new NodeId(1), new Incarnation(2, 1), false);
+    NewBeginning beginning = new NewBeginning((KvCapture) machine.captureState(), entry -> true);
+    machine.restore(beginning.at(index() + gap, new Membership(id, List.of(member))));
   }
 
   static Bytes bytes(String text) {

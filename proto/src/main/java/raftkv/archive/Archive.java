@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a directory held when it was read: its chains, and what is wrong with it. A file that cannot
  * be used is reported and treated as absent.
+ *
+ * <p>A directory with the files of several clusters has no chains until one is chosen with {@link
+ * #of}. Neither the number of files nor their indexes tell which one the reader wants.
  */
 public final class Archive {
   /** If writes happened between two marks that are further apart, their times are unknown. */
@@ -20,6 +23,8 @@ public final class Archive {
 
   private final Path directory;
   private final Inventory files;
+  private final String clusterId;
+  private final List<Problem> problems;
   private final List<Segment> log = new ArrayList<>();
   private final List<Chain> chains = new ArrayList<>();
 
@@ -40,13 +45,27 @@ public final class Archive {
    */
   public record Moment(@Nullable Mark before, @Nullable Mark after, boolean covered) {}
 
-  private Archive(Path directory, Inventory files) throws IOException {
+  private Archive(Path directory, Inventory files, String clusterId) {
     this.directory = directory;
     this.files = files;
+    this.clusterId = clusterId;
+    this.problems = new ArrayList<>(files.problems);
+    allSegments().forEach(this::addToLog);
+    files.bases.stream()
+        .filter(base -> base.clusterId().equals(clusterId))
+        .forEach(base -> chains.add(chainOf(base)));
+    if (clusterId.isEmpty() && clusterIds().size() > 1) {
+      String ids = String.join(", ", clusterIds());
+      report(Problem.Kind.FOREIGN, directory + " has the files of several clusters: " + ids);
+    } else {
+      findGaps();
+    }
+  }
+
+  private static Archive read(Path directory, Inventory files) throws IOException {
     files.take();
-    files.segments.forEach(this::addToLog);
-    files.bases.forEach(base -> chains.add(chainOf(base)));
-    findGaps();
+    List<String> ids = files.clusterIds();
+    return new Archive(directory, files, ids.size() == 1 ? ids.get(0) : "");
   }
 
   /**
@@ -55,7 +74,7 @@ public final class Archive {
    * @param progress receives the number of bytes read since its last call
    */
   public static Archive verify(Path directory, LongConsumer progress) throws IOException {
-    return new Archive(directory, new Inventory(directory, name -> true, progress));
+    return read(directory, new Inventory(directory, name -> true, progress));
   }
 
   /**
@@ -64,7 +83,7 @@ public final class Archive {
    * @param suspects names of files that are checked whole nevertheless
    */
   public static Archive scan(Path directory, Set<String> suspects) throws IOException {
-    return new Archive(directory, new Inventory(directory, suspects::contains, bytes -> {}));
+    return read(directory, new Inventory(directory, suspects::contains, bytes -> {}));
   }
 
   /** Whether a path is a directory with a base or segment. */
@@ -79,9 +98,19 @@ public final class Archive {
         .sum();
   }
 
-  /** The cluster's id as 32 hex digits; empty if no file is usable. */
+  /** The cluster's id as 32 hex digits; empty if no file is usable, or a cluster must be chosen. */
   public String clusterId() {
-    return files.clusterId;
+    return clusterId;
+  }
+
+  /** All clusters that have files in the directory, in the order of their highest indexes. */
+  public List<String> clusterIds() {
+    return files.clusterIds();
+  }
+
+  /** The same directory without the files of other clusters. Reads nothing. */
+  public Archive of(String clusterId) {
+    return new Archive(directory, files, clusterId);
   }
 
   /** One chain for each intact base, oldest first. */
@@ -95,7 +124,7 @@ public final class Archive {
   }
 
   public List<Problem> problems() {
-    return List.copyOf(files.problems);
+    return List.copyOf(problems);
   }
 
   /** The chain with the newest base from which an index can be restored, or null. */
@@ -152,7 +181,7 @@ public final class Archive {
   }
 
   List<Segment> allSegments() {
-    return files.segments;
+    return files.segments.stream().filter(each -> each.clusterId().equals(clusterId)).toList();
   }
 
   List<FileName> unusableFiles() {
@@ -218,7 +247,10 @@ public final class Archive {
   /** Gaps before the oldest base are left over from pruning. */
   private void findGaps() {
     if (chains.isEmpty()) {
-      report(Problem.Kind.MISSING, directory + " has no intact base backup (base-*.snap)");
+      report(
+          Problem.Kind.MISSING,
+          (directory + " has no intact base backup (base-*.snap)")
+              + (log.isEmpty() ? "" : " for " + log.get(0).path() + " of cluster " + clusterId));
       return;
     }
     Base oldest = chains.get(0).base();
@@ -267,7 +299,8 @@ public final class Archive {
             .mapToLong(segment -> segment.firstIndex() - 1)
             .findFirst()
             .orElse(Long.MAX_VALUE);
-    return files.bases.stream()
+    return chains.stream()
+        .map(Chain::base)
         .anyMatch(base -> base.index() >= start.firstIndex() - 1 && base.index() < nextStart);
   }
 
@@ -283,7 +316,7 @@ public final class Archive {
   }
 
   private void report(Problem.Kind kind, String message) {
-    files.problems.add(new Problem(kind, message));
+    problems.add(new Problem(kind, message));
   }
 
   /** If a clock has jumped, several pairs of marks surround a time. The first that covers wins. */

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,8 +28,6 @@ final class Inventory {
 
   /** The earliest and latest time marks of the segments that were read whole and have any. */
   final Map<Segment, Times> times = new HashMap<>();
-
-  String clusterId = "";
 
   private final Path directory;
   private final Predicate<String> readsWhole;
@@ -68,7 +65,6 @@ final class Inventory {
     }
     bases.sort(Comparator.comparingLong(Base::index));
     segments.sort(Comparator.comparingLong(Segment::firstIndex));
-    dropForeignFiles();
     for (Path file : FileName.files(directory)) {
       String name = String.valueOf(file.getFileName());
       if (FileName.parse(file) == null
@@ -141,30 +137,21 @@ final class Inventory {
     }
   }
 
-  /** The archive belongs to the cluster with the most files, among those that have a base. */
-  private void dropForeignFiles() {
-    Map<String, Integer> counts = new LinkedHashMap<>();
-    bases.forEach(base -> counts.merge(base.clusterId(), 1, Integer::sum));
+  /**
+   * The clusters that have files here, by their highest index. Log that ends before the oldest base
+   * is left over from pruning, whoever wrote it.
+   */
+  List<String> clusterIds() {
+    Map<String, Long> highest = new HashMap<>();
+    bases.forEach(base -> highest.merge(base.clusterId(), base.index(), Math::max));
     for (Segment segment : segments) {
-      if (bases.isEmpty() || counts.containsKey(segment.clusterId())) {
-        counts.merge(segment.clusterId(), 1, Integer::sum);
+      if (bases.isEmpty() || segment.lastIndex() >= bases.get(0).index()) {
+        highest.merge(segment.clusterId(), segment.lastIndex(), Math::max);
       }
     }
-    clusterId =
-        counts.entrySet().stream()
-            .max(Map.Entry.comparingByValue())
-            .map(Map.Entry::getKey)
-            .orElse("");
-    bases.removeIf(base -> reportIfForeign(base.path(), base.clusterId()));
-    segments.removeIf(segment -> reportIfForeign(segment.path(), segment.clusterId()));
-  }
-
-  private boolean reportIfForeign(Path file, String id) {
-    boolean isForeign = !id.equals(clusterId);
-    if (isForeign) {
-      String message = file + " belongs to cluster " + id + ", and the archive to " + clusterId;
-      problems.add(new Problem(Problem.Kind.FOREIGN, message));
-    }
-    return isForeign;
+    return highest.entrySet().stream()
+        .sorted(Map.Entry.<String, Long>comparingByValue().thenComparing(Map.Entry::getKey))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 }

@@ -10,7 +10,7 @@ public record Problem(Kind kind, String message) {
   public enum Kind {
     MISSING,
     DAMAGED,
-    /** The file belongs to another cluster. */
+    /** The directory has the files of several clusters, and none was chosen. */
     FOREIGN,
     NEWER_FORMAT,
     /** The file may be intact, but reading it failed. */

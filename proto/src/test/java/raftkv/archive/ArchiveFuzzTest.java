@@ -106,7 +106,7 @@ class ArchiveFuzzTest {
       bytes.putInt(48, FileBytes.checksum(bytes, 0, 48));
       Files.write(file, bytes.putInt(end, FileBytes.checksum(bytes, start, end)).array());
 
-      Archive archive = verify(directory);
+      Archive archive = verify(directory).of(CLUSTER);
 
       Chain chain = archive.chainFor(20);
       assertThat(chain.lastIndex())

@@ -113,15 +113,29 @@ class ArchiveTest {
   }
 
   @Test
-  void namesFilesOfAnotherCluster() throws IOException {
+  void severalClustersHaveNoChainsUntilOneIsChosen() throws IOException {
     chainFrom10To40();
-    Path segment = writer.append(OTHER_CLUSTER, false, List.of(block(41, 50, 0))).path();
-    assertOnlyFault(
-        Problem.Kind.FOREIGN, segment + " belongs to cluster " + OTHER_CLUSTER, "10-40");
+    writer.append(OTHER_CLUSTER, true, List.of(block(101, 110, 0)));
+    assertOnlyFault(Problem.Kind.FOREIGN, CLUSTER + ", " + OTHER_CLUSTER);
+    base(writer, OTHER_CLUSTER, 100);
+    assertOnlyFault(Problem.Kind.FOREIGN, CLUSTER + ", " + OTHER_CLUSTER);
 
-    Files.delete(segment);
-    Path base = base(writer, OTHER_CLUSTER, 5);
-    assertOnlyFault(Problem.Kind.FOREIGN, base.toString(), "10-40");
+    Archive both = verify(directory);
+
+    assertThat(both.clusterId()).isEmpty();
+    assertThat(ranges(both.of(CLUSTER))).containsExactly("10-40");
+    assertThat(ranges(both.of(OTHER_CLUSTER))).containsExactly("100-110");
+    assertThat(both.of(CLUSTER).problems()).isEmpty();
+    assertThat(both.of(OTHER_CLUSTER).problems()).isEmpty();
+  }
+
+  @Test
+  void aClusterWhoseBasesWerePrunedNeedsNoChoice() throws IOException {
+    chainFrom10To40();
+    writer.append(OTHER_CLUSTER, false, List.of(block(1, 5, 0)));
+
+    assertThat(verify(directory).clusterIds()).containsExactly(CLUSTER);
+    assertThat(ranges(verify(directory))).containsExactly("10-40");
   }
 
   @Test

@@ -121,12 +121,15 @@ class ArchiveWriterTest {
     threeChains();
     Path foreign = base(writer, OTHER_CLUSTER, 3);
 
-    assertThat(writer.prune(scan(), 2, file -> !file.equals(writer.basePath(30)))).isEmpty();
-    assertThat(ranges(verify(directory))).containsExactly("10-35");
+    assertThat(writer.prune(scan().of(CLUSTER), 2, file -> !file.equals(writer.basePath(30))))
+        .isEmpty();
+    assertThat(ranges(verify(directory).of(CLUSTER))).containsExactly("10-35");
 
-    assertThat(writer.prune(scan(), 2, file -> true)).extracting(Base::index).containsExactly(10L);
-    assertThat(ranges(verify(directory))).containsExactly("20-35");
-    assertThat(scan().log().get(0).firstIndex()).isEqualTo(16);
+    assertThat(writer.prune(scan().of(CLUSTER), 2, file -> true))
+        .extracting(Base::index)
+        .containsExactly(10L);
+    assertThat(ranges(verify(directory).of(CLUSTER))).containsExactly("20-35");
+    assertThat(scan().of(CLUSTER).log().get(0).firstIndex()).isEqualTo(16);
     assertThat(foreign).exists();
   }
 
