@@ -217,6 +217,11 @@ public record Refusal(
         "another entry was committed in place of this write: it was not applied, so retry it");
   }
 
+  /** The caller went away while its write was waiting. */
+  public static Refusal abandoned() {
+    return notApplied(Reason.PROPOSAL_DROPPED, "the call was cancelled before it was proposed");
+  }
+
   /** There is no such lease, or it has ended. */
   public static Refusal leaseNotFound(long lease) {
     return notApplied(Reason.LEASE_NOT_FOUND, "lease " + lease + " does not exist or has expired")

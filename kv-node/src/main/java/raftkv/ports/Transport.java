@@ -1,6 +1,7 @@
 package raftkv.ports;
 
 import java.util.SortedMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
@@ -241,8 +242,19 @@ public interface Transport {
    *     safe
    * @param remainingNanos the time the receiver may take, which is shorter than the caller's
    * @param onlyInTerm the only term in which the receiver may propose it; 0 for any
+   * @param abandoned whether the write's caller has gone. The receiver may learn it late, or never
    */
-  record ForwardRequest(Bytes command, boolean identified, long remainingNanos, long onlyInTerm) {
+  record ForwardRequest(
+      Bytes command,
+      boolean identified,
+      long remainingNanos,
+      long onlyInTerm,
+      BooleanSupplier abandoned) {
+    /** A write whose caller stays until it has the answer. */
+    public ForwardRequest(Bytes command, boolean identified, long remainingNanos, long onlyInTerm) {
+      this(command, identified, remainingNanos, onlyInTerm, () -> false);
+    }
+
     /** A write that may be proposed in any term. */
     public ForwardRequest(Bytes command, boolean identified, long remainingNanos) {
       this(command, identified, remainingNanos, 0);

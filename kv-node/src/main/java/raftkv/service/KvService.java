@@ -184,7 +184,9 @@ public final class KvService {
     Runnable propose =
         () -> {
           Bytes encoded = CommandCodec.encode(command, principalOf(exchange));
-          WriteRequest request = new WriteRequest(encoded, identified, routing, deadlineNanos);
+          WriteRequest request =
+              new WriteRequest(
+                  encoded, identified, routing, deadlineNanos, exchange.responder::isAbandoned);
           long expected = machine.expectedResultBytes(command);
           new PendingWrite<>(scheduler, machine, request, acknowledge, command, exchange, response)
               .start(Math.min(expected, budget.limits().maxResponseBytes()), window);

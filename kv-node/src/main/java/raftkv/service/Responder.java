@@ -33,6 +33,14 @@ public interface Responder<A> extends Requester {
     done.run();
   }
 
+  /**
+   * Whether the caller has cancelled the request or lost its connection. A write that has not been
+   * proposed yet is then dropped (ADR 86). Once true, it stays true.
+   */
+  default boolean isAbandoned() {
+    return false;
+  }
+
   /** The serialized size of a response. Also called on the read worker. */
   default long sizeOf(A response) {
     return 0;

@@ -108,7 +108,8 @@ public final class UserService {
             caller,
             done -> audit(change, Refusal.Fate.APPLIED, responder, succeed),
             refused,
-            responder::fail),
+            responder::fail,
+            responder::isAbandoned),
         done -> done);
   }
 

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,6 +53,7 @@ final class FairnessTest extends ValueCluster {
 
   private final VirtualTime.Loop loop = time.new Loop();
   private final Map<KvNode, KvService> services = new HashMap<>();
+  private final Set<Integer> closed = new HashSet<>();
   private long heapBytes = 1 << 30;
 
   private record Caller(Client client) implements Credentials {
@@ -143,6 +146,20 @@ final class FairnessTest extends ValueCluster {
     var writes = repeat(12, i -> send(leader, HEAVY, i % 4 < 3 ? compareAll("data") : smallPut()));
 
     assertThat(writes.stream().map(this::indexOf).toList()).isSorted();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aQueuedWriteOfAClosedConnectionDoesNotUndoALaterOne(int node) {
+    fill("data", MANY_KEYS, 0);
+    repeat(20, i -> send(nodes.get(node), HEAVY, compareAll("data")));
+    var old = send(nodes.get(node), HEAVY, new Put(null, key("owner"), KvValue.text("old")));
+
+    closed.add(HEAVY);
+    indexOf(send(nodes.get(node), BYSTANDER, new Put(null, key("owner"), KvValue.text("new"))));
+
+    assertThat(await(old).refusal()).isEqualTo(Refusal.abandoned());
+    assertThat(leader.value("owner")).isEqualTo("new");
   }
 
   @Test
@@ -283,7 +300,8 @@ final class FairnessTest extends ValueCluster {
                 refusal -> answer.accept(Outcome.refused(refusal)),
                 failure -> {
                   throw failure;
-                }),
+                },
+                () -> closed.contains(connection)),
             result -> ((KvAnswer.Result) result).index());
     return answer;
   }

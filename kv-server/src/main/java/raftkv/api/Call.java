@@ -114,6 +114,9 @@ public abstract class Call<T> implements Responder<T> {
   }
 
   @Override
+  public abstract boolean isAbandoned();
+
+  @Override
   public abstract Allowance allowance();
 
   /** Responds with an error. Must not throw. */
@@ -167,6 +170,11 @@ public abstract class Call<T> implements Responder<T> {
         responded = true;
         observer.onError(error);
       }
+    }
+
+    @Override
+    public boolean isAbandoned() {
+      return guarded.isAbandoned();
     }
 
     @Override

@@ -128,6 +128,11 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
         });
   }
 
+  /** Whether no response can reach the client any more. */
+  public boolean isAbandoned() {
+    return ended || isCancelled();
+  }
+
   /** Whether the call came as JSON over HTTP/1.1. */
   public boolean isJson() {
     return getAttributes().get(GuardedMethods.HTTP1) != null;

@@ -3,7 +3,9 @@ package raftkv.peers;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -52,6 +54,10 @@ final class ForwardServer {
   private final class Stream implements StreamObserver<ForwardRequest> {
     private final StreamObserver<ForwardResponse> responses;
     private final Batches<ForwardResponse.Answer> unsent = new Batches<>();
+
+    /** The unanswered writes whose callers still wait. */
+    private final Set<Long> wanted = new HashSet<>();
+
     private boolean closed;
 
     Stream(StreamObserver<ForwardResponse> responses) {
@@ -72,6 +78,7 @@ final class ForwardServer {
         for (ForwardRequest.Write write : request.getWritesList()) {
           take(from, write, receiver);
         }
+        request.getAbandonedList().forEach(wanted::remove);
       }
     }
 
@@ -84,14 +91,17 @@ final class ForwardServer {
       } else if (!ofPeer.begin(sizeBytes)) {
         refuse(id, Refusal.overloaded("writes in flight from node " + from));
       } else {
+        wanted.add(id);
         receiver.forwarded(
             from,
             new Transport.ForwardRequest(
                 WireBytes.unwrap(write.getCommand()),
                 write.getIdentified(),
                 write.getRemainingNanos(),
-                write.getOnlyInTerm()),
+                write.getOnlyInTerm(),
+                () -> !wanted.contains(id)),
             reply -> {
+              wanted.remove(id);
               ofPeer.end(sizeBytes);
               respond(id, reply);
             });
@@ -125,8 +135,10 @@ final class ForwardServer {
       }
     }
 
+    /** The peer may have died, and its callers with it. Otherwise it sends the writes again. */
     private void close() {
       closed = true;
+      wanted.clear();
       unsent.clear();
     }
 

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
@@ -30,6 +31,9 @@ final class ForwardStream extends ClientCall.Listener<ForwardResponse> {
   /** The receiver answers by its deadline; its answer may travel for this long. */
   private static final long MAX_TRAVEL_NANOS = 25_000_000;
 
+  /** How often the receiver is told about writes whose callers have gone (ADR 86). */
+  private static final long CHECK_NANOS = 20_000_000;
+
   private final NodeId self;
   private final NodeId peer;
   private final EventLoop loop;
@@ -46,7 +50,18 @@ final class ForwardStream extends ClientCall.Listener<ForwardResponse> {
   /** When the timer runs: no later than the first answer is overdue. */
   private long timerNanos;
 
-  private record Waiting(Consumer<Outcome<Written>> answer, long overdueNanos) {}
+  private static final class Waiting {
+    final Consumer<Outcome<Written>> answer;
+    final long overdueNanos;
+    final BooleanSupplier abandoned;
+    boolean reported;
+
+    Waiting(Consumer<Outcome<Written>> answer, long overdueNanos, BooleanSupplier abandoned) {
+      this.answer = answer;
+      this.overdueNanos = overdueNanos;
+      this.abandoned = abandoned;
+    }
+  }
 
   ForwardStream(
       NodeId self, NodeId peer, EventLoop loop, Handshake handshake, ManagedChannel channel) {
@@ -73,7 +88,7 @@ final class ForwardStream extends ClientCall.Listener<ForwardResponse> {
     long patience = remaining + Math.min(remaining / 20, MAX_TRAVEL_NANOS);
     long id = ++lastId;
     long overdueNanos = loop.nowNanos() + patience;
-    waiting.put(id, new Waiting(answer, overdueNanos));
+    waiting.put(id, new Waiting(answer, overdueNanos, request.abandoned()));
     if (timer == null || overdueNanos - timerNanos < 0) {
       runTimerIn(patience);
     }
@@ -92,17 +107,34 @@ final class ForwardStream extends ClientCall.Listener<ForwardResponse> {
 
   private void flush() {
     while (!unsent.isEmpty()) {
-      call.sendMessage(
-          ForwardRequest.newBuilder()
-              .setClusterId(WireBytes.ofClusterId(handshake.clusterId()))
-              .setSender(self.value())
-              .setReceiver(peer.value())
-              .addAllWrites(unsent.next())
-              .build());
+      call.sendMessage(message().addAllWrites(unsent.next()).build());
     }
   }
 
-  private void runTimerIn(long delayNanos) {
+  private ForwardRequest.Builder message() {
+    return ForwardRequest.newBuilder()
+        .setClusterId(WireBytes.ofClusterId(handshake.clusterId()))
+        .setSender(self.value())
+        .setReceiver(peer.value());
+  }
+
+  private void reportAbandoned() {
+    List<Long> ids = new ArrayList<>();
+    waiting.forEach(
+        (id, write) -> {
+          if (!write.reported && write.abandoned.getAsBoolean()) {
+            write.reported = true;
+            ids.add(id);
+          }
+        });
+    if (!ids.isEmpty()) {
+      flush();
+      call.sendMessage(message().addAllAbandoned(ids).build());
+    }
+  }
+
+  private void runTimerIn(long latestNanos) {
+    long delayNanos = Math.min(latestNanos, CHECK_NANOS);
     stopTimer();
     timer = loop.schedule(this::onTime, delayNanos);
     timerNanos = loop.nowNanos() + delayNanos;
@@ -118,11 +150,12 @@ final class ForwardStream extends ClientCall.Listener<ForwardResponse> {
 
   private void onTime() {
     timer = null;
+    reportAbandoned();
     long now = loop.nowNanos();
     long next = Long.MAX_VALUE;
     List<Long> overdue = new ArrayList<>();
     for (Map.Entry<Long, Waiting> one : waiting.entrySet()) {
-      long left = one.getValue().overdueNanos() - now;
+      long left = one.getValue().overdueNanos - now;
       if (left <= 0) {
         overdue.add(one.getKey());
       } else {
@@ -138,7 +171,7 @@ final class ForwardStream extends ClientCall.Listener<ForwardResponse> {
   private void answer(long id, Outcome<Written> reply) {
     Waiting one = waiting.remove(id);
     if (one != null) {
-      one.answer().accept(reply);
+      one.answer.accept(reply);
     }
   }
 

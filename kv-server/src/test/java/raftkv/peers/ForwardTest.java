@@ -6,8 +6,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -135,6 +139,34 @@ class ForwardTest {
 
     assertThat(hurried).isEqualTo(Outcome.refused(Refusal.unknown(Refusal.Cause.LINK_LOST, true)));
     assertThat(before).isNotDone();
+  }
+
+  @Test
+  void theReceiverLearnsThatACallerHasGone() throws Exception {
+    TestLink two = nodes.linked(RED);
+    BlockingQueue<Transport.ForwardRequest> taken = new LinkedBlockingQueue<>();
+    two.onForward = answer -> taken.add(two.forwarded);
+    AtomicBoolean gone = new AtomicBoolean();
+    var leaving = new Transport.ForwardRequest(bytes(1), true, 50_000_000_000L, 0, gone::get);
+    one.loop.execute(() -> one.transport.forward(new NodeId(2), leaving, reply -> {}));
+    Transport.ForwardRequest first = taken.take();
+    var unused = forward(bytes(2), 50_000_000_000L);
+    Transport.ForwardRequest second = taken.take();
+    assertThat(isAbandoned(two, first)).isFalse();
+
+    gone.set(true);
+
+    Awaitility.await().until(() -> isAbandoned(two, first));
+    assertThat(isAbandoned(two, second)).isFalse();
+
+    one.loop.execute(one.transport::close);
+
+    Awaitility.await().until(() -> isAbandoned(two, second));
+  }
+
+  private static boolean isAbandoned(TestLink receiver, Transport.ForwardRequest write) {
+    return CompletableFuture.supplyAsync(write.abandoned()::getAsBoolean, receiver.loop::execute)
+        .join();
   }
 
   /** Commands of which each is one byte longer than the one before. */

@@ -68,6 +68,11 @@ final class WriteCall extends PendingRequest<Written> {
     return request.command();
   }
 
+  /** Whether the caller has gone (ADR 86). */
+  boolean isAbandoned() {
+    return request.abandoned().getAsBoolean();
+  }
+
   State state() {
     return state;
   }

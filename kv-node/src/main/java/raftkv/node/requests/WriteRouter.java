@@ -104,7 +104,8 @@ public final class WriteRouter {
             request.command(),
             request.identified(),
             WriteRequest.Routing.LEADER_ONLY,
-            context.now() + Math.max(0, request.remainingNanos()));
+            context.now() + Math.max(0, request.remainingNanos()),
+            request.abandoned());
     begin(new WriteCall(write, request.onlyInTerm(), reply));
   }
 
@@ -119,11 +120,14 @@ public final class WriteRouter {
     }
   }
 
+  /** Every wait ends here, or in {@link #forwardQueued}. */
   private void route(WriteCall call) {
     Refusal closed = context.refusal();
     Fence doubt = context.doubt();
     if (closed != null) {
       finish(call, closed);
+    } else if (call.isAbandoned()) {
+      finish(call, Refusal.abandoned());
     } else if (doubt != null) {
       // It is not known which replica is right, and the leader's may be wrong.
       finish(call, doubt.refusal());
@@ -340,11 +344,12 @@ public final class WriteRouter {
   private void send(WriteCall call, NodeId leader, @Nullable Mark mark) {
     long remaining = RequestDeadline.shortened(call.request.deadlineNanos() - context.now());
     ForwardRequest request =
-        new ForwardRequest(call.command(), call.request.identified(), remaining);
-    if (mark != null) {
-      Bytes command = ports.machine().marked(call.command(), mark);
-      request = new ForwardRequest(command, false, remaining, context.raft.term());
-    }
+        new ForwardRequest(
+            mark == null ? call.command() : ports.machine().marked(call.command(), mark),
+            call.request.identified(),
+            remaining,
+            mark == null ? 0 : context.raft.term(),
+            call.request.abandoned());
     int copy = call.becomesForwarded();
     forwarded.add(call, leader);
     long term = context.raft.term();
@@ -360,7 +365,9 @@ public final class WriteRouter {
     WriteCall next = waiting.firstQueued();
     while (next != null && forwarded.hasRoomFor(next, leader)) {
       waiting.removeFirstQueued();
-      if (isTooLate(next)) {
+      if (next.isAbandoned()) {
+        finish(next, Refusal.abandoned());
+      } else if (isTooLate(next)) {
         finish(next, NO_ROOM_AT_LEADER);
       } else {
         forward(next, leader);
@@ -421,7 +428,9 @@ public final class WriteRouter {
       return;
     }
     NodeId leader = context.raft.leader();
-    if (leader != null && forwarded.hasRoomFor(call, leader)) {
+    if (call.isAbandoned()) {
+      finish(call, call.unknown(Cause.LINK_LOST));
+    } else if (leader != null && forwarded.hasRoomFor(call, leader)) {
       send(call, leader, mark);
     } else {
       watch(call);

@@ -68,8 +68,12 @@ final class Waiter implements Lines.Task {
             write(
                 LockCommands.enter(key, lease, value),
                 deadlineNanos,
-                result -> onEntered(LockCommands.entered(key, result)),
-                refused));
+                new Callbacks<>(
+                    credentials,
+                    result -> onEntered(LockCommands.entered(key, result)),
+                    refused,
+                    this::fail,
+                    () -> candidate == null)));
   }
 
   private void onEntered(Place own) {
@@ -130,8 +134,11 @@ final class Waiter implements Lines.Task {
     write(
         LockCommands.withdraw(own, line.first(), predecessor),
         withdrawByNanos,
-        result -> lines.afterPause(this::retry),
-        refusal -> lines.afterPause(this::retry));
+        new Callbacks<>(
+            credentials,
+            result -> lines.afterPause(this::retry),
+            refusal -> lines.afterPause(this::retry),
+            this::fail));
   }
 
   private void retry() {
@@ -139,14 +146,13 @@ final class Waiter implements Lines.Task {
     lines.wake(this);
   }
 
-  private void write(
-      Txn txn, long deadlineNanos, Consumer<KvAnswer> done, Consumer<Refusal> refused) {
+  private void write(Txn txn, long deadlineNanos, Callbacks<KvAnswer> responder) {
     lines.service.write(
         txn,
         WriteRequest.Routing.ANY,
         KvService.Acknowledge.APPLIED_HERE,
         deadlineNanos,
-        new Callbacks<>(credentials, done, refused, this::fail),
+        responder,
         result -> result);
   }
 

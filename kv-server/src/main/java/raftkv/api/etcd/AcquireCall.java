@@ -66,7 +66,8 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
         WriteRequest.Routing.ANY,
         KvService.Acknowledge.COMMITTED,
         deadline,
-        new Callbacks<>(credentials(), granted -> acquire.run(), this::refuse, this::fail),
+        new Callbacks<>(
+            credentials(), granted -> acquire.run(), this::refuse, this::fail, call::isAbandoned),
         granted -> granted);
   }
 

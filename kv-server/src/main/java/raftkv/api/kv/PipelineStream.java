@@ -237,6 +237,11 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     }
 
     @Override
+    public boolean isAbandoned() {
+      return guarded.isAbandoned();
+    }
+
+    @Override
     public long sizeOf(T response) {
       return response.getSerializedSize();
     }
