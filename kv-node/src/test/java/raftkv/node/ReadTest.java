@@ -176,6 +176,23 @@ class ReadTest {
     assertThat(Long.parseLong(lag)).isGreaterThanOrEqualTo(3_000);
   }
 
+  @Test
+  void heartbeatThatWaitedDuringAPauseDoesNotMakeTheStateFresh() {
+    FixedCluster cluster = FixedCluster.formed(3, 53);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
+    cluster.pass(200);
+    follower.pause();
+    cluster.pass(100);
+    cluster.cutOff(follower);
+    cluster.pass(3_000);
+    follower.resume();
+    cluster.pass(1);
+
+    ReadOf read = follower.read("x", new Stale(0, 2_000 * MILLI), 1_000);
+
+    assertThat(cluster.await(read)).matches(outcome -> outcome.isRefusedFor(Reason.TOO_STALE));
+  }
+
   /** Reads are routed again when leadership moves, and not refused meanwhile. */
   @Test
   void readsSurviveTheLossOfTheLeader() {

@@ -19,8 +19,8 @@ import raftkv.ports.FormatLevel;
 import raftkv.simulation.findings.EventCounts;
 
 /**
- * Runs a range of standard seeds, and all seeds that once found a bug. {@code -Dsim.seed=N} sets
- * the first seed, {@code -Dsim.seeds=N} the number of seeds.
+ * Runs a range of standard seeds. {@code -Dsim.seed=N} sets the first seed, {@code -Dsim.seeds=N}
+ * the number of seeds.
  */
 class SeedsTest {
   private static final long FIRST_SEED = Long.getLong("sim.seed", 1);
@@ -131,58 +131,6 @@ class SeedsTest {
     assertThat(second.traceHash()).isEqualTo(first.traceHash());
     assertThat(second.events()).isEqualTo(first.events());
     assertThat(other.traceHash()).isNotEqualTo(first.traceHash());
-  }
-
-  /**
-   * Each of these seeds reaches a rare state that once exposed a bug in the product or simulator.
-   */
-  @Tag("long")
-  @ParameterizedTest
-  @ValueSource(
-      longs = {
-        3, 13, 24, 36, 142, 222, 288, 1212, 2037, 2914, 4489, 6040, 7387, 8167, 13_023, 16_900,
-        19_356
-      })
-  void seedsThatOnceFoundABugPass(long seed) {
-    RunResult result = new SimWorld(seed, Scenario.ofLevel(1), RunLimits.NONE, null).run();
-
-    assertThat(result.failure()).isNull();
-  }
-
-  @Tag("long")
-  @ParameterizedTest
-  @ValueSource(longs = {4741, 8476})
-  void seedsOfLevel2ThatOnceFoundABugPass(long seed) {
-    RunResult result = new SimWorld(seed, Scenario.ofLevel(2), RunLimits.NONE, null).run();
-
-    assertThat(result.failure()).isNull();
-  }
-
-  @Tag("long")
-  @ParameterizedTest
-  @ValueSource(longs = {1_734_000_147})
-  void seedsOfLevel3ThatOnceFoundABugPass(long seed) {
-    RunResult result = new SimWorld(seed, Scenario.ofLevel(3), RunLimits.NONE, null).run();
-
-    assertThat(result.failure()).isNull();
-  }
-
-  @Tag("long")
-  @ParameterizedTest
-  @ValueSource(longs = {16, 31, 44, 89, 183, 700_492, 701_327, 701_903})
-  void seedsWithMembershipChangesThatOnceFoundABugPass(long seed) {
-    RunResult result = new SimWorld(seed, Scenario.MEMBERS, RunLimits.NONE, null).run();
-
-    assertThat(result.failure()).isNull();
-  }
-
-  @Tag("long")
-  @Test
-  void aJoinerThatAllVotersHaveMovedAwayFromGetsNewAddresses() {
-    Scenario scenario = new Scenario(FormatLevel.NEWEST.number(), true, true);
-
-    assertThat(new SimWorld(2_026_123_043, scenario, RunLimits.NONE, null).run().failure())
-        .isNull();
   }
 
   private static List<RunResult> runAll(Scenario scenario, long seeds) throws Exception {

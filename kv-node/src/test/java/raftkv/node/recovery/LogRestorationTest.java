@@ -288,6 +288,16 @@ final class LogRestorationTest {
     assertThat(answerTo(new LogPosition(4, 4), 1)).isInstanceOf(LogPage.Unanswered.class);
   }
 
+  /** The files with the intact entries are being replaced by then. */
+  @Test
+  void servesNoEntriesOnceTheRepairHasEnded() {
+    answers(THREE, question -> new LogPage.Entries(List.of(entry(3, 2), entry(4, 4)), 6));
+    run();
+
+    assertThat(healed().entries()).containsExactly(all());
+    assertThat(answerTo(ANCHOR, 1)).isEqualTo(new LogPage.Unanswered("is starting"));
+  }
+
   /** The lost end of the log may have contained any anchor, so the node must not deny one. */
   @Test
   void deniesNoAnchorWithoutItsHardState() {

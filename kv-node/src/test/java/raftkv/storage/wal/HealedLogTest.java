@@ -159,6 +159,20 @@ final class HealedLogTest {
     assertThat(fragments.last()).isEqualTo(last);
   }
 
+  /** Safety rule 6.3: this is not an empty log, for the header may have held a vote. */
+  @Test
+  void losesTheHardStateWithTheHeaderOfAnOnlySegmentWithoutRecords() {
+    MemoryDisk written = new MemoryDisk();
+    new WalFixture(written);
+    String name = "segment-0000000001.wal";
+    byte[] file = written.contents(name);
+    Arrays.fill(file, (byte) 0);
+    MemoryDisk disk = written.crash(PowerCutOutcome.none());
+    disk.damage(name, file);
+
+    assertThat(examine(disk, null).fragments().hardStateLost()).isTrue();
+  }
+
   private static LogPosition lastOf(List<LogEntry> entries) {
     return entries.get(entries.size() - 1).position();
   }
