@@ -23,6 +23,7 @@ import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
 import raftkv.client.TxnResult;
 import raftkv.html.Html;
+import raftkv.html.Tone;
 import raftkv.html.Units;
 import raftkv.units.ByteSizes;
 
@@ -58,6 +59,11 @@ final class Editor {
     this.form = form;
   }
 
+  /**
+   * The page's address names the base. After Back or a reload, a browser fetches the page again but
+   * restores the user's text, and a fresh base would let that text replace a change that the user
+   * has never seen.
+   */
   Reply open() {
     place = Place.ofQuery(form);
     if (store.isReadOnly()) {
@@ -65,14 +71,36 @@ final class Editor {
     }
     isNew = !place.isKey();
     typedKey = Page.shown(place.name());
-    KvEntry entry = isNew ? null : store.client().get(place.name()).entry();
+    if (isNew) {
+      return finish(start());
+    }
+    KvEntry entry = store.client().get(place.name()).entry();
+    if (form.text("base").isEmpty()) {
+      return Reply.redirect(place.link("edit", "base", Long.toString(modIndex(entry))));
+    }
+    base = form.number("base");
+    Page page = start();
+    if (modIndex(entry) != base) {
+      page.notice(Tone.WARNING, "The key has changed", "This edit began before that change.");
+      page.html.open("p", "").add("a", "", "Edit the current value", "href", place.link("edit"));
+      page.html.end();
+      entry = editedVersion(place.name());
+    }
     if (entry != null) {
       byte[] value = entry.value().toBytes();
-      base = entry.modIndex();
       format = ValueFormat.of(value);
       text = format.write(value);
     }
-    return finish(start());
+    return finish(page);
+  }
+
+  /** Null if the key did not exist, or that version has been compacted. */
+  private @Nullable KvEntry editedVersion(String key) {
+    GetResult old =
+        base == 0
+            ? null
+            : Futures.orNull(store.client().async().get(key, ReadMode.LINEARIZABLE.at(base)));
+    return old == null ? null : old.entry();
   }
 
   Reply submit() {
@@ -179,10 +207,7 @@ final class Editor {
   }
 
   private void addTheirChange(Page page, KvEntry current) {
-    // The version that the user has edited may have been compacted.
-    GetResult old =
-        Futures.orNull(store.client().async().get(current.key(), ReadMode.LINEARIZABLE.at(base)));
-    KvEntry edited = old == null ? null : old.entry();
+    KvEntry edited = editedVersion(current.key());
     if (edited != null) {
       page.html.open("section", "card").add("h2", "", "Their change");
       page.diff(Page.compare(edited.value(), current.value(), KeyPage.DIFF_LINES)).html.end();

@@ -49,6 +49,8 @@ final class Chromium implements AutoCloseable, WebSocket.Listener {
                 "--disable-background-networking",
                 "--disable-component-update",
                 "--disable-sync",
+                // Back fetches a page again, as it does once the page has left this cache.
+                "--disable-features=BackForwardCache",
                 "--remote-debugging-port=0",
                 "--user-data-dir=" + profile));
     // Chromium does not start as root with its sandbox.
@@ -134,6 +136,12 @@ final class Chromium implements AutoCloseable, WebSocket.Listener {
 
   void open(String address) {
     leave(() -> call("Page.navigate", Map.of("url", address)));
+  }
+
+  /** Presses Back, and agrees to leave the page. */
+  void goBack() {
+    evaluate("document.querySelector('[data-unsaved]')?.setAttribute('data-unsaved', false)");
+    leave(() -> evaluate("history.back()"));
   }
 
   /** Clicks the first link or button in the page's content that has this text. */

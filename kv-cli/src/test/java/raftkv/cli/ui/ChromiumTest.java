@@ -134,6 +134,23 @@ class ChromiumTest {
     assertThat(value("edit/motd")).isEqualTo("\nmine");
   }
 
+  @Test
+  void anEditThatTheBrowserRestoresStillConflicts() {
+    client.put("back", "old");
+    open("edit?key=back");
+    tab.type("#value", "mine");
+    tab.click("Preview");
+    client.put("back", "theirs");
+
+    tab.goBack();
+    tab.awaitValue("document.querySelector('#value').value", "mine");
+    tab.click("Preview");
+
+    tab.awaitText("changed while you were editing", "theirs");
+    assertThat(tab.evaluate("!!document.querySelector('#save')")).isEqualTo("false");
+    assertThat(value("back")).isEqualTo("theirs");
+  }
+
   private static boolean asksBeforeLeaving() {
     return tab.evaluate("dispatchEvent(new Event('beforeunload', {cancelable: true}))")
         .equals("false");

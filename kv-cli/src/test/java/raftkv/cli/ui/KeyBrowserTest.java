@@ -167,6 +167,24 @@ class KeyBrowserTest {
   }
 
   @Test
+  void anEditorThatIsFetchedAgainKeepsItsBase() {
+    client.put("again/a", "one");
+    String existing = open("edit", "again/a").address.toString();
+    String missing = open("edit", "again/b").address.toString();
+    client.put("again/a", "theirs");
+    client.put("again/b", "theirs");
+
+    assertThat(visitor.get(existing).textArea()).isEqualTo("one");
+    for (String address : List.of(existing, missing)) {
+      Shown again = visitor.get(address);
+      assertThat(again.press("Preview", "value", "mine").status).isEqualTo(409);
+      Shown current = again.follow("Edit the current value");
+      assertThat(current.textArea()).isEqualTo("theirs");
+      assertThat(current.press("Preview", "value", "mine").status).isEqualTo(200);
+    }
+  }
+
+  @Test
   void onlyWhatWasPreviewedIsSavedAndOnlyOnce() {
     Shown form = visitor.get("edit?prefix=new/");
     Shown again = form.press("Preview", "key", "new/a", "value", "1").press("Save", "value", "2");
