@@ -1,3 +1,4 @@
+// One thing: the HTTP behavior of one node, which all its cases share.
 package raftkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
@@ -125,6 +126,10 @@ class HttpApiTest {
           POST /raft.v1.RaftPeer/Forward    |                 | 404 | "code":5
           GET /v3/kv/range                  |                 | 405 | "code":12
           POST /health                      |                 | 405 | "code":12
+          OPTIONS /                         |                 | 200 | ''
+          OPTIONS *                         |                 | 200 | ''
+          OPTIONS /health                   |                 | 200 | ''
+          GET *                             |                 | 400 | "code":3
           GET /                             |                 | 404 | "code":5
           GET /version                      |                 | 200 | {"etcdserver":"3.5.30","etcdcluster":"3.5.0"}
           GET /health                       |                 | 200 | {"health":"true","reason":""}
@@ -146,7 +151,25 @@ class HttpApiTest {
     assertThat(response.status()).isEqualTo(status);
     assertThat(response.headers())
         .contains("X-Content-Type-Options: nosniff", "Cache-Control: no-store")
+        .anyMatch(header -> header.matches("Date: \\w{3}, \\d\\d \\w{3} \\d{4} [\\d:]{8} GMT"))
         .noneMatch(header -> header.startsWith("Access-Control"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"/health", "/readyz", "/metrics"})
+  void aClientThatHalfClosesGetsItsPage(String path) throws IOException {
+    assertThat(http.send("GET " + path, "").halfClose().response().status()).isEqualTo(200);
+    assertThat(http.isClosedByServer()).isTrue();
+  }
+
+  /** A large body is parsed on a worker, so its call may not have started yet. */
+  @ParameterizedTest
+  @CsvSource({"0", "1000000"})
+  void halfClosingCancelsACallAndSaysSo(int padding) throws IOException {
+    http.send("POST /v1/watch", "{\"key\":\"half\"}" + " ".repeat(padding)).halfClose();
+
+    assertThat(http.response().body()).contains("\"code\":1,", "the client closed the connection");
+    assertThat(http.isClosedByServer()).isTrue();
   }
 
   @ParameterizedTest

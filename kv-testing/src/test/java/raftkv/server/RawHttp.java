@@ -59,6 +59,17 @@ final class RawHttp implements AutoCloseable {
     return this;
   }
 
+  /** Closes the sending half of the connection. */
+  RawHttp halfClose() throws IOException {
+    socket.shutdownOutput();
+    return this;
+  }
+
+  /** Waits for the next byte, and returns whether the connection was closed instead. */
+  boolean isClosedByServer() throws IOException {
+    return in.read() < 0;
+  }
+
   Response response() throws IOException {
     Response head = head();
     StringBuilder body = new StringBuilder();

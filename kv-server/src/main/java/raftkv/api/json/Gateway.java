@@ -1,5 +1,6 @@
 package raftkv.api.json;
 
+import io.grpc.Metadata;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,7 +9,9 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.api.CallMetrics;
 import raftkv.api.GuardedMethods;
+import raftkv.net.http.Content;
 import raftkv.net.http.Exchange;
+import raftkv.net.http.Head;
 import raftkv.net.http.HttpHandler;
 import raftkv.net.http.Request;
 import raftkv.net.http.RequestBody;
@@ -62,6 +65,9 @@ public final class Gateway implements HttpHandler {
     Endpoint<?, ?> endpoint = endpoints.get(request.path());
     if (isFromWebPage(request)) {
       reject(403, "requests from web pages are refused", exchange);
+    } else if (request.method().equals("OPTIONS")) {
+      // HAProxy's default health check. As in etcd, it only shows that the port responds.
+      exchange.respond(new Head(200, "text/plain"), Content.of(""));
     } else if (isPage(request.path()) || isBrowserAtRoot(request)) {
       page(request, exchange);
     } else if (endpoint == null) {
@@ -131,6 +137,9 @@ public final class Gateway implements HttpHandler {
       return () -> {
         if (exchange.hasEnded() || !exchange.channel().isActive()) {
           body.release();
+        } else if (exchange.hasInputEnded()) {
+          body.release();
+          JsonError.of(JsonCall.CLIENT_LEFT, new Metadata(), endpoint.isNative()).send(exchange);
         } else {
           new JsonCall<>(node, endpoint, exchange, headers, body, requests).start();
         }

@@ -28,6 +28,9 @@ import raftkv.net.inbound.Http1Call;
  */
 final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener {
 
+  static final Status CLIENT_LEFT =
+      Status.CANCELLED.withDescription("the client closed the connection before the response");
+
   private static final Logger LOG = LogManager.getLogger("raftkv.http");
 
   private final Endpoint<Q, A> endpoint;
@@ -143,6 +146,11 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
   public void onWritten() {
     admission.progressed();
     notifyIfReady();
+  }
+
+  @Override
+  public void onInputEnded() {
+    fail(CLIENT_LEFT);
   }
 
   @Override

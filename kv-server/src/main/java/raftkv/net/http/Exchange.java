@@ -25,12 +25,16 @@ public final class Exchange {
   private @Nullable RequestBody body;
   private @Nullable Listener listener;
   private boolean responded;
+  private boolean inputEnded;
   private boolean ended;
 
   /** Follows the response. Never called from within a method of the exchange. */
   public interface Listener {
     /** The socket has taken more of the response. */
     void onWritten();
+
+    /** The client has closed its half of the connection, and may be gone. */
+    void onInputEnded();
 
     /** The last call: the response was written completely, or the connection is closed. */
     void onEnd(boolean complete);
@@ -124,6 +128,11 @@ public final class Exchange {
     return ended;
   }
 
+  /** Whether the client has closed its half of the connection. */
+  public boolean hasInputEnded() {
+    return inputEnded;
+  }
+
   /** Closes the connection and frees the unsent part of the response. */
   public void abort() {
     if (!ended) {
@@ -133,6 +142,13 @@ public final class Exchange {
 
   boolean isComplete() {
     return responded && writer.isDrained();
+  }
+
+  void endInput() {
+    inputEnded = true;
+    if (listener != null) {
+      listener.onInputEnded();
+    }
   }
 
   void notifyWritten() {

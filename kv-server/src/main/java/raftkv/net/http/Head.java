@@ -1,6 +1,9 @@
 package raftkv.net.http;
 
+import io.grpc.netty.shaded.io.netty.handler.codec.DateFormatter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
+import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 
 /**
@@ -22,6 +25,7 @@ public record Head(int status, String type, List<String> headers) {
     text.append("HTTP/1.1 ").append(HttpResponseStatus.valueOf(status));
     text.append("\r\nContent-Type: ").append(type);
     text.append("\r\nX-Content-Type-Options: nosniff\r\nCache-Control: no-store\r\n");
+    text.append("Date: ").append(DateFormatter.format(Date.from(Instant.now()))).append("\r\n");
     headers.forEach(line -> text.append(line).append("\r\n"));
     return Content.of(text.append(framing).append("\r\n").toString());
   }

@@ -4,6 +4,7 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.DecoderException;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpContent;
@@ -239,7 +240,7 @@ final class HttpConnection extends ChannelDuplexHandler {
     }
     exchange = null;
     current.end(true);
-    if (discarding) {
+    if (discarding && !current.hasInputEnded()) {
       linger();
     } else if (!keepAlive) {
       var unused = channel.close();
@@ -291,6 +292,22 @@ final class HttpConnection extends ChannelDuplexHandler {
       var unused = context.close(closed);
     } else {
       var unused = channel.closeFuture().addListener(done -> closed.trySuccess());
+    }
+  }
+
+  /**
+   * The client has closed the connection, or only its own half, as {@code nc -N} does. The two look
+   * the same, so it still gets a response, but no work waits for it.
+   */
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (!(event instanceof ChannelInputShutdownEvent)) {
+      context.fireUserEventTriggered(event);
+    } else if (exchange == null) {
+      writer().abort();
+    } else {
+      keepAlive = false;
+      exchange.endInput();
     }
   }
 

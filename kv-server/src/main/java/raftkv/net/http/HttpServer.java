@@ -1,6 +1,7 @@
 package raftkv.net.http;
 
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,7 @@ public final class HttpServer {
   /** Serves HTTP on a connection, after the handlers that it already has. */
   public void serve(Channel channel) {
     HttpConnection connection = new HttpConnection(channel, limits, handler, budget);
+    channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     channel.pipeline().addLast(new RequestDecoder(limits, connection), connection);
     connections.put(channel, connection);
     var unused = channel.closeFuture().addListener(closed -> connections.remove(channel));

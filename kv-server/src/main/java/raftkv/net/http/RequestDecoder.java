@@ -5,6 +5,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpDecoderConfig;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpHeaderNames;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpMessage;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpMethod;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequestDecoder;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
@@ -59,10 +60,13 @@ final class RequestDecoder extends HttpRequestDecoder {
   }
 
   /**
-   * Returns null unless the target is a path or an HTTP URL. The host of a URL replaces the Host
-   * header.
+   * Returns null unless the target is a path, an HTTP URL, or the {@code *} of OPTIONS. The host of
+   * a URL replaces the Host header.
    */
   static @Nullable Request requestOf(HttpRequest head) {
+    if (head.uri().equals("*") && head.method().equals(HttpMethod.OPTIONS)) {
+      return new Request(head.method().name(), "*", "", head.headers());
+    }
     boolean isPath = head.uri().startsWith("/");
     URI target;
     try {

@@ -8,6 +8,7 @@ import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
+import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,6 +64,17 @@ class HttpServerTest {
     }
     assertThat(ends).containsExactly(true, true, true);
     assertThat(client.isOpen()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "GET / HT", CHUNKED})
+  void halfClosedConnectionWithoutARequestIsClosed(String start) {
+    send(client, start);
+    client.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+    read(client);
+
+    assertThat(exchanges).isEmpty();
+    assertThat(client.isOpen()).isFalse();
   }
 
   @Test
@@ -425,6 +437,9 @@ class HttpServerTest {
 
     @Override
     public void onWritten() {}
+
+    @Override
+    public void onInputEnded() {}
 
     @Override
     public void onEnd(boolean complete) {
