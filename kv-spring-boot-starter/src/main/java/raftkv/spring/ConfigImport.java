@@ -103,7 +103,7 @@ final class ConfigImport
 
   @Override
   public ConfigData load(ConfigDataLoaderContext context, Location location) {
-    return new ConfigData(List.of(new ImportedProperties(location)));
+    return new ConfigData(List.of(new ImportedProperties(location).newSource()));
   }
 
   @Override
@@ -130,30 +130,31 @@ final class ConfigImport
     RaftKvProperties properties = RaftKvProperties.of(environment);
     List<ImportedProperties> sources =
         ImportedProperties.in(environment).stream()
-            .filter(source -> source.prefixes().isEmpty())
-            .map(source -> source.withProfilesOf(environment))
+            .filter(source -> source.keys() == ImportedKeys.UNREAD)
             .toList();
     if (sources.isEmpty() || !properties.enabled()) {
       return;
     }
-    List<String> prefixes = sources.stream().flatMap(each -> each.prefixes().stream()).toList();
+    sources.forEach(each -> each.set(ImportedKeys.under(each.location().prefix(), environment)));
+    List<String> prefixes =
+        sources.stream().flatMap(each -> each.keys().prefixes().stream()).toList();
     try (KvClient client = properties.newClient()) {
       long index =
           client.list(PageRequest.of(prefixes.get(0)).withSize(1), ReadMode.LINEARIZABLE).index();
-      sources = sources.stream().map(s -> s.read(prefix -> list(client, prefix, index))).toList();
-      for (ImportedProperties source : sources) {
-        int count = source.getPropertyNames().length;
-        log.info("Imported " + count + " properties from " + source.prefixes());
+      List<ImportedKeys> read =
+          sources.stream().map(s -> s.keys().read(prefix -> list(client, prefix, index))).toList();
+      ImportedProperties.set(sources, read);
+      for (ImportedKeys keys : read) {
+        log.info("Imported " + keys.names().length + " properties from " + keys.prefixes());
       }
     } catch (KvException failed) {
       StartupException explained = properties.explain("Cannot import " + prefixes, failed);
       if (!RaftKvProperties.isOutage(failed)
-          || sources.stream().anyMatch(source -> source.getSource().isRequired())) {
+          || sources.stream().anyMatch(source -> source.location().isRequired())) {
         throw explained;
       }
       log.warn("Starting without the optional configuration. " + explained.problem());
     }
-    sources.forEach(source -> environment.getPropertySources().replace(source.getName(), source));
   }
 
   /** Reads all keys with a prefix as they were at a committed index. */

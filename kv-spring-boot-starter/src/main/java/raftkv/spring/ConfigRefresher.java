@@ -36,9 +36,10 @@ final class ConfigRefresher implements SmartLifecycle {
   private final ConfigurableApplicationContext context;
   private final LiveConfig live;
   private final RaftKvProperties properties;
+  private final List<ImportedProperties> imports;
 
   /** What the environment has. Owned by the current run's thread. */
-  private volatile List<ImportedProperties> applied;
+  private volatile List<ImportedKeys> applied;
 
   private volatile @Nullable Run run;
   private volatile String state = "loaded at startup";
@@ -47,7 +48,8 @@ final class ConfigRefresher implements SmartLifecycle {
     this.context = context;
     this.live = live;
     properties = RaftKvProperties.of(context.getEnvironment());
-    applied = ImportedProperties.in(context.getEnvironment());
+    imports = ImportedProperties.in(context.getEnvironment());
+    applied = imports.stream().map(ImportedProperties::keys).toList();
   }
 
   /** Describes the last refresh for the health indicator; null if there is nothing to refresh. */
@@ -91,7 +93,7 @@ final class ConfigRefresher implements SmartLifecycle {
     }
   }
 
-  private void apply(List<ImportedProperties> next, long index) {
+  private void apply(List<ImportedKeys> next, long index) {
     Set<String> changed = new HashSet<>();
     for (int i = 0; i < next.size(); i++) {
       changed.addAll(next.get(i).changesSince(applied.get(i)));
@@ -102,7 +104,7 @@ final class ConfigRefresher implements SmartLifecycle {
       return;
     }
     try {
-      live.apply(next);
+      live.apply(imports, next);
     } catch (RuntimeException invalid) {
       state = "rejected the changes of " + event.keys() + " at index " + index;
       Throwable root = NestedExceptionUtils.getRootCause(invalid);
@@ -158,7 +160,7 @@ final class ConfigRefresher implements SmartLifecycle {
     private void followOrPause() throws InterruptedException {
       Map<String, KvCache> caches = new HashMap<>();
       try {
-        for (ImportedProperties source : applied) {
+        for (ImportedKeys source : applied) {
           source.prefixes().forEach(prefix -> caches.computeIfAbsent(prefix, client::cache));
         }
         caches.values().forEach(cache -> cache.addListener(this));

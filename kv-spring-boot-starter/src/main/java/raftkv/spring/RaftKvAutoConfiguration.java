@@ -33,7 +33,7 @@ public final class RaftKvAutoConfiguration {
     RaftKvProperties properties = RaftKvProperties.of(environment);
     List<ImportedProperties> imports = ImportedProperties.in(environment);
     boolean optional =
-        !imports.isEmpty() && imports.stream().noneMatch(each -> each.getSource().isRequired());
+        !imports.isEmpty() && imports.stream().noneMatch(each -> each.location().isRequired());
     Boolean failFast = properties.failFast();
     KvClient client = properties.newClient();
     if (failFast == null ? !optional : failFast) {

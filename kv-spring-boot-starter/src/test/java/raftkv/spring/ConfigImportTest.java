@@ -51,7 +51,7 @@ import raftkv.testing.KvClusterExtension;
 final class ConfigImportTest {
   private static final String IMPORT = "spring.config.import=raftkv:config/app/";
 
-  private static final KvCluster.Builder PATIENT =
+  static final KvCluster.Builder PATIENT =
       KvCluster.builder()
           .client(config -> KvClient.connect(config.withTimeout(Duration.ofMinutes(1))));
 
@@ -120,7 +120,7 @@ final class ConfigImportTest {
         .forEach(store::put);
     try (var context = start(cluster, IMPORT)) {
       assertThat(bind(context, Pool.class).get()).isEqualTo(new Pool(1, 2, List.of("a", "b")));
-      assertThat(ImportedProperties.in(context.getEnvironment()).get(0).getPropertyNames())
+      assertThat(ImportedProperties.in(context.getEnvironment()).get(0).keys().names())
           .containsOnly("pool.min-size", "pool.maxSize", "pool.hosts.0", "pool.hosts.1");
     }
     try (var context = start(cluster, IMPORT, "spring.profiles.active=eu,dev")) {
@@ -186,7 +186,7 @@ final class ConfigImportTest {
       store.txn(Txn.of(puts));
     }
     try (var context = start(cluster, IMPORT, "raftkv.config.refresh=false")) {
-      assertThat(ImportedProperties.in(context.getEnvironment()).get(0).getPropertyNames())
+      assertThat(ImportedProperties.in(context.getEnvironment()).get(0).keys().names())
           .hasSize(1_100);
     }
   }
