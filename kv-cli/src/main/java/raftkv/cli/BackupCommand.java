@@ -18,7 +18,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.archive.ArchiveWriter;
+import raftkv.cli.backup.Archiver;
+import raftkv.cli.backup.ArchiverLog;
+import raftkv.cli.common.AtExit;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.FileError;
 import raftkv.cli.common.UsageError;
 import raftkv.client.ClusterCalls;
 

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.backup.BackupFile;
 import raftkv.cli.common.BackupReports;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;

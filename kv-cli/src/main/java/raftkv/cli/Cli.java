@@ -19,6 +19,7 @@ import raftkv.cli.auth.AuthCommand;
 import raftkv.cli.auth.RoleCommand;
 import raftkv.cli.auth.UserCommand;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.FileError;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.member.MemberCommand;
 import raftkv.client.KvException;

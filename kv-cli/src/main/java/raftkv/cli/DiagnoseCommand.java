@@ -21,6 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.FileError;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.UsageError;

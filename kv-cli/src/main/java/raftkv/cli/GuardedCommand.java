@@ -7,6 +7,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import raftkv.cli.common.AtExit;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.UsageError;

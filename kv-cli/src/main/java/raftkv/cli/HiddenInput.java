@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import raftkv.cli.common.AtExit;
 
 /**
  * The controlling terminal with its echo turned off. {@link java.io.Console} will not do: it is

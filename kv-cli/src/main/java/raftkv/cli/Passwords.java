@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.FileError;
 import raftkv.cli.common.UsageError;
 
 /** Gets passwords from a file, a variable or a prompt. Other users could read an argument. */

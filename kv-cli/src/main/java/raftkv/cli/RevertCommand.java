@@ -15,6 +15,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.FileError;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.undo.Diff;

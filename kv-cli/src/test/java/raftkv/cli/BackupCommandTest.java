@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
+import raftkv.cli.backup.BackupFile;
 import raftkv.client.KvValue;
 import raftkv.client.fake.FakeCluster.BackupFlaw;
 import raftkv.proto.kv.v1.ReportBackupRequest;

@@ -15,7 +15,7 @@ import raftkv.archive.Chain;
  * @param keep the number of bases in an archive without gaps
  * @param writtenMillis when a base was written
  */
-public record Retention(int keep, Duration baseEvery, ToLongFunction<Path> writtenMillis) {
+record Retention(int keep, Duration baseEvery, ToLongFunction<Path> writtenMillis) {
   /**
    * How many of the newest chains cover the period. A base counts for the time until the next one,
    * but for at most one interval: neither an idle month nor a clock that jumps ahead uses it up.
@@ -23,7 +23,7 @@ public record Retention(int keep, Duration baseEvery, ToLongFunction<Path> writt
    * @param chains oldest first
    * @return more than there are, if they do not cover it yet
    */
-  public int chainsToKeep(List<Chain> chains) {
+  int chainsToKeep(List<Chain> chains) {
     long interval = Math.max(1, baseEvery.toMillis());
     long covered = 0;
     int count = 1;
@@ -41,7 +41,7 @@ public record Retention(int keep, Duration baseEvery, ToLongFunction<Path> writt
    * The chain to delete from within the period, or null. Once there are more than twice {@code
    * keep} bases, it is the shortest-lived of those that lie between two gaps.
    */
-  public @Nullable Chain surplus(List<Chain> chains) {
+  @Nullable Chain surplus(List<Chain> chains) {
     if (chains.size() <= 2L * keep) {
       return null;
     }

@@ -1,4 +1,4 @@
-package raftkv.cli;
+package raftkv.cli.common;
 
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -7,10 +7,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 
 /** Describes an I/O error. For the most common ones, Java's own message is only a path. */
-final class FileError {
+public final class FileError {
   private FileError() {}
 
-  static String describe(Throwable error) {
+  public static String describe(Throwable error) {
     if (error instanceof UncheckedIOException && error.getCause() != null) {
       return describe(error.getCause());
     }

@@ -1,4 +1,4 @@
-package raftkv.cli;
+package raftkv.cli.backup;
 
 import java.io.DataInputStream;
 import java.io.File;
@@ -13,12 +13,13 @@ import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import raftkv.cli.common.AtExit;
 
 /**
  * A backup that is being written. It lies beside its target under another name, readable by its
  * owner alone, and gets the target's name when it is complete, checked and on the disk.
  */
-final class BackupFile implements AutoCloseable {
+public final class BackupFile implements AutoCloseable {
   /** The fields of a snapshot file in front of the number of keys: see the storage format. */
   private static final int HEADER_BYTES = 64;
 
@@ -44,7 +45,7 @@ final class BackupFile implements AutoCloseable {
   }
 
   /** Creates the file beside its target. */
-  static BackupFile beside(Path target) throws IOException {
+  public static BackupFile beside(Path target) throws IOException {
     Path directory = target.toAbsolutePath().getParent();
     // Java gives such a file the mode 0600.
     Path unfinished = Files.createTempFile(directory, target.getFileName() + ".", ".part");
@@ -52,7 +53,7 @@ final class BackupFile implements AutoCloseable {
   }
 
   /** Fails early instead of filling the disk. Some file systems report no size, and pass. */
-  void requireSpace(long bytes) throws IOException {
+  public void requireSpace(long bytes) throws IOException {
     File file = unfinished.toFile();
     long free = file.getUsableSpace();
     if (file.getTotalSpace() > 0 && free < bytes) {
@@ -61,7 +62,7 @@ final class BackupFile implements AutoCloseable {
   }
 
   /** Adds bytes at the end. */
-  void write(ByteBuffer bytes) throws IOException {
+  public void write(ByteBuffer bytes) throws IOException {
     sizeBytes += bytes.remaining();
     while (bytes.hasRemaining()) {
       channel.write(bytes);
@@ -72,7 +73,7 @@ final class BackupFile implements AutoCloseable {
     }
   }
 
-  long sizeBytes() {
+  public long sizeBytes() {
     return sizeBytes;
   }
 
@@ -85,7 +86,7 @@ final class BackupFile implements AutoCloseable {
    * @return the number of keys in it
    * @throws IOException if the file has other bytes than were sent, or cannot be written
    */
-  long finish(Path target, String sha256, boolean replace) throws IOException {
+  public long finish(Path target, String sha256, boolean replace) throws IOException {
     channel.force(true);
     channel.close();
     if (!checksum().equals(sha256)) {

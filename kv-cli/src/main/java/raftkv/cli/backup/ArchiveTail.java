@@ -1,4 +1,4 @@
-package raftkv.cli;
+package raftkv.cli.backup;
 
 import java.io.IOException;
 import java.time.Duration;

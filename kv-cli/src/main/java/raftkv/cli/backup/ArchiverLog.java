@@ -1,4 +1,4 @@
-package raftkv.cli;
+package raftkv.cli.backup;
 
 import java.io.PrintStream;
 import java.time.Duration;
@@ -8,13 +8,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** The archiver's log: timestamped lines, with a lasting fault once a minute. Thread-safe. */
-final class ArchiverLog {
+public final class ArchiverLog {
   private static final long REPEAT_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final PrintStream err;
   private final Map<String, Long> lastWarningNanos = new HashMap<>();
 
-  ArchiverLog(PrintStream err) {
+  public ArchiverLog(PrintStream err) {
     this.err = err;
   }
 

@@ -1,5 +1,5 @@
 // One thing: which member the log comes from, and where it continues after a failure.
-package raftkv.cli;
+package raftkv.cli.backup;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -34,7 +34,7 @@ import raftkv.proto.kv.v1.ResponseHeader;
  * continue at the cluster's current index. {@link ArchiveUpkeep} then finds that the log has no
  * base, and takes one.
  */
-final class Archiver {
+public final class Archiver {
   private static final Duration POLL = Duration.ofMillis(100);
   private static final Duration PAUSE = Duration.ofMillis(250);
   private static final Duration DISK_PAUSE = Duration.ofSeconds(1);
@@ -96,13 +96,13 @@ final class Archiver {
    * @param keep the number of bases
    * @param baseTimeout for the transfer of one base
    */
-  record Settings(int keep, Duration baseEvery, Duration baseTimeout) {}
+  public record Settings(int keep, Duration baseEvery, Duration baseTimeout) {}
 
   /** The member that the log comes from. */
-  record Source(ClusterCalls cluster, int endpoint, String clusterId) {}
+  public record Source(ClusterCalls cluster, int endpoint, String clusterId) {}
 
   /** A member cannot continue this archive, now or later. */
-  static final class WrongCluster extends RuntimeException {
+  public static final class WrongCluster extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     WrongCluster(String message) {
@@ -121,7 +121,7 @@ final class Archiver {
     }
   }
 
-  Archiver(
+  public Archiver(
       ArchiveWriter writer, Settings settings, Supplier<ClusterCalls> clusters, ArchiverLog log) {
     this.writer = writer;
     this.clusters = clusters;
@@ -143,7 +143,7 @@ final class Archiver {
    * @throws WrongCluster if the members belong to another cluster, or cannot stream their log
    * @throws KvException if they deny access
    */
-  void run() throws IOException {
+  public void run() throws IOException {
     resume();
     Thread thread = new Thread(upkeep, "kv-cli-upkeep");
     thread.setDaemon(true);
@@ -164,7 +164,7 @@ final class Archiver {
   }
 
   /** Can be called from any thread. */
-  void stop() {
+  public void stop() {
     stopNanos = System.nanoTime() + DRAIN_NANOS;
   }
 

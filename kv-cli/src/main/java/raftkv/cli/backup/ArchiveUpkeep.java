@@ -1,4 +1,4 @@
-package raftkv.cli;
+package raftkv.cli.backup;
 
 import java.io.File;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import raftkv.archive.ArchiveWriter;
 import raftkv.archive.Base;
 import raftkv.archive.Chain;
 import raftkv.archive.Problem;
-import raftkv.cli.backup.Retention;
+import raftkv.cli.common.FileError;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
 import raftkv.proto.kv.v1.BackupRequest;
@@ -34,7 +34,7 @@ import raftkv.proto.kv.v1.BackupResponse;
  * Each pass decides from the directory alone, so it also repairs what a kill or a deleted file has
  * left.
  */
-final class ArchiveUpkeep implements Runnable {
+public final class ArchiveUpkeep implements Runnable {
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
   /** How long a replaced file stays, for copies and restores that have already listed it. */
@@ -67,7 +67,7 @@ final class ArchiveUpkeep implements Runnable {
   private volatile long restorableIndex;
   private volatile boolean needsSpace;
 
-  ArchiveUpkeep(
+  public ArchiveUpkeep(
       ArchiveWriter writer,
       Archiver.Settings settings,
       ArchiverLog log,
@@ -81,7 +81,7 @@ final class ArchiveUpkeep implements Runnable {
   }
 
   /** The end of the newest chain at the last pass; 0 if it did not reach the end of the log. */
-  long restorableIndex() {
+  public long restorableIndex() {
     return restorableIndex;
   }
 
@@ -132,7 +132,7 @@ final class ArchiveUpkeep implements Runnable {
   }
 
   /** One pass. */
-  void check() throws InterruptedException {
+  public void check() throws InterruptedException {
     try {
       if (needsBase() && mayTryBase()) {
         takeBase();

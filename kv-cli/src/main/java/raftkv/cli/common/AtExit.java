@@ -1,13 +1,13 @@
-package raftkv.cli;
+package raftkv.cli.common;
 
 import java.util.concurrent.CompletableFuture;
 
 /** Does something if the process is ended from outside, by Ctrl-C for example. */
-final class AtExit {
+public final class AtExit {
   private final Thread hook;
 
   /** If the end is under way already, does it now, and does not return. */
-  AtExit(Runnable action) {
+  public AtExit(Runnable action) {
     hook = new Thread(action, "kv-cli-exit");
     try {
       Runtime.getRuntime().addShutdownHook(hook);
@@ -18,7 +18,7 @@ final class AtExit {
   }
 
   /** Forgets the action, unless it is running already. */
-  void forget() {
+  public void forget() {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException processEnds) {

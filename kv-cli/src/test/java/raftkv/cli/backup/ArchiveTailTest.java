@@ -1,4 +1,4 @@
-package raftkv.cli;
+package raftkv.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
