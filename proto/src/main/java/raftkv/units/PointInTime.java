@@ -52,8 +52,15 @@ public sealed interface PointInTime {
               + " (2026-12-26T14:03:00Z)");
     }
     try {
-      // Also accepts what date(1) and PostgreSQL print: a space for the T, and +0100.
-      String iso = text.replaceFirst(" ", "T").replaceFirst(" ?([-+][0-9]{2})([0-9]{2})$", "$1:$2");
+      // Also accepts what date(1), journalctl, PostgreSQL and Go print: spaces before the time and
+      // the zone, a decimal comma, +0100 and UTC. Other names of zones, such as CST, are ambiguous.
+      String iso =
+          text.replaceFirst("^([0-9-]+) ", "$1T")
+              .replace(',', '.')
+              .replaceFirst("(?<=[-+][0-9]{4}) [A-Z]+$", "")
+              .replaceFirst("(?i) ?(UTC|GMT|Z)$", "Z")
+              .replaceFirst(" (?=[-+][0-9:]+$)", "")
+              .replaceFirst("([-+][0-9]{2})([0-9]{2})$", "$1:$2");
       return new At(OffsetDateTime.parse(iso).toInstant());
     } catch (DateTimeParseException invalid) {
       throw error.apply(

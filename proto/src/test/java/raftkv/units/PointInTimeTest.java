@@ -29,7 +29,15 @@ class PointInTimeTest {
         "2026-12-26T14:03Z",
         "2026-12-26T15:03:00.000+01:00",
         "2026-12-26 15:03:00+01",
-        "2026-12-26 09:03:00 -0500"
+        "2026-12-26 09:03:00 -0500",
+        "2026-12-26 14:03:00 UTC",
+        "2026-12-26 14:03 utc",
+        "2026-12-26 14:03:00 GMT",
+        "2026-12-26 14:03:00 Z",
+        "2026-12-26 14:03:00 +00:00",
+        "2026-12-26T15:03:00 +01:00",
+        "2026-12-26T15:03:00,000000000+01:00",
+        "2026-12-26 15:03:00 +0100 CET"
       })
   void aTimestampMayHaveAnyZone(String text) {
     assertThat(parse(text)).isEqualTo(new PointInTime.At(Instant.parse("2026-12-26T14:03:00Z")));
@@ -46,6 +54,8 @@ class PointInTimeTest {
     "9999d, too long",
     "2026-12-26, 'date, time and zone'",
     "2026-12-26T14:03:00, 'date, time and zone'",
+    "2026-12-26 14:03:00 CST, 'date, time and zone'",
+    "2026-12-26 UTC, 'date, time and zone'",
     "2026-02-30T14:03:00Z, invalid timestamp"
   })
   void anythingElseIsRejected(String text, String message) {
