@@ -16,6 +16,7 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.raft.Check;
 import raftkv.units.PointInTime;
+import raftkv.units.TimeSearch;
 
 /**
  * The indexes of an archive that a restore uses. It never picks another target than the one that
@@ -97,7 +98,15 @@ record RestorePoint(
   }
 
   private static Archive.Moment momentAt(Instant time, Archive archive) throws IOException {
-    Archive.Moment moment = archive.at(time.toEpochMilli());
+    TimeSearch<Mark> search = archive.search(time.toEpochMilli());
+    Archive.Moment moment = Archive.Moment.of(search, time.toEpochMilli());
+    if (!moment.covered() && search.rival() != null) {
+      throw new StorageFailure(
+          ExitCode.USAGE,
+          ("a clock was wrong, so the archive passes " + time + " more than once (first: ")
+              + (describe(moment.before()) + "; last: " + describe(search.rival()))
+              + ("): choose an index with " + ArchiveOptions.UNTIL));
+    }
     if (!moment.covered()) {
       String advice =
           moment.before() != null && moment.after() == null

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -112,6 +113,24 @@ final class ArchiveRestoreTest extends ArchiveFixture {
     assertRefused("--skip-damaged", "needs a data directory");
     archive = old.backUpTo(temporary.resolve("backup"));
     assertRefused("--until=9", "--until needs an archive");
+  }
+
+  @Test
+  void aTimeThatAWrongClockHasShownTooIsRefusedWithBothIndexes() throws IOException {
+    old.archiveBase(archive);
+    Instant start = old.now;
+    for (int second : new int[] {0, 1, 3_602, 3_603, 4, 3_601, 3_602, 3_603, 3_604, 3_605}) {
+      old.now = start.plusSeconds(second - 1);
+      old.put("key", "value");
+      old.archiveLog(archive);
+    }
+
+    assertRefused(
+        "--until=2026-12-26 15:00:02.5 UTC",
+        "more than once (first: index 5 at 2026-12-26T15:00:02Z; last: index 9 at");
+    ToolRun.of("extract", archive, "--prefix=", "--until=2026-12-26T15:00:02.5Z").expect(USAGE);
+    assertThat(restore("--until=2026-12-26T14:00:01.5Z").out()).contains("at index 4:");
+    assertThat(restore("--until=2026-12-26T15:00:04.5Z").out()).contains("at index 11:");
   }
 
   @Test

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.units.TimeSearch;
 
 /**
  * What a directory held when it was read: its chains, and what is wrong with it. A file that cannot
@@ -18,9 +18,6 @@ import org.jspecify.annotations.Nullable;
  * #of}. Neither the number of files nor their indexes tell which one the reader wants.
  */
 public final class Archive {
-  /** If writes happened between two marks that are further apart, their times are unknown. */
-  private static final long MAX_MARK_DISTANCE_MILLIS = 5_000;
-
   private final Path directory;
   private final Inventory files;
   private final String clusterId;
@@ -43,7 +40,15 @@ public final class Archive {
    * @param covered whether {@code before} is known to be the state at that time, give or take the
    *     few seconds between two marks
    */
-  public record Moment(@Nullable Mark before, @Nullable Mark after, boolean covered) {}
+  public record Moment(@Nullable Mark before, @Nullable Mark after, boolean covered) {
+    /** What came after an archive's last mark is unknown, however soon. */
+    public static Moment of(TimeSearch<Mark> search, long timeMillis) {
+      Mark before = search.before();
+      boolean isEnclosed =
+          search.after() != null || (before != null && before.timeMillis() == timeMillis);
+      return new Moment(before, search.after(), isEnclosed && search.isCovered());
+    }
+  }
 
   private Archive(Path directory, Inventory files, String clusterId) {
     this.directory = directory;
@@ -78,7 +83,7 @@ public final class Archive {
   }
 
   /**
-   * Checks only the headers and sizes of the files, so the result knows no times.
+   * Checks only the headers and sizes of the files. Asking for times reads more.
    *
    * @param suspects names of files that are checked whole nevertheless
    */
@@ -164,20 +169,12 @@ public final class Archive {
 
   /** Finds the marks around a Unix time. Their indexes need not be restorable. */
   public Moment at(long timeMillis) throws IOException {
-    Search search = new Search(timeMillis);
-    for (Segment segment : log) {
-      Inventory.Times times = files.times.get(segment);
-      if (times == null) {
-        continue;
-      }
-      if (times.minMillis() <= timeMillis && timeMillis <= times.maxMillis()) {
-        timeMarks(segment, search);
-      } else {
-        search.accept(times.first());
-        search.accept(times.last());
-      }
-    }
-    return search.result();
+    return Moment.of(search(timeMillis), timeMillis);
+  }
+
+  /** Like {@link #at}, and also tells what else the time could mean. */
+  public TimeSearch<Mark> search(long timeMillis) throws IOException {
+    return Marks.search(log, chains.stream().map(Chain::base).toList(), timeMillis);
   }
 
   List<Segment> allSegments() {
@@ -210,38 +207,13 @@ public final class Archive {
     return new Chain(base, List.copyOf(segments));
   }
 
-  private Range rangeOf(Chain chain) throws IOException {
-    List<Mark> marks = new ArrayList<>();
-    for (Segment segment : chain.segments()) {
-      Inventory.Times times = files.times.get(segment);
-      if (times == null || times.last().index() < chain.base().index()) {
-        continue;
-      }
-      if (times.first().index() < chain.base().index()) {
-        timeMarks(segment, marks::add);
-        marks.removeIf(mark -> mark.index() < chain.base().index());
-      } else {
-        marks.addAll(List.of(times.first(), times.last()));
-      }
-    }
+  private static Range rangeOf(Chain chain) throws IOException {
+    long first = chain.base().index();
     return new Range(
-        chain.base().index(),
+        first,
         chain.lastIndex(),
-        marks.isEmpty() ? null : marks.get(0),
-        marks.isEmpty() ? null : marks.get(marks.size() - 1));
-  }
-
-  private static void timeMarks(Segment segment, Consumer<Mark> marks) throws IOException {
-    Chain.current(segment)
-        .read(
-            block -> {
-              long index = block.mark().index();
-              if (block.mark().hasTime()
-                  && index >= segment.firstIndex() - 1
-                  && index <= segment.lastIndex()) {
-                marks.accept(block.mark());
-              }
-            });
+        Marks.first(chain.segments(), first),
+        Marks.last(chain.segments(), first));
   }
 
   /** Gaps before the oldest base are left over from pruning. */
@@ -317,40 +289,5 @@ public final class Archive {
 
   private void report(Problem.Kind kind, String message) {
     problems.add(new Problem(kind, message));
-  }
-
-  /** If a clock has jumped, several pairs of marks surround a time. The first that covers wins. */
-  private static final class Search implements Consumer<Mark> {
-    private final long timeMillis;
-    private @Nullable Mark previous;
-    private @Nullable Moment found;
-
-    Search(long timeMillis) {
-      this.timeMillis = timeMillis;
-    }
-
-    @Override
-    public void accept(Mark mark) {
-      Mark before = previous;
-      previous = mark;
-      if (mark.timeMillis() <= timeMillis || (before != null && before.timeMillis() > timeMillis)) {
-        return;
-      }
-      boolean covered =
-          before != null
-              && (before.index() == mark.index()
-                  || before.timeMillis() == timeMillis
-                  || mark.timeMillis() - before.timeMillis() <= MAX_MARK_DISTANCE_MILLIS);
-      if (found == null || (covered && !found.covered())) {
-        found = new Moment(before, mark, covered);
-      }
-    }
-
-    Moment result() {
-      Mark last = previous;
-      return found != null
-          ? found
-          : new Moment(last, null, last != null && last.timeMillis() == timeMillis);
-    }
   }
 }

@@ -26,27 +26,9 @@ final class Inventory {
   /** The files that are damaged or unreadable, or have a newer format. */
   final List<FileName> unusable = new ArrayList<>();
 
-  /** The earliest and latest time marks of the segments that were read whole and have any. */
-  final Map<Segment, Times> times = new HashMap<>();
-
   private final Path directory;
   private final Predicate<String> readsWhole;
   private final LongConsumer progress;
-
-  /** The time marks of a segment. A node's clock can jump, so the first need not be the least. */
-  record Times(Mark first, Mark last, long minMillis, long maxMillis) {
-    static Times of(Mark mark) {
-      return new Times(mark, mark, mark.timeMillis(), mark.timeMillis());
-    }
-
-    Times followedBy(Times next) {
-      return new Times(
-          first,
-          next.last,
-          Math.min(minMillis, next.minMillis),
-          Math.max(maxMillis, next.maxMillis));
-    }
-  }
 
   Inventory(Path directory, Predicate<String> readsWhole, LongConsumer progress) {
     this.directory = directory;
@@ -119,13 +101,7 @@ final class Inventory {
   private void checkSegment(FileName name, Segment segment) throws IOException {
     requireName(segment.path(), name, segment.name());
     if (readsWhole.test(name.toString())) {
-      segment.read(
-          block -> {
-            progress.accept(Segment.sizeOf(block));
-            if (block.mark().hasTime()) {
-              times.merge(segment, Times.of(block.mark()), Times::followedBy);
-            }
-          });
+      segment.read(block -> progress.accept(Segment.sizeOf(block)));
     }
     segments.add(segment);
   }

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file with consecutive log entries, at least one, and their marks.
@@ -96,6 +97,20 @@ public record Segment(
   /** Checks the whole file, and returns the mark at its end. */
   public Mark lastMark() throws IOException {
     return read(block -> {});
+  }
+
+  /** Reads only as far as the first mark that has a time, and at least this index. */
+  @Nullable Mark firstTimeMark(long fromIndex) throws IOException {
+    try (FileBytes file = FileBytes.open(path)) {
+      for (long at = HEADER_BYTES; at < sizeBytes; ) {
+        Block block = blockAt(file, at);
+        if (block.mark().hasTime() && block.mark().index() >= fromIndex) {
+          return block.mark();
+        }
+        at += sizeOf(block);
+      }
+    }
+    return null;
   }
 
   private Block blockAt(FileBytes file, long at) throws IOException {

@@ -205,6 +205,25 @@ class ArchiveTest {
   }
 
   @Test
+  void aWrongMarkAtABaseHidesNoOtherMeaningOfATime() throws IOException {
+    for (long index = 10; index <= 50; index += 10) {
+      base(writer, CLUSTER, index);
+      long wrong = index == 30 ? 35_200 : index == 40 ? 32_200 : 1_000 * (index + 1);
+      writer.append(CLUSTER, false, List.of(block(index + 1, index + 1, wrong)));
+      for (long next = index + 2; next <= index + 10; next++) {
+        segment(writer, next, next);
+      }
+    }
+    Archive archive = verify(directory);
+
+    assertThat(archive.at(35_500).covered()).isFalse();
+    assertThat(archive.search(35_500).rival()).isEqualTo(mark(41, 32_200));
+    assertThat(archive.at(25_500).before()).isEqualTo(mark(25, 25_000));
+    assertThat(archive.at(55_500))
+        .isEqualTo(new Archive.Moment(mark(55, 55_000), mark(56, 56_000), true));
+  }
+
+  @Test
   void aClockThatWasSetBackSelectsNoLaterWrite() throws IOException {
     base(writer, CLUSTER, 10);
     writer.append(CLUSTER, true, List.of(block(11, 11, 5_000), block(12, 12, 6_000)));

@@ -18,15 +18,13 @@ import raftkv.client.KvException;
 import raftkv.client.WatchOptions;
 import raftkv.proto.kv.v1.TimeMarksResponse;
 import raftkv.units.PointInTime;
+import raftkv.units.TimeSearch;
 
 /**
  * Converts between indexes and times, with the time marks of several nodes. One node's marks fill
  * the gaps that another has from being down, partitioned or on an earlier release.
  */
 public final class Timeline {
-  /** Marks are a second apart. One that is older than this does not describe a time. */
-  private static final long MAX_GAP_MILLIS = 3_000;
-
   /** A node's clock is corrected if it is further than this from the median of the nodes. */
   private static final long MAX_SKEW_MILLIS = 2_000;
 
@@ -190,12 +188,9 @@ public final class Timeline {
   public Bounds around(PointInTime.Time time) {
     List<Bounds> all = new ArrayList<>();
     for (Node node : nodes) {
-      long millis = time.millis(node.nowMillis);
-      Bounds found = node.around(mark -> mark.millis > millis);
-      Mark before = found.before;
-      boolean isIdle = before != null && found.after != null && found.after.index == before.index;
-      boolean isRecent = before != null && millis - before.millis <= MAX_GAP_MILLIS;
-      all.add(new Bounds(before, found.after, isIdle || isRecent));
+      TimeSearch<Mark> search = new TimeSearch<>(time.millis(node.nowMillis));
+      node.marks.forEach(mark -> search.add(mark, mark.index, mark.millis));
+      all.add(new Bounds(search.before(), search.after(), search.isCovered()));
     }
     return narrowest(all);
   }
@@ -206,7 +201,9 @@ public final class Timeline {
     Mark before = found.before;
     Mark after = found.after;
     boolean isTight =
-        before != null && after != null && after.millis - before.millis <= MAX_GAP_MILLIS;
+        before != null
+            && after != null
+            && after.millis - before.millis <= TimeSearch.MAX_GAP_MILLIS;
     return new Bounds(before, after, isTight);
   }
 
