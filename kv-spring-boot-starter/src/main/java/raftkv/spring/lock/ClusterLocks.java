@@ -1,11 +1,14 @@
 package raftkv.spring.lock;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -19,6 +22,7 @@ import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
+import raftkv.client.Lease;
 import raftkv.client.Lock;
 import raftkv.client.LockOptions;
 import raftkv.client.Turn;
@@ -41,6 +45,12 @@ final class ClusterLocks {
 
   /** The attempts that may have a key. Guarded by this. */
   private final Set<Turn<Lock>> turns = new HashSet<>();
+
+  /** The acquisitions among the attempts. Guarded by this. */
+  private final Map<Turn<Lock>, Fence> fences = new HashMap<>();
+
+  /** The names that stay locked until {@link #close}, even if their owners unlock them. */
+  private final Set<String> kept = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closed;
 
@@ -108,7 +118,7 @@ final class ClusterLocks {
       requireOpen(name);
       Lock lock = turn.join();
       if (lock != null) {
-        fence = Fence.of(turn, lock, callbacks);
+        fence = hold(turn, lock);
       }
       if (lock != null || turn.blocker() != null) {
         lastFailure.set("");
@@ -130,6 +140,13 @@ final class ClusterLocks {
     Turn<Lock> turn = client.async().lock(name, new LockOptions(ttl, patience));
     turns.add(turn);
     return turn;
+  }
+
+  private synchronized Fence hold(Turn<Lock> turn, Lock lock) {
+    requireOpen(lock.name());
+    Fence fence = Fence.of(turn, lock, callbacks);
+    fences.put(turn, fence);
+    return fence;
   }
 
   private void requireOpen(String name) {
@@ -165,7 +182,10 @@ final class ClusterLocks {
    * Releases a lock, and returns whether it was held until now. Does not wait for a lost lock's key
    * to be deleted: the cluster may be unreachable, and the caller must learn of the loss at once.
    */
-  boolean release(Fence fence) {
+  boolean release(String name, Fence fence) {
+    if (kept.contains(name) && fence.isHeld()) {
+      return true;
+    }
     boolean held = fence.finish(client);
     CompletableFuture<Void> gone = leave(fence.turn());
     if (held) {
@@ -183,18 +203,28 @@ final class ClusterLocks {
 
   private synchronized void forget(Turn<Lock> turn) {
     turns.remove(turn);
+    fences.remove(turn);
+  }
+
+  void keepUntilClosed(String name) {
+    kept.add(name);
   }
 
   synchronized int size() {
     return turns.size();
   }
 
+  /** Tells the owners first, so that they can stop before another process gets their locks. */
   void close() {
     List<Turn<Lock>> all;
+    List<Fence> held;
     synchronized (this) {
       closed = true;
       all = List.copyOf(turns);
+      held = List.copyOf(fences.values());
     }
+    held.forEach(fence -> fence.lose(Lease.End.CLOSED));
+    limited(CompletableFuture.runAsync(() -> {}, callbacks), ttl).join();
     all.stream().map(this::leave).toList().forEach(CompletableFuture::join);
   }
 

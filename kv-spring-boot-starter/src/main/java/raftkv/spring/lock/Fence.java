@@ -1,5 +1,7 @@
 package raftkv.spring.lock;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.apache.commons.logging.Log;
@@ -29,6 +31,9 @@ public final class Fence {
 
   /** Completes with true if the lock is lost, and with false if it is unlocked before that. */
   private final CompletableFuture<Boolean> lost = new CompletableFuture<>();
+
+  /** The callbacks that wait for a loss. Guards itself, and the completion of {@link #lost}. */
+  private final List<Runnable> waiting = new ArrayList<>();
 
   private Fence(Turn<Lock> turn, Lock lock, Executor callbacks) {
     this.turn = turn;
@@ -80,13 +85,20 @@ public final class Fence {
    * delays the others.
    */
   public void onLost(Runnable callback) {
-    var unused =
-        lost.thenAccept(
-            wasLost -> {
-              if (wasLost) {
-                callbacks.execute(() -> run(callback));
-              }
-            });
+    synchronized (waiting) {
+      if (!lost.isDone()) {
+        waiting.add(callback);
+      } else if (lost.join()) {
+        callbacks.execute(() -> run(callback));
+      }
+    }
+  }
+
+  /** Removes a callback, unless the lock is lost already. Pass the object that was added. */
+  public void removeOnLost(Runnable callback) {
+    synchronized (waiting) {
+      waiting.remove(callback);
+    }
   }
 
   private void run(Runnable callback) {
@@ -117,12 +129,21 @@ public final class Fence {
         lose(Lease.End.GONE);
       }
     }
-    return isHeld() && lost.complete(false);
+    return isHeld() && end(false);
   }
 
-  private void lose(Lease.End why) {
-    // Closing is the normal end of a leader, whose initiator stops without waiting for its unlock.
-    if (lost.complete(true) && why != Lease.End.CLOSED) {
+  /** Returns whether this call ended the acquisition. */
+  private boolean end(boolean isLoss) {
+    synchronized (waiting) {
+      boolean first = lost.complete(isLoss);
+      waiting.forEach(this::onLost);
+      waiting.clear();
+      return first;
+    }
+  }
+
+  void lose(Lease.End why) {
+    if (end(true) && why != Lease.End.CLOSED) {
       String cause =
           why == Lease.End.GONE
               ? "its key was deleted or its lease expired"

@@ -160,7 +160,7 @@ public final class KvLock implements Lock {
       if (local.mutex.getHoldCount() == 1) {
         Fence fence = Objects.requireNonNull(local.fence);
         local.fence = null;
-        if (!registry.cluster().release(fence)) {
+        if (!registry.cluster().release(name, fence)) {
           throw lost();
         }
       }

@@ -9,6 +9,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.integration.support.locks.LockRegistry;
 import raftkv.client.KvClient;
@@ -41,5 +42,10 @@ public final class KvLockAutoConfiguration {
   @ConditionalOnMissingBean(LockRegistry.class)
   KvLockRegistry kvLockRegistry(KvClient client, LockProperties properties) {
     return new KvLockRegistry(client, properties.prefix(), properties.ttl());
+  }
+
+  @Bean
+  static ShutdownOrder kvLockShutdownOrder(ConfigurableApplicationContext context) {
+    return new ShutdownOrder(context);
   }
 }

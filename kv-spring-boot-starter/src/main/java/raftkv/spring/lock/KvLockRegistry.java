@@ -58,7 +58,8 @@ public final class KvLockRegistry implements LockRegistry<KvLock>, AutoCloseable
 
   /**
    * Releases all locks, and returns when the cluster has deleted their keys or did not respond in
-   * time. Their owners see a loss, and waiting threads get an exception instead of the lock.
+   * time. Their owners see a loss first, and their callbacks get up to one TTL to finish. Waiting
+   * threads get an exception instead of the lock.
    */
   @Override
   public void close() {
