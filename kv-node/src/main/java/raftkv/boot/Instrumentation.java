@@ -1,5 +1,6 @@
 package raftkv.boot;
 
+import raftkv.node.contract.Requests;
 import raftkv.node.recovery.LogRestoration;
 import raftkv.ports.FenceStore;
 import raftkv.ports.LogStore;
@@ -8,7 +9,7 @@ import raftkv.ports.StateMachine;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.wal.SegmentedWal;
 
-/** Lets the simulator's checkers see what a node does with its storage and state. */
+/** Lets the simulator's checkers see what a node does with its storage, state and requests. */
 public interface Instrumentation {
   /** For a node that nobody observes. */
   Instrumentation NONE = new Instrumentation() {};
@@ -31,6 +32,11 @@ public interface Instrumentation {
 
   default SnapshotStore snapshots(SnapshotStore snapshots) {
     return snapshots;
+  }
+
+  /** The node as its request layer sees it. */
+  default Requests requests(Requests requests) {
+    return requests;
   }
 
   /** The repaired log is about to replace the damaged one. */

@@ -30,7 +30,7 @@ import raftkv.storage.wal.WalConfig;
 import raftkv.storage.wal.WalTimer;
 
 /**
- * One node: its storage, its state and the loop that drives them.
+ * One node: its storage, its state, the loop that drives them, and its request layer.
  *
  * <pre>
  *   read snapshots and log --- intact ---------------------------------> opened
@@ -46,6 +46,7 @@ public final class Node {
   private final ValueStore values;
   private final FenceStore fences;
   private final RaftRuntime runtime;
+  private final RequestLayer layer;
   private final Runnable recordClusterId;
 
   /**
@@ -54,7 +55,11 @@ public final class Node {
    * @param valueCacheBytes the heap for values that are also on disk
    */
   public record Settings(
-      NodeConfig node, WalConfig wal, long valueCacheBytes, TokenKeySource tokenKeys) {}
+      NodeConfig node,
+      WalConfig wal,
+      RequestLayer.Limits requests,
+      long valueCacheBytes,
+      TokenKeySource tokenKeys) {}
 
   /**
    * Begins to open the node in the platform's directory. It reads the disk, but never waits for
@@ -97,6 +102,7 @@ public final class Node {
             from.settings.tokenKeys(),
             platform::fail);
     this.runtime = assembly.assemble(found, ports, platform.random());
+    this.layer = from.layer(host, observed.requests(runtime.requests()), machine, values);
     this.recordClusterId = new ClusterIdWriter(platform, machine, host)::start;
   }
 
@@ -132,6 +138,10 @@ public final class Node {
 
   public Requests requests() {
     return runtime.requests();
+  }
+
+  public RequestLayer layer() {
+    return layer;
   }
 
   /** The node's replica of the state. Owned by the loop. */
@@ -213,7 +223,7 @@ public final class Node {
               intact,
               snapshots(host, empty),
               result -> platform.resume(() -> repaired(host, damaged, result)));
-      host.repairs(damaged, restoration.requests(), values(host));
+      host.repairs(damaged, layer(host, restoration.requests(), empty, values(host)));
       restoration.start();
     }
 
@@ -237,6 +247,12 @@ public final class Node {
       long lastIndex = found.base().index() + found.entries().size();
       Platform.Host host = platform.newHost(machine, log.hardState().incarnation(), lastIndex);
       host.opened(new Node(this, host, log, found), found);
+    }
+
+    private RequestLayer layer(
+        Platform.Host host, Requests requests, KvStateMachine state, ValueStore values) {
+      return new RequestLayer(
+          requests, state, host.loop(), values, host.worker(Job.READ), settings.requests());
     }
 
     private ValueStore values(Platform.Host host) {

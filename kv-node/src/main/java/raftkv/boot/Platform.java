@@ -3,11 +3,9 @@ package raftkv.boot;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeFailure;
-import raftkv.node.contract.Requests;
 import raftkv.ports.EventLoop;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Transport;
-import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
@@ -28,6 +26,8 @@ public interface Platform {
     LOG_READ,
     /** Reads values. */
     LOAD,
+    /** Runs and serializes the reads that are too large for a turn. */
+    READ,
     /** Writes and reads snapshots. */
     SNAPSHOT
   }
@@ -44,8 +44,8 @@ public interface Platform {
     /** The same worker each time. */
     Worker worker(Job job);
 
-    /** The log is being repaired. Clients are to get the responses of these requests meanwhile. */
-    void repairs(DamagedLog log, Requests requests, ValueStore values);
+    /** The log is being repaired. Clients are to get the responses of this layer meanwhile. */
+    void repairs(DamagedLog log, RequestLayer layer);
 
     /** The repair is over, and this host is no longer needed. */
     void close();

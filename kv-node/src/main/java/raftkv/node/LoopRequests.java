@@ -133,7 +133,7 @@ final class LoopRequests implements Requests {
 
   @Override
   public void onChange(BooleanSupplier task) {
-    loop.execute(() -> routers.changes.add(task));
+    routers.changes.add(task);
   }
 
   @Override

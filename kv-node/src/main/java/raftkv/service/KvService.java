@@ -13,7 +13,6 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
 import raftkv.ports.FormatLevel;
-import raftkv.ports.MemoryPlan;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
@@ -35,6 +34,9 @@ import raftkv.state.model.TxnBranches;
 public final class KvService {
   /** The units of {@link ReadView} work per turn in production: a millisecond or two. */
   public static final long READ_WORK_PER_TURN = 4_096;
+
+  /** The write window in production: about 3,000 small puts, 8 MiB, or 16,000 keys. */
+  public static final long WRITE_WINDOW_COST = 1 << 17;
 
   /** How long a request waits for the state that can verify its caller. */
   private static final long CATCH_UP_NANOS = 2_000_000_000L;
@@ -69,6 +71,14 @@ public final class KvService {
    */
   public record Reads(ValueStore values, Worker worker, long workPerTurn) {}
 
+  /**
+   * The limits of the {@link WriteWindow}.
+   *
+   * @param maxCost the cost of the writes in flight. The last write may exceed it
+   * @param maxWaitingBytes the heap of waiting writes. A client's first one may use an eighth more
+   */
+  public record Writes(long maxCost, long maxWaitingBytes) {}
+
   private final Requests requests;
   private final KvStateMachine machine;
   private final OutboundBudget budget;
@@ -85,13 +95,13 @@ public final class KvService {
       EventLoop loop,
       OutboundBudget budget,
       Reads reads,
-      long heapBytes) {
+      Writes writes) {
     this.requests = requests;
     this.machine = machine;
     this.budget = budget;
     this.activity = new Activity(loop);
     this.watchStarts = new WatchStarts(machine);
-    this.window = new WriteWindow(requests, loop, watchStarts, MemoryPlan.queuedWrites(heapBytes));
+    this.window = new WriteWindow(requests, loop, watchStarts, writes);
     Worker worker = reads.values.reading(reads.worker);
     ValueLoader loader = new ValueLoader(loop, reads.values, worker, machine.valueCache());
     this.scheduler = new ReadScheduler(requests, loop, worker, loader, reads.workPerTurn);

@@ -17,15 +17,6 @@ import raftkv.service.activity.Cost;
  * by the loop.
  */
 final class WriteWindow {
-  /** About 3,000 small puts, 8 MiB, or 16,000 keys. The last write may exceed it. */
-  private static final long MAX_COST = 1 << 17;
-
-  /** A write of up to 128 KiB or 256 keys is light. */
-  private static final long LIGHT_COST = MAX_COST / 64;
-
-  /** Light writes need not wait for a full window, up to this total. */
-  private static final long MAX_BYPASS_COST = MAX_COST / 8;
-
   /** The approximate heap of a waiting write without its command. */
   private static final long OVERHEAD_BYTES = 1 << 10;
 
@@ -35,8 +26,14 @@ final class WriteWindow {
   private final EventLoop loop;
   private final WatchStarts watches;
 
-  /** The heap of waiting writes. A client's first one may use an eighth more. */
+  private final long maxCost;
   private final long maxWaitingBytes;
+
+  /** In production, a write of up to 128 KiB or 256 keys is light. */
+  private final long lightCost;
+
+  /** Light writes need not wait for a full window, up to this total. */
+  private final long maxBypassCost;
 
   private final FairQueue<Waiting> queue = new FairQueue<>(Waiting::cost);
   private long inFlight;
@@ -71,24 +68,27 @@ final class WriteWindow {
     }
   }
 
-  WriteWindow(Requests requests, EventLoop loop, WatchStarts watches, long maxWaitingBytes) {
+  WriteWindow(Requests requests, EventLoop loop, WatchStarts watches, KvService.Writes limits) {
     this.requests = requests;
     this.loop = loop;
     this.watches = watches;
-    this.maxWaitingBytes = maxWaitingBytes;
+    this.maxCost = limits.maxCost();
+    this.maxWaitingBytes = limits.maxWaitingBytes();
+    this.lightCost = maxCost / 64;
+    this.maxBypassCost = maxCost / 8;
   }
 
   /** Proposes the write, after all earlier ones of its client, or refuses it. */
   void submit(PendingWrite<?> write) {
-    if (inFlight < MAX_COST && queue.isEmpty()) {
+    if (inFlight < maxCost && queue.isEmpty()) {
       propose(write, write.cost(), false);
       return;
     }
     Client client = write.exchange().client();
     boolean first = !queue.contains(client);
-    long cost = first && bypassing < MAX_BYPASS_COST ? write.cost() : Long.MAX_VALUE;
+    long cost = first && bypassing < maxBypassCost ? write.cost() : Long.MAX_VALUE;
     long bytes = OVERHEAD_BYTES + write.request().command().length();
-    if (cost <= LIGHT_COST) {
+    if (cost <= lightCost) {
       propose(write, cost, true);
     } else if (waitingBytes + bytes > maxWaitingBytes + (first ? maxWaitingBytes / 8 : 0)) {
       write.exchange().refuse(OVERLOADED);
@@ -120,7 +120,7 @@ final class WriteWindow {
 
   /** A follower must not forward heavy writes faster than it applies them: its reads would lag. */
   private void releaseWhenApplied(PendingWrite<?> write, long cost, @Nullable Written written) {
-    if (cost > LIGHT_COST
+    if (cost > lightCost
         && !queue.isEmpty()
         && written != null
         && write.machine().appliedIndex() < written.position().index()) {
@@ -137,7 +137,7 @@ final class WriteWindow {
       return;
     }
     admitting = true;
-    while (inFlight < MAX_COST && !queue.isEmpty()) {
+    while (inFlight < maxCost && !queue.isEmpty()) {
       Waiting next = queue.remove();
       waitingBytes -= next.bytes;
       next.deadline.cancel();

@@ -14,14 +14,12 @@ import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.EventLoop;
 import raftkv.service.KvService;
-import raftkv.service.OutboundBudget;
 import raftkv.service.Responder;
 import raftkv.service.auth.Authenticator;
 import raftkv.service.auth.Credentials;
 import raftkv.service.auth.RebuildMonitor;
 import raftkv.service.watch.ClientWatch;
 import raftkv.service.watch.Subscription;
-import raftkv.service.watch.WatchLimits;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.model.AuthChange;
 import raftkv.state.model.AuthCommand;
@@ -142,18 +140,11 @@ final class CatchUpAccessTest extends ValueCluster {
       implements Responder<String>, Subscription.Listener, ClientWatch.Receiver {
     final List<String> outcomes = new ArrayList<>();
 
-    private final OutboundBudget budget =
-        new OutboundBudget(loop, OutboundBudget.Limits.of(32 << 20));
-    private final KvService service;
-    private final WatchRegistry watches;
+    private final KvService service = third.layer().service();
+    private final WatchRegistry watches = third.layer().watches();
     private final Credentials credentials;
 
     AnonymousClient(RebuildMonitor monitor) {
-      var reads = new KvService.Reads(new NoValues(), loop::execute, KvService.READ_WORK_PER_TURN);
-      service = new KvService(third.requests(), third.machine, loop, budget, reads, 1 << 30);
-      watches =
-          new WatchRegistry(
-              service, third.requests(), third.machine, loop, WatchLimits.forHeap(64 << 20));
       var authenticator =
           new Authenticator(
               third.machine,
@@ -173,7 +164,7 @@ final class CatchUpAccessTest extends ValueCluster {
     void watch() {
       Selection selection = Selection.of(KeyRange.only(key("watched")));
       watches
-          .subscribe(budget.connect().open(() -> {}), this)
+          .subscribe(service.budget().connect().open(() -> {}), this)
           .create(new ClientWatch.Request(selection, putIndex, false), deadline(), this);
     }
 

@@ -3,10 +3,8 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -16,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.boot.RequestLayer;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.identity.Client;
@@ -23,7 +22,6 @@ import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.raft.Bytes;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
-import raftkv.service.OutboundBudget;
 import raftkv.service.activity.Activity;
 import raftkv.service.auth.Credentials;
 import raftkv.state.KvStateMachine;
@@ -51,10 +49,7 @@ final class FairnessTest extends ValueCluster {
   /** Its two writes in flight fill the window. */
   private static final int MANY_KEYS = 9_000;
 
-  private final VirtualTime.Loop loop = time.new Loop();
-  private final Map<KvNode, KvService> services = new HashMap<>();
   private final Set<Integer> closed = new HashSet<>();
-  private long heapBytes = 1 << 30;
 
   private record Caller(Client client) implements Credentials {
     @Override
@@ -187,7 +182,9 @@ final class FairnessTest extends ValueCluster {
   @ParameterizedTest
   @CsvSource({"256, 16", "1024, 48", "8192, 48"})
   void aFullQueueRefusesItsClientButTakesTheFirstWriteOfAnother(long heapMib, int queueMib) {
-    heapBytes = heapMib << 20;
+    nodes.forEach(KvNode::kill);
+    nodes.forEach(node -> node.requestLimits = RequestLayer.Limits.of(heapMib << 20, 32 << 20));
+    start();
     fillWindowWithoutQuorum();
     KvCommand large = putOf((1 << 20) - 2_000);
 
@@ -217,7 +214,7 @@ final class FairnessTest extends ValueCluster {
   @Test
   void theLoadOfATransactionIncludesTheRangeThatItCompares() {
     fill("put/data/", MANY_KEYS, 0);
-    Activity activity = services.computeIfAbsent(leader, this::serviceOf).activity();
+    Activity activity = leader.layer().service().activity();
     activity.start();
 
     indexOf(send(leader, HEAVY, compareAll("put/data/")));
@@ -287,8 +284,8 @@ final class FairnessTest extends ValueCluster {
 
   private Answer<Outcome<Long>> send(KvNode node, int connection, KvCommand command, long millis) {
     Answer<Outcome<Long>> answer = new Answer<>();
-    services
-        .computeIfAbsent(node, this::serviceOf)
+    node.layer()
+        .service()
         .write(
             command,
             Routing.ANY,
@@ -304,11 +301,5 @@ final class FairnessTest extends ValueCluster {
                 () -> closed.contains(connection)),
             result -> ((KvAnswer.Result) result).index());
     return answer;
-  }
-
-  private KvService serviceOf(KvNode node) {
-    var budget = new OutboundBudget(loop, OutboundBudget.Limits.of(32 << 20));
-    var reads = new KvService.Reads(new NoValues(), loop::execute, KvService.READ_WORK_PER_TURN);
-    return new KvService(node.requests(), node.machine, loop, budget, reads, heapBytes);
   }
 }

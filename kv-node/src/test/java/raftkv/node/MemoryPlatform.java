@@ -15,6 +15,7 @@ import raftkv.boot.Instrumentation;
 import raftkv.boot.Node;
 import raftkv.boot.Platform;
 import raftkv.boot.Platform.Job;
+import raftkv.boot.RequestLayer;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.turn.NodeConfig;
@@ -23,7 +24,6 @@ import raftkv.ports.EventLoop;
 import raftkv.ports.LimitBook;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Transport;
-import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
@@ -65,6 +65,7 @@ public abstract class MemoryPlatform implements Platform {
   long historyBytes = 16 << 20;
   long historyFloorBytes = LimitBook.MIN_BYTES_ON_FULL_DISK;
   WalConfig wal = segmentsOf(64 << 10);
+  RequestLayer.Limits requestLimits = RequestLayer.Limits.of(1 << 30, 32 << 20);
   UnaryOperator<NodeConfig> tuning = UnaryOperator.identity();
 
   /** False if the test raises the level itself. */
@@ -81,7 +82,7 @@ public abstract class MemoryPlatform implements Platform {
   private NodeConfig config;
   VirtualTime.Loop loop;
   private @Nullable Node node;
-  private @Nullable Requests requests;
+  private @Nullable RequestLayer layer;
   DurableState durable = DurableState.BLANK;
 
   MemoryPlatform(KvCluster cluster, NodeId id) {
@@ -102,7 +103,7 @@ public abstract class MemoryPlatform implements Platform {
     config = tuning.apply(cluster.configOf(id));
     TokenKeySource tokenKeys =
         new TokenKeySource(new Xoshiro256(id.value()), cluster::wallMillis, TOKEN_KEY_NANOS);
-    Node.open(this, new Node.Settings(config, wal, 0, tokenKeys));
+    Node.open(this, new Node.Settings(config, wal, requestLimits, 0, tokenKeys));
   }
 
   @Override
@@ -180,7 +181,7 @@ public abstract class MemoryPlatform implements Platform {
       long latencyNanos =
           switch (job) {
             case DISK -> forceNanos;
-            case FILE -> MILLI / 5;
+            case FILE, READ -> MILLI / 5;
             case LOG_READ -> logReadNanos;
             case LOAD -> loadNanos;
             case SNAPSHOT -> snapshotNanos;
@@ -197,8 +198,8 @@ public abstract class MemoryPlatform implements Platform {
     }
 
     @Override
-    public void repairs(DamagedLog log, Requests meanwhile, ValueStore values) {
-      requests = meanwhile;
+    public void repairs(DamagedLog log, RequestLayer meanwhile) {
+      layer = meanwhile;
     }
 
     @Override
@@ -210,7 +211,7 @@ public abstract class MemoryPlatform implements Platform {
     @Override
     public void opened(Node opened, DurableState found) {
       node = opened;
-      requests = opened.requests();
+      layer = opened.layer();
       opened.start();
     }
   }
@@ -269,7 +270,7 @@ public abstract class MemoryPlatform implements Platform {
     hanging.values().forEach(List::clear);
     paused = false;
     node = null;
-    requests = null;
+    layer = null;
     cluster.network.gone(address);
     disk = disk.crash(PowerCutOutcome.none());
   }
@@ -284,11 +285,11 @@ public abstract class MemoryPlatform implements Platform {
   }
 
   boolean isUp() {
-    return requests != null && !paused;
+    return layer != null && !paused;
   }
 
   boolean isRepairingLog() {
-    return requests != null && node == null;
+    return layer != null && node == null;
   }
 
   void restart() {
@@ -297,6 +298,10 @@ public abstract class MemoryPlatform implements Platform {
   }
 
   Requests requests() {
-    return Objects.requireNonNull(requests, "the node is down");
+    return layer().requests();
+  }
+
+  RequestLayer layer() {
+    return Objects.requireNonNull(layer, "the node is down");
   }
 }

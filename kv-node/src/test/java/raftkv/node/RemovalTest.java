@@ -21,14 +21,11 @@ import raftkv.node.contract.MemberRequest.Add;
 import raftkv.node.contract.MemberRequest.Remove;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.EventLoop;
 import raftkv.ports.Written;
-import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.service.lock.LockService;
 import raftkv.service.lock.Place;
 import raftkv.service.watch.Subscription;
-import raftkv.service.watch.WatchLimits;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KvEntry;
@@ -229,21 +226,14 @@ final class RemovalTest extends MemberCluster {
 
   /** The long-lived calls of a node's service layer. */
   private final class Streams {
-    private final EventLoop loop = time.new Loop();
-    private final OutboundBudget budget =
-        new OutboundBudget(loop, OutboundBudget.Limits.of(64 << 20));
+    private final OutboundBudget budget;
     private final WatchRegistry watches;
     private final LockService locks;
 
     Streams(KvNode node) {
-      KvService.Reads reads =
-          new KvService.Reads(new NoValues(), loop::execute, KvService.READ_WORK_PER_TURN);
-      KvService service =
-          new KvService(node.requests(), node.machine, loop, budget, reads, 1 << 30);
-      watches =
-          new WatchRegistry(
-              service, node.requests(), node.machine, loop, WatchLimits.forHeap(64 << 20));
-      locks = new LockService(service, node.machine, watches, loop, LockService.MAX_KEYS);
+      budget = node.layer().service().budget();
+      watches = node.layer().watches();
+      locks = node.layer().locks();
     }
 
     Answer<Outcome<Place>> lock(long lease) {

@@ -24,7 +24,7 @@ import raftkv.ports.EventLoop;
 import raftkv.service.KvService;
 import raftkv.service.UserService;
 import raftkv.service.auth.Authenticator;
-import raftkv.service.watch.WatchLimits;
+import raftkv.service.lock.LockService;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
 
@@ -55,7 +55,6 @@ public final class ApiServer {
    * @param diagnostics for an engineer after an incident
    * @param certificateEndMillis when this node's certificate ends; 0 without TLS
    * @param health the health of the whole cluster
-   * @param heapBytes the heap that the node may use
    */
   public record Node(
       Requests requests,
@@ -69,19 +68,27 @@ public final class ApiServer {
       TimeMarks timeMarks,
       Diagnostics diagnostics,
       LongSupplier certificateEndMillis,
-      HealthMonitor health,
-      long heapBytes) {}
+      HealthMonitor health) {}
 
   /** What all APIs of a node have in common. */
   public record Shared(
-      KvService service, Errors errors, WatchRegistry watches, UserService users) {}
+      KvService service,
+      Errors errors,
+      WatchRegistry watches,
+      LockService locks,
+      UserService users) {}
 
   /**
    * What serves the requests of all APIs.
    *
    * @param authenticator has the node's tokens and audit log
    */
-  public record Services(KvService data, UserService users, Authenticator authenticator) {}
+  public record Services(
+      KvService data,
+      WatchRegistry watches,
+      LockService locks,
+      UserService users,
+      Authenticator authenticator) {}
 
   /**
    * One API of the node.
@@ -116,7 +123,8 @@ public final class ApiServer {
     Errors errors = new Errors(node.endpoints(), node.electionNanos(), log);
     this.loop = node.loop();
     this.health = new HealthReporter(node.loop(), node.requests());
-    this.shared = shared(node, services, errors);
+    this.shared =
+        new Shared(services.data(), errors, services.watches(), services.locks(), services.users());
     this.apis = factories.stream().map(factory -> factory.create(node, shared)).toList();
     this.access = new AccessGuard(node, shared, apis, services.authenticator(), log);
     List<ServerServiceDefinition> all = new ArrayList<>();
@@ -129,13 +137,6 @@ public final class ApiServer {
         List.of(new ConnectionGuard(node.connections(), errors), access);
     this.methods = new GuardedMethods(node, shared, log, guards, all);
     this.server = methods.serve(builder.get());
-  }
-
-  private static Shared shared(Node node, Services services, Errors errors) {
-    WatchLimits limits = WatchLimits.forHeap(node.heapBytes());
-    WatchRegistry watches =
-        new WatchRegistry(services.data(), node.requests(), node.machine(), node.loop(), limits);
-    return new Shared(services.data(), errors, watches, services.users());
   }
 
   /** The methods of all services, for HTTP/1.1. */

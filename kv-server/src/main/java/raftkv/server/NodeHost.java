@@ -21,6 +21,7 @@ import raftkv.api.kv.StatusPoller;
 import raftkv.boot.Node;
 import raftkv.boot.Platform;
 import raftkv.boot.Platform.Job;
+import raftkv.boot.RequestLayer;
 import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.monitoring.health.Observation;
@@ -28,9 +29,7 @@ import raftkv.net.NettyLoop;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.ports.EventLoop;
-import raftkv.ports.MemoryPlan;
 import raftkv.ports.Transport;
-import raftkv.ports.ValueStore;
 import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
 import raftkv.server.runtime.ExecutorEventLoop;
@@ -38,7 +37,6 @@ import raftkv.server.runtime.MachineClock;
 import raftkv.server.runtime.MachineRandom;
 import raftkv.server.runtime.ThreadWorker;
 import raftkv.service.KvService;
-import raftkv.service.OutboundBudget;
 import raftkv.service.UserService;
 import raftkv.service.auth.AuthMonitor;
 import raftkv.service.auth.Authenticator;
@@ -61,7 +59,6 @@ final class NodeHost implements Platform.Host {
   final KvStateMachine machine;
   private final Startup startup;
   private final ServerConfig config;
-  private final ThreadWorker readWorker;
   private final ThreadWorker authWorker;
   private final Map<Job, ThreadWorker> workers = new EnumMap<>(Job.class);
   private @Nullable Node node;
@@ -85,7 +82,6 @@ final class NodeHost implements Platform.Host {
         new NettyLoop(
             "kv-" + config.self() + "-loop", NodeSettings.security(config), dependencies.memory());
     this.loop = new ExecutorEventLoop(netty.executor(), dependencies.fatalListener());
-    this.readWorker = dependencies.startWorker(config, "read");
     this.authWorker = dependencies.startWorker(config, "auth");
     for (Job job : Job.values()) {
       String name = job.name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -144,10 +140,10 @@ final class NodeHost implements Platform.Host {
   }
 
   @Override
-  public void repairs(DamagedLog log, Requests requests, ValueStore values) {
-    api = newApi(requests, values, () -> RebuildMonitor.Phase.EMPTY);
+  public void repairs(DamagedLog log, RequestLayer layer) {
+    api = newApi(layer, () -> RebuildMonitor.Phase.EMPTY);
     listen();
-    startup.health().follow(loop, requests);
+    startup.health().follow(loop, layer.requests());
   }
 
   @Override
@@ -155,7 +151,7 @@ final class NodeHost implements Platform.Host {
     node = opened;
     RebuildMonitor monitor = new RebuildMonitor(machine, found, opened.isPartial(), loop);
     monitor.start(opened.requests(), startup.secret() != null || netty.usesNodeCertificates());
-    api = newApi(opened.requests(), opened.values(), monitor::phase);
+    api = newApi(opened.layer(), monitor::phase);
   }
 
   boolean hasNode() {
@@ -170,9 +166,9 @@ final class NodeHost implements Platform.Host {
     return Objects.requireNonNull(api);
   }
 
-  /** Creates the server that passes gRPC and JSON calls to these requests. */
-  private ApiServer newApi(
-      Requests requests, ValueStore values, Supplier<RebuildMonitor.Phase> rebuild) {
+  /** Creates the server that passes gRPC and JSON calls to this layer. */
+  private ApiServer newApi(RequestLayer layer, Supplier<RebuildMonitor.Phase> rebuild) {
+    Requests requests = layer.requests();
     Monitoring monitoring = startup.monitoring();
     var builder = netty.server(NodeSettings.listenAddress(config));
     ApiServer created =
@@ -180,7 +176,7 @@ final class NodeHost implements Platform.Host {
             monitoring.calls.counting(builder),
             transport.service(),
             apiNode(requests),
-            services(requests, values, rebuild),
+            services(layer, rebuild),
             List.of(KvServices::of, EtcdServices::of));
     netty.serveHttp(
         new Gateway(
@@ -188,7 +184,7 @@ final class NodeHost implements Platform.Host {
                 created.methods(),
                 requests,
                 netty.inbound(),
-                readWorker,
+                worker(Job.READ),
                 monitoring.calls,
                 monitoring.clientPortPages)));
     return created;
@@ -209,8 +205,7 @@ final class NodeHost implements Platform.Host {
         startup.timeMarks(),
         new DiagnosticTexts(config, startup.dependencies(), monitoring.pages::metricsText),
         netty::certificateEndMillis,
-        monitoring.health,
-        startup.dependencies().heapBytes());
+        monitoring.health);
   }
 
   /** Polls the members' status over the links to them. */
@@ -222,9 +217,9 @@ final class NodeHost implements Platform.Host {
         startup.monitoring().calls.peers);
   }
 
-  private ApiServer.Services services(
-      Requests requests, ValueStore values, Supplier<RebuildMonitor.Phase> rebuild) {
-    KvService data = service(requests, values);
+  private ApiServer.Services services(RequestLayer layer, Supplier<RebuildMonitor.Phase> rebuild) {
+    KvService data = layer.service();
+    data.activity().logSlowRequests(config.slowRequestMs() * 1_000_000L, LOG::info);
     Authenticator authenticator =
         new Authenticator(
             machine,
@@ -235,26 +230,9 @@ final class NodeHost implements Platform.Host {
             startup.dependencies().wallMillis(),
             MachineRandom.secure());
     boolean requiresTls = NodeSettings.endpoints(config).requireTls();
-    requests.onChange(new AuthMonitor(machine, requiresTls)::onChange);
+    layer.requests().onChange(new AuthMonitor(machine, requiresTls)::onChange);
     UserService users = new UserService(data, machine, authenticator, transport::authEnableRefusal);
-    return new ApiServer.Services(data, users, authenticator);
-  }
-
-  /** Responses get half of the direct memory. Requests, peers and the log share the rest. */
-  private KvService service(Requests requests, ValueStore values) {
-    long directBytes = startup.dependencies().memory().directBytes();
-    OutboundBudget budget =
-        new OutboundBudget(loop, OutboundBudget.Limits.of(MemoryPlan.responses(directBytes)));
-    KvService service =
-        new KvService(
-            requests,
-            machine,
-            loop,
-            budget,
-            new KvService.Reads(values, readWorker, KvService.READ_WORK_PER_TURN),
-            startup.dependencies().heapBytes());
-    service.activity().logSlowRequests(config.slowRequestMs() * 1_000_000L, LOG::info);
-    return service;
+    return new ApiServer.Services(data, layer.watches(), layer.locks(), users, authenticator);
   }
 
   /**
@@ -298,7 +276,7 @@ final class NodeHost implements Platform.Host {
     }
     loop.close();
     worker(Job.SNAPSHOT).close();
-    readWorker.close();
+    worker(Job.READ).close();
     worker(Job.LOAD).close();
     authWorker.close();
     netty.close();

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.boot.Instrumentation;
 import raftkv.boot.Node;
 import raftkv.boot.Platform;
+import raftkv.boot.RequestLayer;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.node.contract.NodeFailure;
@@ -51,12 +52,14 @@ final class RealPlatform implements Platform {
    */
   NodeHost open() {
     long heapBytes = startup.dependencies().heapBytes();
+    long directBytes = startup.dependencies().memory().directBytes();
     try {
       Node.open(
           this,
           new Node.Settings(
               NodeSettings.nodeConfig(config, heapBytes),
               startup.dependencies().wal(),
+              RequestLayer.Limits.of(heapBytes, MemoryPlan.responses(directBytes)),
               MemoryPlan.valueCache(heapBytes),
               TokenKeySource.daily(MachineRandom.secure(), startup.dependencies().wallMillis())));
       while (host == null || !host.hasNode()) {

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.RequestLayer;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.NoValues;
@@ -48,15 +49,11 @@ class KvServiceTest {
   private final TestLoop loop = new TestLoop();
   private final KvStateMachine machine = new KvStateMachine();
   private final Deque<Runnable> worker = new ArrayDeque<>();
-  private final OutboundBudget budget = new OutboundBudget(loop, OutboundBudget.Limits.of(1 << 20));
+  private final RequestLayer.Limits limits =
+      RequestLayer.Limits.of(1 << 30, 1 << 20).withReadWorkPerTurn(640);
   private final KvService service =
-      new KvService(
-          requests,
-          machine,
-          loop,
-          budget,
-          new KvService.Reads(new NoValues(), worker::add, 640),
-          1 << 30);
+      new RequestLayer(requests, machine, loop, new NoValues(), worker::add, limits).service();
+  private final OutboundBudget budget = service.budget();
 
   /** A client whose responses are their own size: that of the values in them. */
   private final class Client implements Responder<Long> {

@@ -9,18 +9,16 @@ import java.util.Deque;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.RequestLayer;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.NoValues;
 import raftkv.node.VirtualTime;
 import raftkv.ports.EventLoop;
 import raftkv.raft.Bytes;
-import raftkv.service.KvService;
-import raftkv.service.OutboundBudget;
 import raftkv.service.lock.LockCommands;
 import raftkv.service.lock.LockService;
 import raftkv.service.lock.Place;
-import raftkv.service.watch.WatchLimits;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Compact;
@@ -47,17 +45,12 @@ class LockServiceTest {
   /** What is applied here directly reaches the service only at the next {@link #settle}. */
   private final AppliedLog log = new AppliedLog(machine);
 
-  private final KvService service =
-      new KvService(
-          requests,
-          machine,
-          loop,
-          new OutboundBudget(loop, OutboundBudget.Limits.of(1 << 24)),
-          new KvService.Reads(new NoValues(), this::scanOnWorker, 8),
-          1 << 30);
-  private final WatchRegistry watches =
-      new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(1 << 28));
-  private final LockService locks = new LockService(service, machine, watches, loop, MAX_KEYS);
+  private final RequestLayer.Limits limits =
+      RequestLayer.Limits.of(1 << 30, 1 << 24).withReadWorkPerTurn(8).withLockKeys(MAX_KEYS);
+  private final RequestLayer layer =
+      new RequestLayer(requests, machine, loop, new NoValues(), this::scanOnWorker, limits);
+  private final WatchRegistry watches = layer.watches();
+  private final LockService locks = layer.locks();
   private final Deque<Runnable> inFlight = new ArrayDeque<>();
   private int longScans;
 

@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.etcd.EtcdServices;
 import raftkv.api.kv.KvServices;
+import raftkv.boot.RequestLayer;
 import raftkv.errors.Outcome;
 import raftkv.identity.CallerIdentity;
 import raftkv.monitoring.health.HealthMonitor;
@@ -58,7 +59,7 @@ final class ServiceFixture implements AutoCloseable {
   final ScriptedRequests requests = new ScriptedRequests();
   final TestLoop loop = new TestLoop();
   final KvStateMachine machine = new KvStateMachine();
-  final OutboundBudget budget = new OutboundBudget(loop, OutboundBudget.Limits.of(32 << 20));
+  final OutboundBudget budget;
   final TimeMarks timeMarks = new TimeMarks(List.of(), new TimeMarksTest.Saved(), () -> 1_000, 0);
   final ApiServer.Api api;
   final WatchRegistry watches;
@@ -93,17 +94,16 @@ final class ServiceFixture implements AutoCloseable {
     Endpoints endpoints = new Endpoints(addresses, false, false);
     RefusalLog log = new RefusalLog(loop);
     Errors errors = new Errors(endpoints, ELECTION_NANOS, log);
-    KvService service =
-        new KvService(
-            requests,
-            machine,
-            loop,
-            budget,
-            new KvService.Reads(values, this::runOnWorker, KvService.READ_WORK_PER_TURN),
-            1 << 30);
+    RequestLayer.Limits limits =
+        RequestLayer.Limits.of(1 << 30, 32 << 20).withWatches(WatchLimits.forHeap(64 << 20));
+    RequestLayer layer =
+        new RequestLayer(requests, machine, loop, values, this::runOnWorker, limits);
+    KvService service = layer.service();
+    budget = service.budget();
+    watches = layer.watches();
     ApiServer.Node node = node(endpoints);
-    watches = new WatchRegistry(service, requests, machine, loop, WatchLimits.forHeap(64 << 20));
-    ApiServer.Shared shared = new ApiServer.Shared(service, errors, watches, users(service));
+    ApiServer.Shared shared =
+        new ApiServer.Shared(service, errors, watches, layer.locks(), users(service));
     api = KvServices.of(node, shared);
     List<ServerServiceDefinition> services = new ArrayList<>(api.services());
     services.addAll(EtcdServices.of(node, shared).services());
@@ -151,8 +151,7 @@ final class ServiceFixture implements AutoCloseable {
         timeMarks,
         answer -> answer.accept(Map.of()),
         () -> 0,
-        new HealthMonitor(new NodeId(1), local, HealthMonitor.STALL, () -> {}),
-        64 << 20);
+        new HealthMonitor(new NodeId(1), local, HealthMonitor.STALL, () -> {}));
   }
 
   /** Applies every write at the same index with this result. */

@@ -15,10 +15,12 @@ import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.check.LockChecker;
 import raftkv.simulation.client.ClientBehavior;
+import raftkv.simulation.client.LeavingClient;
 import raftkv.simulation.client.LockContender;
 import raftkv.simulation.client.LockHolder;
 import raftkv.simulation.client.LockNodes;
 import raftkv.simulation.client.SimClient;
+import raftkv.simulation.client.WatchProbe;
 import raftkv.simulation.client.Watcher;
 import raftkv.simulation.client.WriteProbe;
 import raftkv.simulation.node.SimNode;
@@ -65,6 +67,8 @@ final class LevelTwo {
   private final List<Watcher> watchers = new ArrayList<>();
   private final List<LockContender> contenders = new ArrayList<>();
   private final LockChecker lockChecker;
+  private final WatchProbe watchProbe;
+  private final LeavingClient leavingClient;
 
   LevelTwo(SimWorld world, SimClient.Dependencies shared, RandomGenerator random) {
     this.world = world;
@@ -80,7 +84,7 @@ final class LevelTwo {
     }
     Watcher.Servers servers = new Watcher.Servers(world.timeline(), random, world.machines());
     this.lockChecker = world.checker().committed().lockChecker(LockContender.KEYS);
-    LockNodes lockNodes = new LockNodes(world.timeline(), random, world.machines(), servers);
+    LockNodes lockNodes = new LockNodes(world.timeline(), random, world.machines());
     for (int i = 1; i <= CONTENDERS; i++) {
       SimClient client = new SimClient(150 + i, shared, behavior());
       LockContender.Side side = i % 2 == 0 ? LockContender.Side.CLIENT : LockContender.Side.SERVER;
@@ -91,6 +95,8 @@ final class LevelTwo {
       KeyRange range = prefix.equals(WATCHED_KEY) ? KeyRange.only(bytes) : KeyRange.prefix(bytes);
       watchers.add(new Watcher(range, servers, random, world.checker(), world.eventCounts()));
     }
+    this.watchProbe = new WatchProbe(shared, servers, world.writeBurst(), random, world.checker());
+    this.leavingClient = new LeavingClient(shared, random, world.checker(), world.violations());
   }
 
   private ClientBehavior behavior() {
@@ -121,8 +127,31 @@ final class LevelTwo {
     contenders.forEach(LockContender::start);
     watchers.forEach(Watcher::start);
     world.timeline().after(draw(5, 20) * Timeline.SECOND, this::stopLeader);
+    world.timeline().after(Timeline.SECOND, this::watchAndWrite);
+    if (world.tuning().pressure().hasNarrowWindow()) {
+      world.network().onForward(leavingClient::onForward);
+      world.timeline().after(Timeline.SECOND, this::fillWindow);
+    }
     if (level >= 3) {
       world.timeline().after(draw(1, 5) * Timeline.SECOND, this::changeLimits);
+    }
+  }
+
+  private void watchAndWrite() {
+    if (world.hasFaults()) {
+      watchProbe.send();
+      world.timeline().after(draw(100, 900) * Timeline.MILLI, this::watchAndWrite);
+    }
+  }
+
+  private void fillWindow() {
+    leavingClient.check();
+    if (world.hasFaults()) {
+      SimNode node = world.machines().get(draw(0, world.machines().size() - 1));
+      if (node.isServing()) {
+        leavingClient.connect(node);
+      }
+      world.timeline().after(draw(200, 2_000) * Timeline.MILLI, this::fillWindow);
     }
   }
 
@@ -182,6 +211,7 @@ final class LevelTwo {
         "a watcher does not hear of the last changes",
         () -> watchers.stream().allMatch(Watcher::isComplete));
     await(SILENT_NANOS, "outbound memory is not released", this::areBudgetsEmpty);
+    leavingClient.check();
   }
 
   private boolean areBudgetsEmpty() {

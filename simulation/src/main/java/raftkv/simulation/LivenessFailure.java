@@ -45,7 +45,7 @@ final class LivenessFailure {
     SimDisk disk = node.disk();
     String use = ", disk " + (disk.usedBytes() >> 10) + " of " + (disk.capacityBytes() >> 10);
     boolean full = status.condition().kind() == Condition.Kind.DISK_FULL;
-    return use + " KiB" + (full ? ", " + node.reads().values().budget() : "");
+    return use + " KiB" + (full ? ", " + node.diskBudget() : "");
   }
 
   private static String sentence(NodeStatus status) {

@@ -89,7 +89,6 @@ record SeedPlan(
   static SeedPlan scaledDown(RandomGenerator random) {
     int[] nodes = {1, 1, 1, 2, 3, 3, 3, 3, 4, 5};
     int segment = SCALED_FILE_BYTES;
-    Pressure none = Pressure.NONE;
     return new SeedPlan(
         nodes[(int) Xoshiro256.between(random, 0, nodes.length - 1L)],
         0,
@@ -108,8 +107,7 @@ record SeedPlan(
             KvLimits.DEFAULTS,
             false,
             false,
-            new Pressure(
-                segment / 4, none.uncommittedEntries(), none.outbound(), none.readWork(), segment),
+            Pressure.scaledDown(segment),
             128L * segment));
   }
 

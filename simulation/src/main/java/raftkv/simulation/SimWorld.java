@@ -174,9 +174,8 @@ public final class SimWorld {
         : ValuePlan.draw(valueRandom, scenario.level());
   }
 
-  /** Levels 1 and 2 keep the production limits, so their recorded seeds stay valid. */
   private Pressure pressure() {
-    return scenario.level() <= 2 ? Pressure.NONE : Pressure.draw(new Xoshiro256(~seed));
+    return Pressure.draw(new Xoshiro256(~seed), scenario.level());
   }
 
   private void buildMachines(MemberPlan members, long nodeSeeds) {

@@ -1,7 +1,7 @@
 package raftkv.node.requests;
 
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import raftkv.node.turn.NodeContext;
 import raftkv.ports.StateMachine;
@@ -13,7 +13,7 @@ import raftkv.ports.StateMachine;
 public final class ChangeListeners {
   private final NodeContext context;
   private final StateMachine machine;
-  private List<BooleanSupplier> listeners = List.of();
+  private final List<BooleanSupplier> listeners = new CopyOnWriteArrayList<>();
   private long toldIndex;
   private boolean more;
 
@@ -22,10 +22,9 @@ public final class ChangeListeners {
     this.machine = machine;
   }
 
+  /** Can be called from any thread. */
   public void add(BooleanSupplier listener) {
-    List<BooleanSupplier> all = new ArrayList<>(listeners);
-    all.add(listener);
-    listeners = all;
+    listeners.add(listener);
   }
 
   /**

@@ -5,7 +5,6 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.stream.Stream;
 import raftkv.api.ApiServer;
-import raftkv.service.lock.LockService;
 
 /** All services of etcd's API on one node. */
 public final class EtcdServices {
@@ -17,13 +16,6 @@ public final class EtcdServices {
   /** Creates the services. */
   public static ApiServer.Api of(ApiServer.Node server, ApiServer.Shared shared) {
     EtcdNode node = new EtcdNode(server, shared);
-    LockService locks =
-        new LockService(
-            shared.service(),
-            server.machine(),
-            shared.watches(),
-            server.loop(),
-            LockService.MAX_KEYS);
     List<ServerServiceDefinition> services =
         guarded(
             server,
@@ -35,8 +27,8 @@ public final class EtcdServices {
                     node, server.loop(), server.health().local().backups()::backupCompleted)
                 .bindService(),
             new AuthCalls(node, shared.users()).bindService(),
-            new LockCalls(node, locks).bindService(),
-            new ElectionCalls(node, locks).bindService());
+            new LockCalls(node, shared.locks()).bindService(),
+            new ElectionCalls(node, shared.locks()).bindService());
     return new ApiServer.Api(services, () -> {}, EtcdErrors::of);
   }
 

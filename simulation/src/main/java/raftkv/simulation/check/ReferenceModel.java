@@ -204,16 +204,11 @@ public final class ReferenceModel {
     }
   }
 
-  /**
-   * Checks where a watch began.
-   *
-   * @param wanted the index that the client named; 0 if it wanted all that is new
-   * @param known an index that was known before the client asked
-   */
-  public void begun(long wanted, long from, long known) {
-    if (wanted == 0 ? from <= known : from != wanted) {
-      throw violations.violated(
-          WATCHES, "a watch from " + wanted + " began at " + from + ", known was " + known);
+  /** Checks that a watch began between two indexes, both included. */
+  public void begun(long from, long earliest, long latest) {
+    if (from < earliest || from > latest) {
+      String bound = from < earliest ? "before " + earliest : "after " + latest;
+      throw violations.violated(WATCHES, "a watch began at " + from + ", which is " + bound);
     }
   }
 

@@ -273,7 +273,7 @@ public final class ClientNetwork {
     Served(Call call, Requests requests) {
       this.call = call;
       this.requests = requests;
-      this.service = Objects.requireNonNull(call.node.service());
+      this.service = Objects.requireNonNull(call.node.layer()).service();
       this.allowance = nextConnection(call.node).open(() -> call.answer(lost()));
     }
 

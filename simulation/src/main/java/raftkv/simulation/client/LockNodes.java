@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import raftkv.boot.RequestLayer;
 import raftkv.node.contract.ReadRequest;
 import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
@@ -17,33 +18,23 @@ import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.KvStateMachine;
 
-/** Connects the clients of a lock to the processes, each of which runs one {@link LockService}. */
+/** Connects the clients of a lock to the {@link LockService} of each process. */
 public final class LockNodes {
   private final Timeline timeline;
   private final RandomGenerator random;
   private final List<SimNode> nodes;
-  private final Watcher.Servers servers;
-  private final @Nullable Server[] processes;
 
-  /** Creates the services on demand. */
-  public LockNodes(
-      Timeline timeline, RandomGenerator random, List<SimNode> nodes, Watcher.Servers servers) {
+  /** Connects to those nodes. */
+  public LockNodes(Timeline timeline, RandomGenerator random, List<SimNode> nodes) {
     this.timeline = timeline;
     this.random = random;
     this.nodes = nodes;
-    this.servers = servers;
-    this.processes = new Server[nodes.size()];
   }
 
   /** The process of a random node, or null if it does not serve. */
   @Nullable Server any() {
-    int place = (int) Xoshiro256.between(random, 0, nodes.size() - 1L);
-    Server known = processes[place];
-    if (known == null || !known.isAlive()) {
-      NodeWatches watches = servers.of(place);
-      processes[place] = watches == null ? null : new Server(nodes.get(place), watches.registry);
-    }
-    return processes[place];
+    SimNode node = nodes.get((int) Xoshiro256.between(random, 0, nodes.size() - 1L));
+    return node.isServing() ? new Server(node) : null;
   }
 
   /** One run of a node. Requests arrive in order, and are lost when it ends. */
@@ -54,12 +45,13 @@ public final class LockNodes {
     final LockService locks;
     private final KvService service;
 
-    private Server(SimNode node, WatchRegistry watches) {
+    private Server(SimNode node) {
+      RequestLayer layer = Objects.requireNonNull(node.layer());
       this.loop = Objects.requireNonNull(node.loop());
-      this.service = Objects.requireNonNull(node.service());
       this.machine = node.machine();
-      this.watches = watches;
-      this.locks = new LockService(service, machine, watches, loop, LockService.MAX_KEYS);
+      this.service = layer.service();
+      this.watches = layer.watches();
+      this.locks = layer.locks();
     }
 
     boolean isAlive() {

@@ -5,17 +5,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import raftkv.boot.RequestLayer;
 import raftkv.errors.Refusal;
-import raftkv.node.contract.Requests;
+import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
 import raftkv.service.Allowance;
-import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.service.auth.Credentials;
 import raftkv.service.watch.ClientWatch;
 import raftkv.service.watch.Subscription;
-import raftkv.service.watch.WatchLimits;
 import raftkv.service.watch.WatchRegistry;
+import raftkv.simulation.check.ClusterChecker;
 import raftkv.simulation.check.ReferenceModel;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.SimEventLoop;
@@ -24,12 +24,11 @@ import raftkv.state.model.Principal;
 
 /**
  * The transport between the real {@link WatchRegistry} of one process and its clients. Messages
- * take time, and their memory is released only once the client has read them. The limits are so low
- * that tiny data reaches them, and the unread bytes are checked against the budget.
+ * take time, and their memory is released only once the client has read them. The unread bytes are
+ * checked against the budget.
  */
 final class NodeWatches {
-  final WatchRegistry registry;
-
+  private final WatchRegistry registry;
   private final SimNode node;
   private final SimEventLoop loop;
   private final Timeline timeline;
@@ -39,31 +38,19 @@ final class NodeWatches {
   /** Counted here, independently of the budget. */
   private long unreadBytes;
 
-  NodeWatches(
-      SimNode node,
-      SimEventLoop loop,
-      Requests requests,
-      Timeline timeline,
-      RandomGenerator random) {
+  /** Connects to the process that runs on the node now. */
+  NodeWatches(SimNode node, Timeline timeline, RandomGenerator random) {
+    RequestLayer layer = Objects.requireNonNull(node.layer());
     this.node = node;
-    this.loop = loop;
+    this.loop = Objects.requireNonNull(node.loop());
     this.timeline = timeline;
     this.random = random;
-    long capacity = powerOfTwo(13, 17);
-    this.budget =
-        new OutboundBudget(
-            loop,
-            new OutboundBudget.Limits(
-                capacity, 0, 1 << 10, powerOfTwo(10, 14), capacity, 2 * Timeline.SECOND));
-    KvService service =
-        new KvService(requests, node.machine(), loop, budget, node.reads(), 1 << 30);
-    WatchLimits limits =
-        new WatchLimits(1 << 20, powerOfTwo(8, 15), powerOfTwo(4, 14), Timeline.SECOND);
-    this.registry = new WatchRegistry(service, requests, node.machine(), loop, limits);
+    this.budget = layer.service().budget();
+    this.registry = layer.watches();
   }
 
-  private long powerOfTwo(int minExponent, int maxExponent) {
-    return 1L << Xoshiro256.between(random, minExponent, maxExponent);
+  NodeId id() {
+    return node.id();
   }
 
   long appliedIndex() {
@@ -82,11 +69,12 @@ final class NodeWatches {
     private final LongSupplier readNanos;
     private final Runnable onEnd;
     private final boolean waitsForNode = Xoshiro256.between(random, 0, 1) == 0;
-    private final Allowance allowance = budget.connect().open(this::reset);
+    private final Allowance allowance = budget.connect().open(this::evict);
     private @Nullable Subscription subscription;
     private long ownUnreadBytes;
     private long lastNanos;
     private boolean closed;
+    private boolean evicted;
 
     /**
      * Creates a stream without watches.
@@ -103,7 +91,25 @@ final class NodeWatches {
     }
 
     void create(ClientWatch.Request request, ClientWatch.Receiver receiver) {
-      onNode(open -> open.create(request, loop.nowNanos() + Timeline.SECOND, receiver));
+      onNode(open -> create(open, request, receiver));
+    }
+
+    /** Creates a watch from now. The receiver must report its start to the result. */
+    WatchFromNow createFromNow(
+        ClientWatch.Request request, ClientWatch.Receiver receiver, ClusterChecker checker) {
+      WatchFromNow start =
+          new WatchFromNow(NodeWatches.this, () -> closed, checker, timeline.nowNanos());
+      onNode(
+          open -> {
+            node.observedRequests().add(start);
+            create(open, request, receiver);
+          });
+      return start;
+    }
+
+    private void create(
+        Subscription open, ClientWatch.Request request, ClientWatch.Receiver receiver) {
+      open.create(request, loop.nowNanos() + Timeline.SECOND, receiver);
     }
 
     /** Runs a request of the client on the node's loop. */
@@ -159,6 +165,16 @@ final class NodeWatches {
     private void discardUnread() {
       countUnread(-ownUnreadBytes);
       allowance.close();
+    }
+
+    /** Whether the node ended the stream because others were waiting for its memory. */
+    boolean wasEvicted() {
+      return evicted;
+    }
+
+    private void evict() {
+      evicted = true;
+      reset();
     }
 
     private void reset() {

@@ -6,14 +6,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
-import raftkv.node.contract.Requests;
 import raftkv.raft.Xoshiro256;
 import raftkv.service.watch.ClientWatch;
 import raftkv.simulation.check.ClusterChecker;
 import raftkv.simulation.check.ReferenceModel;
 import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.node.SimNode;
-import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.KeyRange;
 import raftkv.state.store.History;
@@ -54,22 +52,13 @@ public final class Watcher {
 
     /** The watches of a random node, or null if it does not serve. */
     @Nullable NodeWatches any() {
-      return of((int) Xoshiro256.between(random, 0, nodes.size() - 1L));
-    }
-
-    /** The watches of the node at that place in the list, or null if it does not serve. */
-    @Nullable NodeWatches of(int place) {
+      int place = (int) Xoshiro256.between(random, 0, nodes.size() - 1L);
       SimNode node = nodes.get(place);
       NodeWatches known = served[place];
       if (known != null && known.isAlive()) {
         return known;
       }
-      Requests requests = node.requests();
-      SimEventLoop loop = node.loop();
-      served[place] =
-          requests == null || loop == null || !node.isServing()
-              ? null
-              : new NodeWatches(node, loop, requests, timeline, random);
+      served[place] = node.isServing() ? new NodeWatches(node, timeline, random) : null;
       return served[place];
     }
   }
@@ -126,13 +115,19 @@ public final class Watcher {
   private final class Connection {
     private final NodeWatches.Stream stream;
     private final List<Cursor> cursors = new ArrayList<>();
-    private final long known = checker.committed().lastIndex();
     private final long sinceNanos = servers.timeline.nowNanos();
     private final boolean slow = draw(1, 5) == 1;
 
     Connection(NodeWatches node) {
       this.stream =
-          node.new Stream(ClientNetwork.OPERATOR, reference(), this::readNanos, this::breakOff);
+          node.new Stream(ClientNetwork.OPERATOR, reference(), this::readNanos, this::onEnd);
+    }
+
+    private void onEnd() {
+      if (stream.wasEvicted()) {
+        eventCounts.count(EventCounts.Kind.OUTBOUND_EXHAUSTED);
+      }
+      breakOff();
     }
 
     void open() {
@@ -140,7 +135,12 @@ public final class Watcher {
         Selection selection = new Selection(range, true, true, draw(0, 1) == 0, draw(0, 1) == 0);
         Cursor cursor = new Cursor(this, selection);
         cursors.add(cursor);
-        stream.create(new ClientWatch.Request(selection, next, true), cursor);
+        ClientWatch.Request request = new ClientWatch.Request(selection, next, true);
+        if (next == 0) {
+          cursor.fromNow = stream.createFromNow(request, cursor, checker);
+        } else {
+          stream.create(request, cursor);
+        }
       }
       servers.timeline.after(
           draw(0, 1) * draw(0, 3_000) * Timeline.MILLI,
@@ -195,6 +195,7 @@ public final class Watcher {
     private final Selection selection;
     private final List<History.Change> received = new ArrayList<>();
     private long position = next;
+    private @Nullable WatchFromNow fromNow;
 
     Cursor(Connection via, Selection selection) {
       this.via = via;
@@ -203,12 +204,12 @@ public final class Watcher {
 
     @Override
     public void started(long from, boolean available) {
-      via.send(
-          0,
-          () -> {
-            reference().begun(position, from, via.known);
-            moveTo(from);
-          });
+      if (fromNow == null) {
+        reference().begun(from, position, position);
+      } else {
+        fromNow.started(from);
+      }
+      via.send(0, () -> moveTo(from));
     }
 
     @Override

@@ -7,6 +7,7 @@ import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Transport;
+import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
@@ -39,6 +40,7 @@ public final class SimNetwork {
   private final Tap tap;
   private final Link[][] links;
   private final @Nullable SimTransport[] transports;
+  private Consumer<Bytes> forwardListener = command -> {};
 
   /** A network for nodes 1 to {@code nodes}. */
   public SimNetwork(Timeline timeline, NetworkFaults faults, Tap tap, int nodes) {
@@ -67,6 +69,15 @@ public final class SimNetwork {
   public Transport connect(
       NodeId node, Launch launch, int newestLevel, ProcessLifetime lifetime, SimEventLoop loop) {
     return new SimTransport(this, node, launch, newestLevel, lifetime, loop);
+  }
+
+  /** Shows the listener each command that a node forwards. */
+  public void onForward(Consumer<Bytes> listener) {
+    forwardListener = listener;
+  }
+
+  void forwards(Bytes command) {
+    forwardListener.accept(command);
   }
 
   /** The address of a node of another cluster that has this id, and only answers probes. */

@@ -223,6 +223,7 @@ final class SimTransport implements Transport {
       loop.execute(() -> answer.accept(Outcome.refused(Refusal.notReady("no link"))));
       return;
     }
+    network.forwards(request.command());
     Call call = new Call(to, answer);
     calls.add(call);
     loop.schedule(

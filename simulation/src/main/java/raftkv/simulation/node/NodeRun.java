@@ -9,6 +9,7 @@ import raftkv.boot.Instrumentation;
 import raftkv.boot.Node;
 import raftkv.boot.Platform;
 import raftkv.boot.Platform.Job;
+import raftkv.boot.RequestLayer;
 import raftkv.errors.StorageFailure;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
@@ -20,7 +21,6 @@ import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateMachine;
 import raftkv.ports.Transport;
-import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
@@ -53,6 +53,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   private @Nullable DataDirectory directory;
   private @Nullable Transport transport;
   private @Nullable ObservedStateMachine observedMachine;
+  private @Nullable ObservedRequests observedRequests;
   private RecoveredLog.@Nullable Facts facts;
   private @Nullable DurableState foundInMemory;
   private @Nullable Node node;
@@ -60,7 +61,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   /** Told how far the start has come. */
   interface Listener {
     /** The process answers requests. While it repairs its log, it only refuses them. */
-    void answers(Requests requests, KvStateMachine machine, ValueStore values);
+    void answers(RequestLayer layer);
 
     /** The node runs. */
     void runs(NodeRun run);
@@ -89,7 +90,8 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
     this.newestLevel = newestLevel;
     this.listener = listener;
     for (Job job : Job.values()) {
-      threads.put(job, new SimThread(environment.timeline(), lifetime, 2 * Timeline.MICRO));
+      long taskNanos = job == Job.READ ? 2 * Timeline.MILLI : 2 * Timeline.MICRO;
+      threads.put(job, new SimThread(environment.timeline(), lifetime, taskNanos));
     }
   }
 
@@ -108,6 +110,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
         new Node.Settings(
             environment.tuning().node(environment.id(), environment.launch()),
             environment.tuning().wal(),
+            environment.tuning().pressure().requests(),
             values.cacheBytes(),
             new TokenKeySource(new Xoshiro256(~seed), () -> 0, TOKEN_KEY_NANOS)));
   }
@@ -211,11 +214,11 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   }
 
   @Override
-  public void repairs(DamagedLog log, Requests requests, ValueStore values) {
+  public void repairs(DamagedLog log, RequestLayer layer) {
     if (log.fragments().hardStateLost()) {
       environment.observer().hardStateLost(environment.id());
     }
-    listener.answers(requests, new KvStateMachine(), values);
+    listener.answers(layer);
   }
 
   @Override
@@ -232,7 +235,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
     afterDiskCalls(() -> environment.observer().started(environment.id(), reported));
     opened.start();
     listener.runs(this);
-    listener.answers(opened.requests(), opened.machine(), opened.values());
+    listener.answers(opened.layer());
   }
 
   // What the checkers observe.
@@ -274,6 +277,12 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   }
 
   @Override
+  public Requests requests(Requests requests) {
+    observedRequests = new ObservedRequests(requests);
+    return observedRequests;
+  }
+
+  @Override
   public void replacesLog(LogRestoration.Result result) {
     environment.observer().healed(environment.id(), result instanceof LogRestoration.Result.Healed);
     environment.disk().logRepaired();
@@ -288,6 +297,10 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   /** The state machine as the node sees it. */
   ObservedStateMachine observedMachine() {
     return Objects.requireNonNull(observedMachine);
+  }
+
+  ObservedRequests observedRequests() {
+    return Objects.requireNonNull(observedRequests);
   }
 
   /** Transfers leadership, finishes open requests, and closes the log. */

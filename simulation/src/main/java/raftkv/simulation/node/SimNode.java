@@ -3,19 +3,16 @@ package raftkv.simulation.node;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.boot.RequestLayer;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
-import raftkv.ports.ValueStore;
+import raftkv.ports.DiskBudget;
 import raftkv.raft.NodeId;
-import raftkv.service.KvService;
 import raftkv.service.OutboundBudget;
 import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.net.Launch;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
-import raftkv.simulation.time.SimThread;
-import raftkv.simulation.time.SimWorker;
-import raftkv.simulation.time.Timeline;
 import raftkv.simulation.values.ValueChecker;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.wal.RecoveredLog;
@@ -37,10 +34,7 @@ public final class SimNode {
   private @Nullable NodeRun process;
   private @Nullable ProcessLifetime lifetime;
   private @Nullable SimEventLoop loop;
-  private @Nullable Requests requests;
-  private @Nullable KvService service;
-  private @Nullable OutboundBudget budget;
-  private KvService.@Nullable Reads reads;
+  private @Nullable RequestLayer layer;
   private @Nullable NodeFailure exit;
   private boolean served;
   private int starts;
@@ -157,14 +151,8 @@ public final class SimNode {
     }
 
     @Override
-    public void answers(Requests node, KvStateMachine machine, ValueStore values) {
-      Pressure pressure = environment.tuning().pressure();
-      SimEventLoop running = Objects.requireNonNull(loop);
-      SimThread reader = new SimThread(environment.timeline(), of, 2 * Timeline.MILLI);
-      requests = node;
-      budget = new OutboundBudget(running, pressure.outbound());
-      reads = new KvService.Reads(values, new SimWorker(reader), pressure.readWork());
-      service = new KvService(node, machine, running, budget, reads, 1 << 30);
+    public void answers(RequestLayer opened) {
+      layer = opened;
     }
 
     @Override
@@ -196,10 +184,7 @@ public final class SimNode {
     lifetime = null;
     process = null;
     loop = null;
-    requests = null;
-    service = null;
-    reads = null;
-    budget = null;
+    layer = null;
     environment.network().processEnded(id(), how == End.KILLED);
     if (how == End.KILLED) {
       disk().kill();
@@ -252,22 +237,27 @@ public final class SimNode {
 
   /** The interface for requests; null while no process takes requests. */
   public @Nullable Requests requests() {
-    return requests;
+    return layer == null ? null : layer.requests();
   }
 
   /** The request layer that both APIs use in production; null exactly when {@link #requests} is. */
-  public @Nullable KvService service() {
-    return service;
+  public @Nullable RequestLayer layer() {
+    return layer;
   }
 
-  /** The values and the read worker of the running process. */
-  public KvService.Reads reads() {
-    return Objects.requireNonNull(reads);
+  /** What the request layer of the running node passes on. */
+  public ObservedRequests observedRequests() {
+    return Objects.requireNonNull(process).observedRequests();
+  }
+
+  /** How the running node divides its disk. */
+  public DiskBudget diskBudget() {
+    return Objects.requireNonNull(process).node().values().budget();
   }
 
   /** The memory for responses and watch events; null exactly when {@link #requests} is. */
   public @Nullable OutboundBudget budget() {
-    return budget;
+    return layer == null ? null : layer.service().budget();
   }
 
   /** The event loop of the running process, or null. */
