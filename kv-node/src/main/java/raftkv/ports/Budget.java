@@ -47,6 +47,11 @@ public final class Budget {
     bytes += sizeBytes;
   }
 
+  /** The total size of the items. */
+  public long bytes() {
+    return bytes;
+  }
+
   /** Removes all items. */
   public void clear() {
     count = 0;

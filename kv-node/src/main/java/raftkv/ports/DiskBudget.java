@@ -11,7 +11,7 @@ package raftkv.ports;
  *   unreserved, in segments
  *   under 16 + 4 checkpoints   history shrinks to two segments
  *   under 4: tight             one checkpoint is kept; the next is early, and packs value files
- *   under 2: short             any garbage is worth a checkpoint
+ *   under 2: short             any garbage is worth a checkpoint; stored answers are released
  *   under 1                    the WAL does not grow, except for deletes
  *   under 0                    only deletes are accepted
  * </pre>
@@ -101,6 +101,26 @@ public record DiskBudget(
 
   public boolean admitsCheckpoint() {
     return freeBytes >= checkpointBytes;
+  }
+
+  /**
+   * Whether a delete may use the reserve although it stores another answer. The checkpoint's growth
+   * counts twice, so answers take at most one segment of the reserve, and one more answer.
+   *
+   * @param answerBytes the stored answers, and those of the writes in flight
+   */
+  public boolean reservesForAnswer(long answerBytes) {
+    return answerBytes < segmentBytes / 2;
+  }
+
+  /** Whether a full disk gives up stored answers. It starts before deletes have to wait. */
+  public boolean wantsFewerAnswers(long answerBytes) {
+    return !reservesForAnswer(2 * answerBytes);
+  }
+
+  /** Less than this is not worth the clients' retries. */
+  public long negligibleAnswerBytes() {
+    return segmentBytes / 16;
   }
 
   /**

@@ -44,6 +44,8 @@ public interface LimitBook {
   /** The oldest revision that remains if history is cut to a total size and a size on the heap. */
   long oldestWithin(long totalBytes, long heapBytes);
 
+  AnswerBook answers();
+
   /** The command that records a member's heap. */
   Bytes reportCommand(NodeId member, long heapBytes);
 

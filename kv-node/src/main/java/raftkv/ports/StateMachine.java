@@ -26,16 +26,19 @@ public interface StateMachine {
    *     the answer is always small
    * @param level the lowest {@link #level} at which the command can be applied
    * @param needsValues false if {@link #valuesNeeded} is certainly empty
+   * @param storesAnswer whether a session keeps an answer that may outweigh what the command
+   *     deletes
    */
   record Examined(
       @Nullable Refusal refusal,
       boolean freesSpace,
       int answerBytes,
       int level,
-      boolean needsValues) {
-    /** A command that needs no stored value. */
+      boolean needsValues,
+      boolean storesAnswer) {
+    /** A command that needs no stored value, and stores no answer. */
     public Examined(@Nullable Refusal refusal, boolean freesSpace, int answerBytes, int level) {
-      this(refusal, freesSpace, answerBytes, level, false);
+      this(refusal, freesSpace, answerBytes, level, false, false);
     }
 
     /** A command that every level has. */

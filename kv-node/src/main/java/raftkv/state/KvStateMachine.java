@@ -120,7 +120,8 @@ public final class KvStateMachine implements StateMachine {
         return new Examined(null, false, 0, FormatLevel.ON_DISK.number());
       }
       if (!(decoded instanceof KvCommand.Operation operation)) {
-        return new Examined(null, false, sessions.storedBytes(decoded.identity()));
+        boolean frees = storedAnswers().isRelease(decoded);
+        return new Examined(null, frees, sessions.storedBytes(decoded.identity()));
       }
       KvAnswer.Refused refused = operations.refusalOf(operation);
       // A new cluster is about to get the newest level and its larger limits: the write waits for
@@ -134,10 +135,16 @@ public final class KvStateMachine implements StateMachine {
         return new Examined(refusal, operation.freesSpace(), 0, level);
       }
       boolean needsValues = storedValueBytes() > 0 && NeededValues.mayExist(operation);
-      return new Examined(null, operation.freesSpace(), answerBytes(operation), level, needsValues);
+      int answer = answerBytes(operation);
+      boolean stores = storedAnswers().growsWith(operation, answer);
+      return new Examined(null, operation.freesSpace(), answer, level, needsValues, stores);
     } catch (MalformedInput malformed) {
       return new Examined(Refusal.invalid(String.valueOf(malformed.getMessage())), false, 0);
     }
+  }
+
+  private StoredAnswers storedAnswers() {
+    return new StoredAnswers(sessions, operations);
   }
 
   /** A duplicate gets the stored answer of the earlier copy, so its size counts too. */
@@ -377,7 +384,7 @@ public final class KvStateMachine implements StateMachine {
     return history == null || !FormatLevel.of(level()).hasOnlineLimits()
         ? null
         : new LimitCommands(
-            onlineLimits(), history, liveBytes(), sessions.heapBytes(), historyFloorBytes);
+            onlineLimits(), history, liveBytes(), storedAnswers(), historyFloorBytes);
   }
 
   @Override

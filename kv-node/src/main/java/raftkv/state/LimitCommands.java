@@ -17,7 +17,7 @@ import raftkv.state.store.History;
  * @param liveBytes see {@link KvStateMachine#liveBytes}
  */
 record LimitCommands(
-    OnlineLimits limits, History history, long liveBytes, long sessionBytes, long floorBytes)
+    OnlineLimits limits, History history, long liveBytes, StoredAnswers answers, long floorBytes)
     implements LimitBook {
   @Override
   public long heapOf(NodeId member) {
@@ -61,7 +61,7 @@ record LimitCommands(
 
   @Override
   public long bytesWithoutHistory() {
-    return liveBytes + sessionBytes;
+    return liveBytes + answers.sessions().heapBytes();
   }
 
   @Override

@@ -16,9 +16,9 @@ import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 
 /**
- * Writes this node's own commands about limits, one at a time. Every member reports its heap, and a
- * voter drops history that its disk cannot hold; the leader also drops it by age and for memory.
- * The commands are idempotent and travel like a client's writes. Owned by the loop.
+ * Writes this node's own commands about limits. Every member reports its heap, and a voter drops
+ * history and stored answers that its disk cannot hold; the leader also drops history by age and
+ * for memory. The commands are idempotent and travel like a client's writes. Owned by the loop.
  */
 public final class LimitMonitor {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
@@ -34,6 +34,7 @@ public final class LimitMonitor {
   private final BiConsumer<WriteRequest, Consumer<Outcome<Written>>> writes;
   private final StoreCapacity capacity;
   private final RevisionTimes times = new RevisionTimes();
+  private final AnswerRelease answers = new AnswerRelease();
 
   private long nextCheckNanos = Long.MIN_VALUE;
   private long lastFullNanos;
@@ -41,6 +42,8 @@ public final class LimitMonitor {
 
   /** The index of the last command, which must be applied before the next is decided on. */
   private long awaitedIndex;
+
+  private int inFlight;
 
   /** The revision of the last applied trim. It may have dropped nothing, and is not repeated. */
   private long trimmedTo;
@@ -79,10 +82,21 @@ public final class LimitMonitor {
     } else if (oldest > book.oldestRevision() && oldest != trimmedTo) {
       write(book.trimCommand(oldest), () -> trimmedTo = oldest);
     }
+    if (context.members().isVoter(context.self())) {
+      answers
+          .check(
+              book.answers(),
+              values.budget(),
+              context.isDiskFull(),
+              context.now(),
+              machine.appliedIndex())
+          .forEach(release -> write(release, () -> {}));
+    }
   }
 
   private boolean mayWrite() {
-    return context.raft.leader() != null
+    return inFlight == 0
+        && context.raft.leader() != null
         && context.mayGiveResults()
         && !context.isStopping()
         && context.refusal() == null
@@ -105,12 +119,13 @@ public final class LimitMonitor {
   }
 
   private void write(Bytes command, Runnable applied) {
-    awaitedIndex = Long.MAX_VALUE;
+    inFlight++;
     writes.accept(
         new WriteRequest(command, true, WriteRequest.Routing.ANY, context.now() + TIMEOUT_NANOS),
         outcome -> {
-          awaitedIndex = outcome.isDone() ? outcome.get().position().index() : 0;
+          inFlight--;
           if (outcome.isDone()) {
+            awaitedIndex = Math.max(awaitedIndex, outcome.get().position().index());
             applied.run();
           }
         });

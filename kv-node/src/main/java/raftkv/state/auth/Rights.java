@@ -23,7 +23,7 @@ public final class Rights {
   public static final Rights UNCHECKED = new Rights(Session.NO_USER, true, List.of());
 
   /** All named operators share one id, which no user has. */
-  static final Rights OPERATOR = new Rights(-1, true, List.of());
+  public static final Rights OPERATOR = new Rights(-1, true, List.of());
 
   /** Keys are not empty, so a range from the empty key begins here. */
   private static final byte[] FIRST_KEY = {0};

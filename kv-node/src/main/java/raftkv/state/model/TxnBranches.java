@@ -100,7 +100,7 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
     if (read == null) {
       return 0;
     }
-    if (!read.isOneKey()) {
+    if (!read.isOneKey() || (step instanceof TxnStep.Read past && past.atIndex() != 0)) {
       return Txn.MAX_ANSWER_BYTES;
     }
     KvEntry current = entries.get(Bytes.wrap(read.from()));

@@ -176,6 +176,21 @@ public final class Session {
     return kind == SessionKind.WINDOWED && seqNum > floor && seqNum - floor > window;
   }
 
+  /** Whether this {@code ack_seq} would make the session forget a completed request. */
+  public boolean canRaiseFloorTo(long ackSeq) {
+    return kind == SessionKind.WINDOWED && completed.size() > 0 && completed.at(0).seqNum <= ackSeq;
+  }
+
+  /** The heap that the completed requests up to this number take, with their answers. */
+  public long bytesThrough(long seqNum) {
+    long bytes = 0;
+    for (int i = 0; i < completed.size() && completed.at(i).seqNum <= seqNum; i++) {
+      CompletedRequest done = completed.at(i);
+      bytes += CompletedRequest.HEAP_BYTES + (done.hasStoredAnswer() ? done.answerHeapBytes() : 0);
+    }
+    return bytes;
+  }
+
   void add(CompletedRequest done) {
     Check.that(done.seqNum > floor, "completed requests are above the floor", done.seqNum, floor);
     completed.add(done);

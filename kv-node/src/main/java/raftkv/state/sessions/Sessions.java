@@ -1,7 +1,9 @@
 // One thing: the sessions of all clients, and the rules by which they change together.
 package raftkv.state.sessions;
 
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -102,14 +104,35 @@ public final class Sessions {
     return singleWrite.size() + others.size();
   }
 
+  /** The session of a client, or null. Callers must not change it. */
+  public @Nullable Session find(Bytes clientId) {
+    SessionSlot slot = byClient.get(clientId);
+    return slot == null ? null : slot.session;
+  }
+
+  /** All sessions, in the same order on all replicas. Callers must not change them. */
+  public List<Session> all() {
+    List<Session> all = new ArrayList<>(count());
+    for (SessionRing ring : List.of(singleWrite, others)) {
+      for (SessionSlot slot = ring.oldest(); slot != null; slot = slot.after) {
+        all.add(slot.session);
+      }
+    }
+    return all;
+  }
+
   public long evictedThrough() {
     return evictedThrough;
   }
 
   /** The approximate heap that sessions, completed requests and stored answers take. */
   public long heapBytes() {
-    return (long) count() * SESSION_HEAP_BYTES
-        + completed * CompletedRequest.HEAP_BYTES
+    return (long) count() * SESSION_HEAP_BYTES + completedBytes();
+  }
+
+  /** The part of {@link #heapBytes} that completed requests and stored answers take. */
+  public long completedBytes() {
+    return completed * CompletedRequest.HEAP_BYTES
         + answers.heapBytes()
         + largeAnswers.heapBytes()
         + rejections.heapBytes();
@@ -216,20 +239,14 @@ public final class Sessions {
 
   /** Adds the recomputed hashes of all sessions to the sum. */
   public void addTo(HashSum sum) {
-    addTo(sum, singleWrite);
-    addTo(sum, others);
-    if (evictedThrough > 0) {
-      sum.add(evictedThroughHash());
-    }
-  }
-
-  private static void addTo(HashSum sum, SessionRing ring) {
-    for (SessionSlot slot = ring.oldest(); slot != null; slot = slot.after) {
-      Session session = slot.session;
+    for (Session session : all()) {
       sum.add(session.hash());
       for (int i = 0; i < session.completed.size(); i++) {
         sum.add(session.completed.at(i).hash());
       }
+    }
+    if (evictedThrough > 0) {
+      sum.add(evictedThroughHash());
     }
   }
 
