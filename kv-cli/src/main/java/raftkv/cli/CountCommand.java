@@ -5,7 +5,6 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
@@ -17,13 +16,12 @@ final class CountCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private ReadFlags flags = new ReadFlags();
 
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
-  private String prefix = "";
+  @Mixin private PrefixArgument selection = new PrefixArgument();
 
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
-    prefix = shared.key(prefix);
+    String prefix = selection.get(shared);
     CountResult result = shared.client().count(prefix, flags.mode());
     Json json =
         new Json()

@@ -13,6 +13,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
+import raftkv.cli.common.AtExit;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
@@ -96,7 +97,7 @@ final class DelCommand implements Callable<Integer> {
       throws IOException {
     ResultPrinter printer = new ResultPrinter(shared);
     KeyRange range = KeyRange.prefix(begin);
-    if (!yes && shared.terminal().isInteractive()) {
+    if (!yes && shared.terminal().needsConfirmation()) {
       long count = shared.client().count(range, ReadMode.LINEARIZABLE).count();
       if (count > 0 && !shared.terminal().confirm(question(begin, count))) {
         printer.note("nothing was deleted");
@@ -105,16 +106,23 @@ final class DelCommand implements Callable<Integer> {
     }
     PrefixDeletion deletion = new PrefixDeletion(shared, begin, options);
     UndoPrinter undo = new UndoPrinter(shared, Objects.requireNonNull(spec), range);
+    AtExit interrupt = new AtExit(() -> printPartial(undo, deletion, "the interrupt"));
     try {
       deletion.run(!flags.hasId());
     } catch (KvException failure) {
-      if (deletion.count() > 0) {
-        undo.printUndo(deletion.indexBefore());
-        printer.note(deletion.count() + " keys were deleted before this failed:");
-      }
+      printPartial(undo, deletion, "this failed:");
       throw failure;
+    } finally {
+      interrupt.forget();
     }
     return printDeleted(printer, undo, begin, deletion);
+  }
+
+  private static void printPartial(UndoPrinter undo, PrefixDeletion deletion, String end) {
+    if (deletion.count() > 0) {
+      undo.printUndo(deletion.indexBefore());
+      undo.hint(deletion.count() + " keys were deleted before " + end);
+    }
   }
 
   private int printDeleted(

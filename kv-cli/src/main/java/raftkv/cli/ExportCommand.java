@@ -6,9 +6,9 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
+import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;
@@ -33,8 +33,7 @@ final class ExportCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private ReadFlags flags = new ReadFlags();
 
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
-  private String prefix = "";
+  @Mixin private PrefixArgument selection = new PrefixArgument();
 
   /** The range of the indexes of all pages. If it is a single index, the export is of one state. */
   private long lowestIndex = Long.MAX_VALUE;
@@ -47,12 +46,13 @@ final class ExportCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
-    prefix = shared.key(prefix);
+    String prefix = selection.get(shared);
     PrintStream out = shared.terminal().out();
     PageRequest all = new PageRequest(prefix, Pages.MAX_ENTRIES, "", PageRequest.Part.ENTRIES);
     Pages pages = new Pages(shared, flags.mode(), all);
     // Written first: load detects an incomplete export even if no page arrives.
     out.println(ExportFormat.BEGIN);
+    out.println(ExportFormat.mark(ExportFormat.PREFIX, Keys.toBytes(prefix)));
     try {
       for (ListPage page = pages.next(); page != null; page = pages.next()) {
         write(page, out);
@@ -88,11 +88,12 @@ final class ExportCommand implements Callable<Integer> {
     lowestIndex = Math.min(lowestIndex, page.index());
     highestIndex = Math.max(highestIndex, page.index());
     for (KvEntry entry : page.entries()) {
+      if (entry.leaseId() != 0) {
+        out.println(ExportFormat.mark(ExportFormat.LEASED, Keys.toBytes(entry.key())));
+        firstLeasedKey = leasedEntries++ == 0 ? entry.key() : firstLeasedKey;
+      }
       out.println(LoadEntry.line(entry));
       entries++;
-      if (entry.leaseId() != 0 && leasedEntries++ == 0) {
-        firstLeasedKey = entry.key();
-      }
     }
   }
 

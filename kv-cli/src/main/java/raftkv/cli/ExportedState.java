@@ -14,13 +14,15 @@ import raftkv.client.KvEntry;
  * deleted, so only a complete export is accepted.
  */
 final class ExportedState implements RevertPlan.State {
+  /** An export says that a key had a lease, but not which. */
+  private static final long SOME_LEASE = -1;
+
   private final LoadFile.Lines lines;
   private final String name;
   private final KeyRange keys;
   private final byte[] selected;
-  private byte[] firstKey = {};
   private byte[] lastKey = {};
-  private boolean hasSelectedKey;
+  private boolean wasLeased;
 
   ExportedState(LoadFile.Lines lines, String name, KeyRange keys) {
     this.lines = lines;
@@ -32,7 +34,7 @@ final class ExportedState implements RevertPlan.State {
   @Override
   public @Nullable KvEntry next() throws IOException {
     while (true) {
-      LoadEntry entry = lines.next();
+      LoadEntry entry = lines.nextOrLeased();
       if (!lines.isExport(entry == null)) {
         throw new UsageError(name + " is not the output of 'kv-cli export' or 'kv-server extract'");
       }
@@ -40,47 +42,34 @@ final class ExportedState implements RevertPlan.State {
         return null;
       }
       byte[] key = Keys.toBytes(entry.key());
-      if (Arrays.compareUnsigned(key, lastKey) <= 0) {
+      int order = Arrays.compareUnsigned(key, lastKey);
+      if (order < 0 || (order == 0 && !wasLeased)) {
         throw lines.mistake("the keys must be unique and sorted, as in an export");
       }
-      firstKey = firstKey.length == 0 ? key : firstKey;
       lastKey = key;
-      if (keys instanceof KeyRange.Key ? Arrays.equals(key, selected) : startsWith(key, selected)) {
-        hasSelectedKey = true;
-        return new KvEntry(entry.key(), entry.value(), 0, 0, 0);
+      wasLeased = lines.isLeased();
+      // The entry of a leased key follows its mark, which has already stood for it.
+      if (order > 0 && isSelected(key)) {
+        return new KvEntry(entry.key(), entry.value(), 0, 0, 0, wasLeased ? SOME_LEASE : 0);
       }
     }
   }
 
-  /**
-   * Refuses to delete a key that the file may lack only because it was made for another prefix. An
-   * export does not record its prefix, so the folder that all its keys share stands in for it.
-   * Called after the last entry.
-   */
-  void checkDeletion(String key) {
-    String advice = ": check the file and the prefix, or use --force (nothing was changed)";
-    if (!hasSelectedKey) {
-      throw new UsageError(
-          name + " has none of the selected keys, so all of them would be deleted" + advice);
-    }
-    byte[] folder = sharedFolder();
-    if (!startsWith(Keys.toBytes(key), folder)) {
-      throw new UsageError(
-          name
-              + (" has only keys with prefix '" + Keys.of(folder) + "', ")
-              + ("so '" + key + "' would be deleted" + advice));
-    }
+  private boolean isSelected(byte[] key) {
+    return keys instanceof KeyRange.Key ? Arrays.equals(key, selected) : startsWith(key, selected);
   }
 
-  /** The common prefix of the file's keys, up to its last slash if it has one. */
-  private byte[] sharedFolder() {
-    int mismatch = Arrays.mismatch(firstKey, lastKey);
-    int length = mismatch < 0 ? firstKey.length : mismatch;
-    int end = length;
-    while (end > 0 && firstKey[end - 1] != '/') {
-      end--;
+  /** Refuses to delete a key that the file does not cover. Called after the last entry. */
+  void checkDeletion(String key) {
+    if (lines.prefixes().stream().noneMatch(prefix -> startsWith(Keys.toBytes(key), prefix))) {
+      String cause =
+          lines.prefixes().isEmpty()
+              ? " does not record its prefix"
+              : " has only keys with prefix '" + Keys.of(lines.prefixes().get(0)) + "'";
+      throw new UsageError(
+          (name + cause + ", and '" + key + "' would be deleted: ")
+              + "check the file and the prefix, or use --force (nothing was changed)");
     }
-    return Arrays.copyOf(firstKey, end == 0 ? length : end);
   }
 
   private static boolean startsWith(byte[] key, byte[] prefix) {

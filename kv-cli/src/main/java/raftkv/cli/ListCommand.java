@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.UsageError;
@@ -46,18 +45,16 @@ final class ListCommand implements Callable<Integer> {
   @Option(names = "--reverse", description = "Sort in descending order.")
   private boolean reverse;
 
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
-  private String prefix = "";
+  @Mixin private PrefixArgument selection = new PrefixArgument();
 
   private PageRequest first(RootCommand shared) {
+    String prefix = selection.get(shared);
     boolean isRange = !from.isEmpty() || !to.isEmpty();
     if (isRange && !prefix.isEmpty()) {
       throw new UsageError("--from and --to cannot be combined with a prefix");
     }
     KeyRange keys =
-        isRange
-            ? KeyRange.between(shared.key(from), shared.key(to))
-            : KeyRange.prefix(shared.key(prefix));
+        isRange ? KeyRange.between(shared.key(from), shared.key(to)) : KeyRange.prefix(prefix);
     return PageRequest.of(keys)
         .in(reverse ? PageRequest.Order.DESCENDING : PageRequest.Order.ASCENDING);
   }

@@ -10,10 +10,15 @@ import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.UsageError;
+import raftkv.client.Keys;
+import raftkv.client.KvValue;
 import raftkv.export.ExportFormat;
 
 /**
@@ -121,6 +126,7 @@ final class LoadFile implements AutoCloseable {
     private final String name;
     private final LoadEntry.Style style;
     private final LoadEntry.Limits limits;
+    private final List<byte[]> prefixes = new ArrayList<>();
     private byte[] line = new byte[8 << 10];
     private int length;
     private long number;
@@ -171,8 +177,34 @@ final class LoadFile implements AutoCloseable {
 
     /** Returns the next entry, or null at the end. */
     @Nullable LoadEntry next() throws IOException {
+      LoadEntry entry = nextOrLeased();
+      while (entry != null && isLeased()) {
+        entry = nextOrLeased();
+      }
+      return entry;
+    }
+
+    /** Whether the last line marks a key as leased. */
+    boolean isLeased() {
+      return hasMark(ExportFormat.LEASED);
+    }
+
+    /** The prefixes of the exports that were read so far. Files of earlier releases have none. */
+    List<byte[]> prefixes() {
+      return prefixes;
+    }
+
+    /**
+     * As {@link #next}, but also returns each key that is marked as leased, with an empty value.
+     */
+    @Nullable LoadEntry nextOrLeased() throws IOException {
       while (read()) {
-        if (!isExportMark()) {
+        if (isLeased()) {
+          return new LoadEntry(Keys.of(keyAfter(ExportFormat.LEASED)), KvValue.of(""), 0);
+        }
+        if (hasMark(ExportFormat.PREFIX)) {
+          prefixes.add(keyAfter(ExportFormat.PREFIX));
+        } else if (!isExportMark()) {
           LoadEntry entry = parsed();
           if (entry != null) {
             return entry;
@@ -185,11 +217,31 @@ final class LoadFile implements AutoCloseable {
       return null;
     }
 
+    private boolean hasMark(String mark) {
+      return style == LoadEntry.Style.ESCAPED
+          && length >= mark.length()
+          && line[0] == '\\'
+          && new String(line, 0, mark.length(), StandardCharsets.ISO_8859_1).equals(mark);
+    }
+
+    private byte[] keyAfter(String mark) {
+      // A key has no plain space or tab, so an editor has added those at the end.
+      int end = length;
+      while (line[end - 1] == ' ' || line[end - 1] == '\t') {
+        end--;
+      }
+      try {
+        return Escapes.undone(line, mark.length(), end);
+      } catch (UsageError bad) {
+        throw mistake(String.valueOf(bad.getMessage()));
+      }
+    }
+
     /** Whether only empty lines are left. Reads them, because they are part of the digest. */
     boolean isAtEnd() throws IOException {
       try {
         while (read()) {
-          if (length > 0 && !isExportMark()) {
+          if (length > 0 && !isExportMark() && !isLeased() && !hasMark(ExportFormat.PREFIX)) {
             return false;
           }
         }

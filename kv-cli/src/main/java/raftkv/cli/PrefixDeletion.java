@@ -25,7 +25,9 @@ final class PrefixDeletion {
   private final String prefix;
   private final WriteOptions options;
 
-  private long count;
+  /** Volatile, and written after {@link #indexBefore}: an interrupt reports both. */
+  private volatile long count;
+
   private int steps;
   private long indexBefore;
   private @Nullable DeletedKeys last;
@@ -60,8 +62,9 @@ final class PrefixDeletion {
     try {
       DeletedKeys deleted = Futures.on(root.client().async().deleteRange(keys, options));
       last = deleted;
-      indexBefore = count == 0 ? deleted.index() - 1 : indexBefore;
-      count += deleted.count();
+      long before = count;
+      indexBefore = before == 0 ? deleted.index() - 1 : indexBefore;
+      count = before + deleted.count();
       steps++;
       return null;
     } catch (KvException failure) {

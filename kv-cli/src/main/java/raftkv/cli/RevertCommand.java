@@ -14,6 +14,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
+import raftkv.cli.common.AtExit;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FileError;
 import raftkv.cli.common.Json;
@@ -38,8 +40,7 @@ import raftkv.units.PointInTime;
     description = "Return a key or prefix to an earlier state, by writing it again.",
     footer = {
       "",
-      "Keys created since are deleted. Keys with a lease or TTL are skipped, but a file from"
-          + " 'kv-cli export' does not mark them: delete their lines first. A key that"
+      "Keys created since are deleted. Keys with a lease or TTL are skipped. A key that"
           + " changes during the revert is not overwritten (exit code 1). Up to 128 keys"
           + " and 2 MiB are reverted atomically.",
       "",
@@ -75,8 +76,13 @@ final class RevertCommand implements Callable<Integer> {
   private boolean yes;
 
   @Option(
+      names = "--replace-leased",
+      description = "Also revert keys that have a lease or TTL now, if they had none then.")
+  private boolean replaceLeased;
+
+  @Option(
       names = "--force",
-      description = "With --from: delete keys even if the file seems to be for another prefix.")
+      description = "With --from: also delete keys outside the prefix of the file.")
   private boolean force;
 
   @Override
@@ -89,11 +95,16 @@ final class RevertCommand implements Callable<Integer> {
     if (force && from == null) {
       throw new UsageError("--force requires --from");
     }
-    if ("-".equals(from) && !yes && !dryRun && shared.terminal().isErrTerminal()) {
+    Terminal terminal = shared.terminal();
+    boolean isWatched = terminal.isErrTerminal() || terminal.isOutTerminal();
+    if ("-".equals(from) && !yes && !dryRun && isWatched) {
       throw new UsageError("--from - leaves no stdin for the confirmation: add --yes or --dry-run");
     }
     Path temporary = shared.terminal().temporaryDirectory();
     try (RevertPlan plan = new RevertPlan(temporary, diff)) {
+      if (replaceLeased) {
+        plan.replaceLeasedKeys();
+      }
       return new Run(shared, keys, plan).run();
     } catch (UncheckedIOException e) {
       shared.note("revert: cannot keep the changes in " + temporary + ": " + FileError.describe(e));
@@ -130,11 +141,12 @@ final class RevertCommand implements Callable<Integer> {
       describePlan();
       if (dryRun || plan.writes() == 0) {
         String text = plan.writes() == 0 ? "nothing to revert" : "dry run: nothing was changed";
+        summary.with("atomic", plan.isAtomic()).with("dry_run", dryRun);
         results.print(text, summary.with("reverted", 0).with("conflicts", 0));
         return ExitCode.DONE;
       }
       if (!yes
-          && shared.terminal().isInteractive()
+          && shared.terminal().needsConfirmation()
           && !shared.terminal().confirm("revert " + keyCount(plan.writes()) + "? [y/N] ")) {
         results.note("nothing was changed");
         return ExitCode.NOT_MET;
@@ -148,13 +160,46 @@ final class RevertCommand implements Callable<Integer> {
           LoadFile.Lines lines = file.lines()) {
         long entries = file.check().entries();
         ExportedState target = new ExportedState(lines, file.name(), keys);
-        compare(shared.client().count(keys, ReadMode.LINEARIZABLE), target, entries);
+        CountResult now = shared.client().count(keys, ReadMode.LINEARIZABLE);
+        compare(now, target, entries);
         plan.forEach(
             change -> {
               if (change.action() == Action.DELETE && !force) {
                 target.checkDeletion(change.key());
               }
             });
+        if (mayMeanPrefix()) {
+          try (LoadFile.Lines again = file.lines()) {
+            refuseIfChanged(
+                new ExportedState(again, file.name(), keysBelow()), now.by().appliedIndex());
+          }
+        }
+      }
+    }
+
+    private boolean mayMeanPrefix() {
+      return keys instanceof KeyRange.Key && plan.writes() + plan.count(Action.SKIP) == 0;
+    }
+
+    private KeyRange keysBelow() {
+      String key = KeyOrPrefix.text(keys);
+      return KeyRange.prefix(key.endsWith("/") ? key : key + "/");
+    }
+
+    /** "Nothing to revert" would tell a user who has forgotten --prefix that all is well. */
+    private void refuseIfChanged(RevertPlan.State target, long index) throws IOException {
+      try (RevertPlan below = new RevertPlan(shared.terminal().temporaryDirectory(), false)) {
+        below.compare(RevertPlan.stateAt(shared.client(), keysBelow(), index), target, done -> {});
+        if (below.writes() > 0) {
+          throw new UsageError(
+              ("this key has not changed, but " + keyCount(below.writes()) + " below it did: ")
+                  + ("use --prefix " + Escapes.ofKey(KeyOrPrefix.text(keysBelow()))));
+        }
+      } catch (KvException failure) {
+        // A user may have rights on the one key only.
+        if (!failure.reason().equals(KvException.PERMISSION_DENIED)) {
+          throw failure;
+        }
       }
     }
 
@@ -178,6 +223,9 @@ final class RevertCommand implements Callable<Integer> {
         summary.with("to_index", index);
         long entries = client.count(keys, ReadMode.LINEARIZABLE.at(index)).count();
         compare(now, RevertPlan.stateAt(client, keys, index), entries);
+        if (mayMeanPrefix()) {
+          refuseIfChanged(RevertPlan.stateAt(client, keysBelow(), index), now.by().appliedIndex());
+        }
         return true;
       } catch (KvException failure) {
         if (!failure.reason().equals(KvException.COMPACTED)) {
@@ -259,7 +307,6 @@ final class RevertCommand implements Callable<Integer> {
       for (Action action : Action.values()) {
         summary.with(action.name().toLowerCase(Locale.ROOT), plan.count(action));
       }
-      summary.with("atomic", plan.isAtomic()).with("dry_run", dryRun);
       if (plan.count(Action.SKIP) > 0) {
         printer.hint("skipping " + keyCount(plan.count(Action.SKIP)) + " with a lease or TTL");
       }
@@ -276,19 +323,31 @@ final class RevertCommand implements Callable<Integer> {
 
     private int apply() {
       Revert revert = new Revert(shared.client(), plan, this::listConflict);
+      AtExit interrupt = new AtExit(() -> stop(revert, "the interrupt"));
       try (Progress bar = progress("keys reverted", plan.writes())) {
         revert.run(done -> bar.show(done, System.nanoTime()));
+        if (revert.isStopped()) {
+          return ExitCode.NOT_MET;
+        }
         bar.end(plan.writes(), System.nanoTime());
       } catch (KvException failure) {
-        if (revert.written() > 0) {
-          printer.hint(keyCount(revert.written()) + " reverted before this failed:");
-        }
+        stop(revert, "this failed:");
         int code = new FailureReporter(shared).report("revert", failure, "repeat the revert");
         // If a transaction was applied but its response is lost, its guards may have failed.
         return failure.outcome() == Outcome.APPLIED ? ExitCode.UNKNOWN : code;
+      } finally {
+        interrupt.forget();
       }
       printResult(revert);
       return revert.conflicts() == 0 ? ExitCode.DONE : ExitCode.NOT_MET;
+    }
+
+    private void stop(Revert revert, String end) {
+      long written = revert.stop();
+      if (written > 0) {
+        printer.printUndo(revert.firstIndex() - 1);
+      }
+      printer.hint(keyCount(written) + " reverted before " + end);
     }
 
     private void listConflict(Change change) {
@@ -297,12 +356,13 @@ final class RevertCommand implements Callable<Integer> {
     }
 
     private void printResult(Revert revert) {
+      summary.with("atomic", revert.isAtomic()).with("dry_run", false);
       summary.with("reverted", revert.written()).with("conflicts", revert.conflicts());
       String text = "nothing was reverted";
       if (revert.written() > 0) {
         summary.with("index", revert.lastIndex());
         summary.with("undo", printer.revertCommand(revert.firstIndex() - 1));
-        String at = plan.isAtomic() ? " reverted at index " : " reverted, the last at index ";
+        String at = revert.isAtomic() ? " reverted at index " : " reverted, the last at index ";
         text = keyCount(revert.written()) + at + revert.lastIndex();
       }
       results.print(text, summary);

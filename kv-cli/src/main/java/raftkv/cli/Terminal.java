@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import raftkv.cli.common.UsageError;
 import raftkv.client.KvValue;
 
 /**
@@ -39,7 +40,24 @@ public record Terminal(
 
   /** Whether somebody can be asked: stdin and stderr are terminals. */
   boolean isInteractive() {
-    return isErrTerminal() && environment.getOrDefault("KV_STDIN_TTY", "").equals("1");
+    return isErrTerminal() && isInTerminal();
+  }
+
+  /**
+   * Whether a command has to ask before it destroys data. A script is not asked, but a person is
+   * never skipped.
+   *
+   * @throws UsageError if there is a person, who would not see the question
+   */
+  boolean needsConfirmation() {
+    if (isInTerminal() && !isErrTerminal()) {
+      throw new UsageError("cannot ask for confirmation while stderr is redirected: add --yes");
+    }
+    return isInTerminal();
+  }
+
+  private boolean isInTerminal() {
+    return environment.getOrDefault("KV_STDIN_TTY", "").equals("1");
   }
 
   /** Asks a question, and returns whether the answer is yes. */

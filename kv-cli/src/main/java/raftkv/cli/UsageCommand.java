@@ -9,8 +9,8 @@ import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.activity.ClusterActivity;
 import raftkv.cli.common.Escapes;
@@ -55,8 +55,7 @@ final class UsageCommand implements Callable<Integer> {
   @Option(names = "--limit", paramLabel = "N", description = "Rows, at most 1000. Default: 100.")
   private int limit = 100;
 
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
-  private String prefix = "";
+  @Mixin private PrefixArgument selection = new PrefixArgument();
 
   @Override
   public Integer call() {
@@ -67,7 +66,7 @@ final class UsageCommand implements Callable<Integer> {
     RootCommand shared = Objects.requireNonNull(root);
     PrefixUsageRequest request =
         PrefixUsageRequest.newBuilder()
-            .setPrefix(ByteString.copyFrom(Keys.toBytes(shared.key(prefix))))
+            .setPrefix(ByteString.copyFrom(Keys.toBytes(selection.get(shared))))
             .setDepth(depth)
             .setLimit(limit)
             .build();

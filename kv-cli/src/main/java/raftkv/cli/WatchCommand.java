@@ -6,8 +6,8 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
@@ -46,8 +46,7 @@ final class WatchCommand implements Callable<Integer> {
   @Option(names = "--exec", paramLabel = "COMMAND", description = "Run COMMAND for each change.")
   private @Nullable String command;
 
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
-  private String prefix = "";
+  @Mixin private PrefixArgument selection = new PrefixArgument();
 
   @Override
   public Integer call() throws InterruptedException, IOException {
@@ -55,7 +54,7 @@ final class WatchCommand implements Callable<Integer> {
       throw new UsageError("--limit must be at least 1, and --from at least 0");
     }
     RootCommand shared = Objects.requireNonNull(root);
-    prefix = shared.key(prefix);
+    String prefix = selection.get(shared);
     ResultPrinter printer = new ResultPrinter(shared);
     WatchOptions options = WatchOptions.from(fromIndex);
     long left = limit;

@@ -122,7 +122,7 @@ class ExportTest {
 
     Call export = fixture.call("export", "a/", "-o", "json");
 
-    assertThat(export.out()).isEqualTo("\\{export}\na/1\tx y\n\\{end}\n");
+    assertThat(export.out()).isEqualTo("\\{export}\n\\{prefix}a/\na/1\tx y\n\\{end}\n");
   }
 
   @Test
@@ -142,7 +142,7 @@ class ExportTest {
 
   /** The cases lose the end, all but the first line, and the beginning. */
   @ParameterizedTest
-  @CsvSource({"0, 33", "0, 10", "10, 999"})
+  @CsvSource({"0, 43", "0, 10", "10, 999"})
   void partOfAnExportIsRefused(int from, int to) throws IOException {
     fixture.call("put", "key1", "value1");
     fixture.call("put", "key2", "value2");

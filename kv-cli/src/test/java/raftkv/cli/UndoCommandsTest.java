@@ -167,6 +167,67 @@ class UndoCommandsTest {
         .isEqualTo("skip\tdead\nskip\tlive\nskip\ttaken\nnothing to revert\n");
   }
 
+  @Test
+  void aTtlThatWasPutOnAPermanentKeyIsRevertedOnRequest() {
+    call("put k/permanent v");
+    call("put k/permanent v --ttl 1m");
+    call("put k/lock holder --ttl 1m");
+
+    assertThat(call("revert --prefix k/ --to 1 --replace-leased").out())
+        .startsWith("skip\tk/lock\nupdate\tk/permanent\n1 key reverted");
+    assertThat(client.get("k/permanent").entry().leaseId()).isZero();
+  }
+
+  @Test
+  void anExportMarksLeasedKeysSoThatNoReleasedLockReturns() throws IOException {
+    call("put k/lock holder --ttl 1m");
+    call("put k/value v");
+    String export = call("export --prefix k/").out();
+    call("del --prefix k/");
+
+    assertThat(revertFrom(export, "--prefix k/").out()).startsWith("skip\tk/lock\ncreate");
+    assertThat(state()).containsOnlyKeys("k/value");
+    call("load " + directory.resolve("export"));
+    assertThat(state()).containsOnlyKeys("k/lock", "k/value");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"app/", "app"})
+  void aForgottenPrefixOptionIsAnError(String key) throws IOException {
+    client.put("app/a", "1");
+    String export = call("export").out();
+    assertThat(call("revert " + key + " --to 1").code()).isZero();
+    call("del --prefix app/");
+
+    for (Call call : List.of(call("revert " + key + " --to 1"), revertFrom(export, key))) {
+      assertThat(call.code()).isEqualTo(ExitCode.USAGE);
+      assertThat(call.err()).contains("1 key below it did: use --prefix app/");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"list --prefix app/", "list app/ --prefix", "export --prefix=app/"})
+  void commandsThatTakeAPrefixAcceptTheOption(String command) {
+    makeMistakes();
+
+    assertThat(call(command).out()).contains("app/same").doesNotContain("other");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"revert --prefix app/ --to 3", "del --prefix app/"})
+  void aPersonWhoCannotSeeTheQuestionIsNotSkipped(String command) {
+    makeMistakes();
+    Map<String, String> before = state();
+    String endpoints = String.join(",", fixture.cluster().endpoints());
+
+    Call call =
+        fixture.call(Map.of("KV_ENDPOINTS", endpoints, "KV_STDIN_TTY", "1"), command.split(" "));
+
+    assertThat(call.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(call.err()).contains("add --yes");
+    assertThat(state()).isEqualTo(before);
+  }
+
   /** Reverts, and lets others write between the plan and its execution. */
   private Call revertRacing(String command, Runnable writers) {
     OutputStream firstLine =
@@ -258,9 +319,11 @@ class UndoCommandsTest {
     "\\{export}|app/a 1, --force, truncated",
     "\\{export}|\\{end}|app/a 1, --force, is not the output of",
     "\\{export}|app/b 1|app/a 1|\\{end}, --force, sorted",
-    "\\{export}|\\{end}, --yes, has none of the selected keys",
-    "\\{export}|web/a 1|\\{end}, --yes, has none of the selected keys",
-    "\\{export}|app/x/a 1|app/x/b 1|\\{end}, --yes, only keys with prefix 'app/x/'"
+    "\\{export}|\\{end}, --yes, does not record its prefix",
+    "\\{export}|app/a 1|app/z 1|\\{end}, --yes, does not record its prefix",
+    "\\{export}|\\{prefix}web/|web/a 1|\\{end}, --yes, only keys with prefix 'web/'",
+    "\\{export}|\\{prefix}app/x|app/x1 1|app/x/b 1|\\{end}, --yes, sorted",
+    "\\{export}|\\{prefix}app/x|app/x/a 1|app/x1 1|\\{end}, --yes, only keys with prefix 'app/x'"
   })
   void aDoubtfulFileDeletesNothing(String lines, String option, String message) throws IOException {
     client.put("app/keep", "v");

@@ -28,7 +28,7 @@ import raftkv.values.ValueHandle;
 
 /**
  * {@code extract SOURCE --prefix P}: writes keys of a backup or an archive as {@code kv-cli export}
- * does. Keys with a lease are left out, because the format would make them permanent.
+ * does. A key with a lease gets only its mark, because loading it would make it permanent.
  */
 final class ExtractTool {
   static final String USAGE = "kv-server extract FILE|ARCHIVE --prefix PREFIX > OUTPUT";
@@ -82,7 +82,9 @@ final class ExtractTool {
     if (prefix == null) {
       throw new ToolArguments.Wrong("--prefix is required");
     }
-    KeyRange keys = KeyRange.prefix(Bytes.wrap(prefix.getBytes(StandardCharsets.UTF_8)));
+    byte[] begin = prefix.getBytes(StandardCharsets.UTF_8);
+    KeyRange keys = KeyRange.prefix(Bytes.wrap(begin));
+    println(ExportFormat.mark(ExportFormat.PREFIX, begin));
     ArchiveOptions archive = options.archive.parse(0, nowMillis);
     ForeignInput.reject(source, progress);
     long index =
@@ -143,10 +145,14 @@ final class ExtractTool {
   }
 
   private boolean isPermanent(KvEntry entry) {
-    if (entry.lease() != KvEntry.NO_LEASE && ++leased <= LISTED_LEASED_KEYS) {
+    if (entry.lease() == KvEntry.NO_LEASE) {
+      return true;
+    }
+    println(ExportFormat.mark(ExportFormat.LEASED, entry.keyArray()));
+    if (++leased <= LISTED_LEASED_KEYS) {
       leasedKeys.append("\n  ").append(ExportFormat.key(entry.keyArray()));
     }
-    return entry.lease() == KvEntry.NO_LEASE;
+    return false;
   }
 
   private void write(KvEntry entry, byte[] value) {

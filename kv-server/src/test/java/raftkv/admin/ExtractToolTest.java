@@ -44,9 +44,11 @@ final class ExtractToolTest extends ArchiveFixture {
       assertThat(run.expect(CLEAN).out().lines())
           .containsExactly(
               "\\{export}",
+              "\\{prefix}app/",
               "app/a\\sb\t\\sgrößer\\n",
               "app/bytes\t\\{bytes}x\\xff",
               "app/large\t" + LARGE,
+              "\\{leased}app/lock",
               "app/\\xff\t",
               "\\{end}");
       assertThat(run.err())
@@ -70,7 +72,8 @@ final class ExtractToolTest extends ArchiveFixture {
                 ToolRun.of("extract", archive).expect(USAGE),
                 ToolRun.of("extract", backup, "--prefix=a", "--until=2").expect(USAGE),
                 ToolRun.of("extract", temporary, "--prefix=a").expect(USAGE)))
-        .allSatisfy(run -> assertThat(run.out()).isEqualTo("\\{export}\n"));
+        .allSatisfy(
+            run -> assertThat(run.out()).startsWith("\\{export}\n").doesNotContain("{end}"));
   }
 
   @Test

@@ -58,6 +58,11 @@ final class SampleArchiveTest extends ArchiveFixture {
   void givesThePrefixThatWasDeleted() {
     assertThat(ToolRun.of("extract", archive, "--prefix=app/", BEFORE_THE_DELETION).out().lines())
         .containsExactly(
-            "\\{export}", "app/config\ttwo", "app/large\t" + "x".repeat(100_000), "\\{end}");
+            "\\{export}",
+            "\\{prefix}app/",
+            "app/config\ttwo",
+            "app/large\t" + "x".repeat(100_000),
+            "\\{leased}app/session",
+            "\\{end}");
   }
 }

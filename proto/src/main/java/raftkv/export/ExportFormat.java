@@ -17,12 +17,23 @@ public final class ExportFormat {
   /** Written only on success, so that a reader detects an incomplete export. */
   public static final String END = "\\{end}";
 
+  /** Follows {@link #BEGIN}. The export has all keys with the prefix on this line. */
+  public static final String PREFIX = "\\{prefix}";
+
+  /** The key on this line had a lease. Its entry follows, unless it is left out. */
+  public static final String LEASED = "\\{leased}";
+
   /** Marks a value of bytes that would otherwise be read as text. */
   public static final String BYTES = "\\{bytes}";
 
   private static final int BYTE_ORDER_MARK = 0xfeff;
 
   private ExportFormat() {}
+
+  /** The line of a {@link #PREFIX} or {@link #LEASED} mark. */
+  public static String mark(String mark, byte[] key) {
+    return mark + key(key);
+  }
 
   /** Escapes a key so that it is one word. */
   public static String key(byte[] key) {

@@ -7,6 +7,7 @@ import static raftkv.e2e.cluster.Waiting.eventually;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -20,6 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.KvValue;
@@ -94,6 +97,58 @@ class UndoIT {
     assertThat(app.fail(5, "revert other --to " + index)).contains("PERMISSION_DENIED");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {20, 300})
+  void aJobThatFilledTheStoreIsReverted(int keys) {
+    long good = client.put("app/config", "good").modIndex();
+    client.put("app/config", "bad");
+    for (int i = 0; i < keys; i++) {
+      client.put("app/junk" + i, "x".repeat(2_000_000 / keys));
+    }
+    cli.run("limits --data-quota 1MiB");
+    assertThat(cli.fail(3, "put a b")).contains("STORE_FULL");
+
+    assertThat(cli.run("revert --prefix app/ --to " + good))
+        .contains((keys + 1) + " keys reverted, the last at index");
+
+    assertThat(cli.run("list app/")).isEqualTo("app/config\tgood\n");
+  }
+
+  @Test
+  void anInterruptedRevertSaysWhatItDidAndHowToUndoIt() throws Exception {
+    putKeys(400);
+    long good = client.deleteRange(KeyRange.prefix("app/")).index() - 1;
+    Path err = directory.resolve("err");
+    String launcher = Installation.launcher("kv-cli").toString();
+    ProcessBuilder command =
+        new ProcessBuilder(launcher, "revert", "--prefix", "app/", "--to", "" + good)
+            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            .redirectError(err.toFile());
+    command.environment().putAll(cli.environment());
+    Process revert = command.start();
+    try {
+      eventually("the revert writes").pollInterval(Duration.ofMillis(5)).until(() -> count() > 0);
+    } finally {
+      revert.destroy();
+    }
+    revert.waitFor();
+
+    assertThat(Files.readString(err))
+        .contains("kv-cli: " + count() + " keys reverted before the interrupt");
+    cli.run(Files.readString(err).replaceAll("(?s).*to undo: kv-cli ([^\n]*).*", "$1"));
+    assertThat(count()).isZero();
+  }
+
+  private void putKeys(int hundreds) {
+    for (int batch = 0; batch < hundreds; batch++) {
+      client.txn(
+          Txn.of(
+              IntStream.range(batch * 100, batch * 100 + 100)
+                  .mapToObj(i -> TxnOperation.put("app/" + i, "good"))
+                  .toArray(TxnOperation[]::new)));
+    }
+  }
+
   private List<TimeMark> marksFrom(long index) {
     return client.cluster().timeMarks(0, index, PATIENCE).join().getMarksList();
   }
@@ -101,13 +156,7 @@ class UndoIT {
   /** The values are larger than the heap that the launcher gives kv-cli. */
   @Test
   void oneHundredThousandKeysAreRevertedAroundAWriter() throws IOException {
-    for (int batch = 0; batch < 1_000; batch++) {
-      client.txn(
-          Txn.of(
-              IntStream.range(batch * 100, batch * 100 + 100)
-                  .mapToObj(i -> TxnOperation.put("app/" + i, "good"))
-                  .toArray(TxnOperation[]::new)));
-    }
+    putKeys(1_000);
     byte[] large = new byte[1_400_000];
     Arrays.fill(large, (byte) 0xfe);
     for (int i = 0; i < 100; i++) {

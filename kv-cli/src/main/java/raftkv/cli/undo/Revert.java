@@ -1,10 +1,13 @@
 package raftkv.cli.undo;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.undo.RevertPlan.Action;
 import raftkv.cli.undo.RevertPlan.Change;
 import raftkv.client.Compare;
 import raftkv.client.KeyRange;
@@ -22,6 +25,9 @@ import raftkv.client.TxnResult;
  * Applies a plan. Each write requires that its key is as the plan found it, so a concurrent change
  * is a conflict and is never overwritten. After a conflict, an atomic plan writes nothing, and a
  * larger one continues without that key.
+ *
+ * <p>A full store or disk accepts only deletes, and the mistake may be what filled it. So a larger
+ * plan deletes first, and so does an atomic one once it has been refused for lack of space.
  */
 public final class Revert {
   private static final int MAX_OPERATIONS = 128;
@@ -31,12 +37,16 @@ public final class Revert {
 
   private static final int BYTES_PER_OPERATION = 96;
 
+  private static final Set<String> FULL = Set.of("STORE_FULL", "DISK_FULL");
+
   private final KvClient client;
   private final RevertPlan plan;
   private final Consumer<Change> onConflict;
 
   private List<Change> batch = new ArrayList<>();
   private long batchBytes;
+  private boolean isAtomic;
+  private volatile boolean isStopped;
   private long written;
   private long conflicts;
   private long firstIndex;
@@ -47,6 +57,7 @@ public final class Revert {
     this.client = client;
     this.plan = plan;
     this.onConflict = onConflict;
+    this.isAtomic = plan.isAtomic();
   }
 
   /** The key occurs in the condition, the write, and both bounds of the read after a conflict. */
@@ -66,9 +77,27 @@ public final class Revert {
    * @throws KvException if a transaction failed. Those before it have {@link #written} keys
    */
   public void run(LongConsumer progress) {
+    if (isAtomic) {
+      try {
+        write(EnumSet.of(Action.CREATE, Action.UPDATE, Action.DELETE), progress);
+        return;
+      } catch (KvException failure) {
+        if (!FULL.contains(failure.reason()) || plan.count(Action.DELETE) == 0) {
+          throw failure;
+        }
+        isAtomic = false;
+      }
+    }
+    write(EnumSet.of(Action.DELETE), progress);
+    write(EnumSet.of(Action.CREATE, Action.UPDATE), progress);
+  }
+
+  private void write(Set<Action> actions, LongConsumer progress) {
+    batch.clear();
+    batchBytes = 0;
     plan.forEach(
         change -> {
-          if (change.action() == RevertPlan.Action.SKIP) {
+          if (!actions.contains(change.action())) {
             return;
           }
           long bytes = requestBytes(change.key(), change.target());
@@ -82,9 +111,30 @@ public final class Revert {
     commit();
   }
 
+  /**
+   * Prevents further transactions, and waits for the one in flight. Called on another thread.
+   *
+   * @return the final number of {@link #written} keys
+   */
+  public long stop() {
+    isStopped = true;
+    synchronized (this) {
+      return written;
+    }
+  }
+
+  public boolean isStopped() {
+    return isStopped;
+  }
+
+  /** Whether everything was to be written in one transaction. */
+  public boolean isAtomic() {
+    return isAtomic;
+  }
+
   /** Each failed attempt removes at least one key from the batch. */
-  private void commit() {
-    while (!batch.isEmpty()) {
+  private synchronized void commit() {
+    while (!batch.isEmpty() && !isStopped) {
       TxnResult result = client.txn(transaction());
       if (result.succeeded()) {
         firstIndex = written == 0 ? result.index() : firstIndex;
@@ -93,9 +143,10 @@ public final class Revert {
         batch.clear();
       } else {
         List<Change> rest = withoutConflicts(result);
-        batch = plan.isAtomic() ? new ArrayList<>() : rest;
+        batch = isAtomic ? new ArrayList<>() : rest;
       }
     }
+    batch.clear();
     batchBytes = 0;
   }
 

@@ -44,6 +44,7 @@ public final class RevertPlan implements AutoCloseable {
   private final boolean keepsCurrentValues;
   private final long[] counts = new long[Action.values().length];
   private long requestBytes;
+  private boolean replacesLeased;
 
   /** What happens to a key. */
   public enum Action {
@@ -98,6 +99,11 @@ public final class RevertPlan implements AutoCloseable {
             new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES));
   }
 
+  /** Lets a value without a lease replace one with a lease. Called before {@link #compare}. */
+  public void replaceLeasedKeys() {
+    replacesLeased = true;
+  }
+
   /** Returns the cluster's state after an index, which is read one page at a time. */
   public static State stateAt(KvClient client, KeyRange keys, long index) {
     return new State() {
@@ -144,7 +150,7 @@ public final class RevertPlan implements AutoCloseable {
   private void add(@Nullable KvEntry found, @Nullable KvEntry wanted) {
     if (found != null && wanted != null) {
       if (!found.value().equals(wanted.value()) || found.leaseId() != wanted.leaseId()) {
-        boolean isLeased = found.leaseId() != 0 || wanted.leaseId() != 0;
+        boolean isLeased = (found.leaseId() != 0 && !replacesLeased) || wanted.leaseId() != 0;
         add(isLeased ? Action.SKIP : Action.UPDATE, found.key(), found, wanted.value());
       }
     } else if (found != null) {
