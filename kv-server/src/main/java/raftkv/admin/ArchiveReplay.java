@@ -120,8 +120,11 @@ final class ArchiveReplay implements AutoCloseable {
     } catch (Complete complete) {
       // The rest of the log is not needed.
     } catch (ArchiveException changed) {
-      throw new StorageFailure(
-          RestorePoint.exitCode(changed.problem()), changed.problem().message(), changed);
+      // Files after the wanted entries were not checked, and could only have confirmed them.
+      if (replay.last().index() < newest) {
+        throw new StorageFailure(
+            RestorePoint.exitCode(changed.problem()), changed.problem().message(), changed);
+      }
     }
   }
 

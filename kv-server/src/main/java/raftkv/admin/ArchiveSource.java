@@ -42,10 +42,11 @@ final class ArchiveSource implements RestoreSource {
 
   static ArchiveSource read(RestoreRequest request, Progress progress, Consumer<String> notes)
       throws IOException, ToolArguments.Wrong {
-    RestorePoint point = RestorePoint.choose(request.source(), request.archive(), progress, notes);
+    boolean withUsers = !request.flags().withoutUsers();
+    RestorePoint point =
+        RestorePoint.choose(request.source(), request.archive(), withUsers, progress, notes);
     long highest = point.archive().highestIndex();
     requireNewIndexes(point, request.indexGap());
-    boolean withUsers = !request.flags().withoutUsers();
     List<String> users = new ArrayList<>();
     if (withUsers) {
       UserChanges.describeGap(point, users::add);

@@ -121,7 +121,7 @@ final class ExtractTool {
 
   private long fromArchive(Path directory, ArchiveOptions options, KeyRange keys)
       throws IOException {
-    RestorePoint point = RestorePoint.choose(directory, options, progress, this::note);
+    RestorePoint point = RestorePoint.choose(directory, options, false, progress, this::note);
     long index = point.target();
     Path scratch =
         Objects.requireNonNullElse(

@@ -3,7 +3,6 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,71 +29,66 @@ import raftkv.units.TimeSearch;
  */
 record RestorePoint(
     Archive archive, long target, long newest, long end, Archive.@Nullable Moment moment) {
-  /** Checks all files, warns of the bad ones, and resolves the options. */
+  /**
+   * Resolves the options, checks the files that they need, and warns of the bad ones.
+   *
+   * @param needsEnd whether the archive's end is replayed too, for its users and roles
+   */
   static RestorePoint choose(
-      Path directory, ArchiveOptions options, Progress progress, Consumer<String> notes)
+      Path directory,
+      ArchiveOptions options,
+      boolean needsEnd,
+      Progress progress,
+      Consumer<String> notes)
       throws IOException {
-    Archive archive = chosen(check(directory, progress), directory, options.cluster());
-    for (Problem problem : archive.problems()) {
-      if (problem.kind() != Problem.Kind.NOTE) {
-        notes.accept("warning: " + Printer.printable(problem.message()));
+    ArchiveReader reader = new ArchiveReader(directory, options.cluster(), progress);
+    try {
+      RestorePoint point = choose(reader, options, needsEnd);
+      if (point.archive.chains().isEmpty()) {
+        throw new StorageFailure(
+            exitCode(point.archive), "nothing in " + directory + " can be restored");
+      }
+      point.requireRestorable();
+      return point;
+    } finally {
+      for (Problem problem : reader.archive().problems()) {
+        if (problem.kind() != Problem.Kind.NOTE) {
+          notes.accept("warning: " + Printer.printable(problem.message()));
+        }
       }
     }
-    if (archive.chains().isEmpty()) {
-      throw new StorageFailure(exitCode(archive), "nothing in " + directory + " can be restored");
+  }
+
+  private static RestorePoint choose(ArchiveReader reader, ArchiveOptions options, boolean needsEnd)
+      throws IOException {
+    long highest = reader.archive().highestIndex();
+    long end = options.end() == 0 ? highest : options.end();
+    if (reader.archive().chains().isEmpty()) {
+      return new RestorePoint(reader.archive(), end, 0, end, null);
     }
-    long end = options.end() == 0 ? archive.highestIndex() : options.end();
-    if (end > archive.highestIndex()) {
+    if (end > highest) {
       throw new StorageFailure(
           ExitCode.USAGE,
-          ("this copy of the archive ends at index " + archive.highestIndex() + ", before ")
+          ("this copy of the archive ends at index " + highest + ", before ")
               + (ArchiveOptions.END + " " + end + ": copy it again"));
     }
+    if (needsEnd) {
+      reader.checkUpTo(end);
+    }
+    Archive.Moment moment =
+        options.until() instanceof PointInTime.At time
+            ? reader.ask(archive -> momentAt(time.instant(), archive))
+            : null;
+    Mark mark = moment == null ? null : moment.before();
+    long index = options.until() instanceof PointInTime.Index until ? until.index() : end;
+    long target = mark == null ? index : mark.index();
+    reader.checkUpTo(target);
     long newest =
-        archive.chains().stream()
+        reader.archive().chains().stream()
             .filter(chain -> chain.base().index() <= end)
             .mapToLong(chain -> Math.min(chain.lastIndex(), end))
             .reduce(0, Math::max);
-    Archive.Moment moment =
-        options.until() instanceof PointInTime.At time ? momentAt(time.instant(), archive) : null;
-    Mark mark = moment == null ? null : moment.before();
-    long index = options.until() instanceof PointInTime.Index until ? until.index() : end;
-    RestorePoint point =
-        new RestorePoint(archive, mark == null ? index : mark.index(), newest, end, moment);
-    point.requireRestorable();
-    return point;
-  }
-
-  /** Reads an archive, and checks every byte of it. */
-  static Archive check(Path directory, Progress progress) throws IOException {
-    progress.begin("checking the archive", Archive.sizeBytes(directory));
-    return Archive.verify(directory, progress::advance);
-  }
-
-  private static Archive chosen(Archive all, Path directory, @Nullable String cluster)
-      throws IOException {
-    List<String> ids = all.clusterIds();
-    if (cluster == null ? ids.size() < 2 : ids.contains(cluster)) {
-      return cluster == null ? all : all.of(cluster);
-    }
-    StringBuilder text = new StringBuilder(directory.toString());
-    text.append(
-        cluster == null ? " has the files of several clusters" : " has no cluster " + cluster);
-    text.append(". Choose one; a restored cluster has higher indexes than its source:");
-    for (String id : ids) {
-      text.append("\n  " + ArchiveOptions.CLUSTER + " " + id + "  " + summary(all.of(id)));
-    }
-    throw new StorageFailure(ExitCode.USAGE, text.toString());
-  }
-
-  private static String summary(Archive archive) throws IOException {
-    List<Archive.Range> ranges = archive.ranges();
-    if (ranges.isEmpty()) {
-      return "has no base, only log such as " + archive.log().get(0).path();
-    }
-    Mark last = ranges.get(ranges.size() - 1).lastMark();
-    return ("indexes " + ranges.get(0).firstIndex() + " to " + archive.endIndex())
-        + (last == null ? "" : ", until " + timeOf(last));
+    return new RestorePoint(reader.archive(), target, newest, end, moment);
   }
 
   private static Archive.Moment momentAt(Instant time, Archive archive) throws IOException {
@@ -120,7 +114,7 @@ record RestorePoint(
     return moment;
   }
 
-  private void requireRestorable() throws IOException {
+  private void requireRestorable() {
     if (target > end && end < archive.highestIndex()) {
       throw new StorageFailure(
           ExitCode.USAGE, "index " + target + " is after " + ArchiveOptions.END + " " + end);
@@ -129,7 +123,13 @@ record RestorePoint(
       return;
     }
     StringJoiner ranges = new StringJoiner(", ", "; the restorable indexes are ", "");
-    archive.ranges().forEach(range -> ranges.add(range.firstIndex() + " to " + range.lastIndex()));
+    long listed = -1;
+    for (Chain chain : archive.chains()) {
+      if (chain.base().index() > listed) {
+        listed = chain.lastIndex();
+        ranges.add(chain.base().index() + " to " + listed);
+      }
+    }
     if (target == end && newest > 0) {
       throw new StorageFailure(
           exitCode(archive),
@@ -166,7 +166,7 @@ record RestorePoint(
   }
 
   /** Names the target and the time marks around it, and warns if no state hash confirms it. */
-  void report(ArchiveReplay replay, Consumer<String> notes) throws IOException {
+  void report(ArchiveReplay replay, Consumer<String> notes) {
     String marks =
         moment == null
             ? describe(markBefore(replay), replay.markAfter())
@@ -180,7 +180,7 @@ record RestorePoint(
   }
 
   /** Just after a base, the last mark is in a segment that the replay has not read. */
-  private @Nullable Mark markBefore(ArchiveReplay replay) throws IOException {
+  private @Nullable Mark markBefore(ArchiveReplay replay) {
     Segment previous = null;
     for (Segment segment : archive.log()) {
       previous = segment.lastIndex() <= target ? segment : previous;
@@ -188,8 +188,12 @@ record RestorePoint(
     if (replay.markBefore() != null || previous == null) {
       return replay.markBefore();
     }
-    Mark last = previous.lastMark();
-    return last.hasTime() ? last : null;
+    try {
+      Mark last = previous.lastMark();
+      return last.hasTime() ? last : null;
+    } catch (IOException notNeeded) {
+      return null;
+    }
   }
 
   private static String describe(@Nullable Mark before, @Nullable Mark after) {

@@ -67,7 +67,8 @@ record VerifyTool(Path path) implements Tool {
   }
 
   private void archive(Printer printer, Progress progress) throws IOException {
-    Archive all = RestorePoint.check(path, progress);
+    progress.begin("checking the archive", Archive.sizeBytes(path));
+    Archive all = Archive.verify(path, progress::advance);
     Set<Problem> printed = new HashSet<>();
     if (all.clusterIds().size() < 2) {
       cluster(all, printed, printer);

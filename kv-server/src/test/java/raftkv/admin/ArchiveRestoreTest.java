@@ -242,6 +242,42 @@ final class ArchiveRestoreTest extends ArchiveFixture {
   }
 
   @Test
+  void onlyTheChainsThatAreNeededAreRead() throws IOException {
+    Path oldLog = threeSegments().get(1);
+    Path oldBase = old.archiveBase(archive);
+    for (int day = 0; day < 2; day++) {
+      old.put("key", "day " + day);
+      old.archiveLog(archive);
+      old.archiveBase(archive);
+    }
+    old.put("key", "today");
+    old.archiveLog(archive);
+    flipABit(oldLog);
+    flipABit(oldBase);
+
+    assertThat(restore().expect(CLEAN).err()).doesNotContain("warning");
+    assertThat(restore("--until", old.now).expect(CLEAN).err()).doesNotContain("warning");
+    ToolRun.of("verify", archive).expect(DAMAGED);
+  }
+
+  @Test
+  void thePartsOfAMergedSegmentAreOpenedOnlyIfItIsDamaged() throws IOException {
+    List<Path> parts = threeSegments();
+    Path merged = old.archiveAgainAsOne(archive);
+    byte[] intact = Files.readAllBytes(parts.get(1));
+    Files.write(parts.get(1), new byte[0]);
+    assertThat(restore().expect(CLEAN).err()).doesNotContain("warning");
+
+    Files.write(parts.get(1), intact);
+    flipABit(merged);
+
+    assertThat(restore().expect(CLEAN).err()).contains(merged + " is damaged");
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+    assertThat(restore("--without-users", "--until=2026-12-26T14:00:02.5Z").expect(CLEAN).out())
+        .contains("at index 6:");
+  }
+
+  @Test
   void anOlderBaseReplacesADamagedOne() throws IOException {
     Path first = old.archiveBase(archive);
     old.put("a", LARGE);

@@ -54,6 +54,7 @@ final class OldCluster {
   Instant now = Instant.parse("2026-12-26T14:00:00Z");
 
   private final List<LogEntry> unarchived = new ArrayList<>();
+  private final List<Block> archived = new ArrayList<>();
 
   OldCluster() {
     this(new ClusterId(7, 9), 3);
@@ -136,8 +137,16 @@ final class OldCluster {
     unarchived.clear();
     now = now.plusSeconds(1);
     Block block = new Block(entries, new Mark(index(), hash, now.toEpochMilli()));
+    archived.add(block);
     try (ArchiveWriter writer = ArchiveWriter.open(archive)) {
       return writer.append(machine.clusterId().toString(), false, List.of(block)).path();
+    }
+  }
+
+  /** Adds one segment with the blocks of all earlier ones, as a merge does. */
+  Path archiveAgainAsOne(Path archive) throws IOException {
+    try (ArchiveWriter writer = ArchiveWriter.open(archive)) {
+      return writer.append(machine.clusterId().toString(), false, archived).path();
     }
   }
 

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.units.TimeSearch;
 
@@ -91,9 +92,27 @@ public final class Archive {
     return read(directory, new Inventory(directory, suspects::contains, bytes -> {}));
   }
 
+  /**
+   * Like {@link #scan}, for a reader. It opens none of the small segments that a merged one
+   * replaces, of which a copy that never deletes has 300 times as many.
+   *
+   * @param clusterId the cluster to choose; empty to choose none
+   */
+  public static Archive survey(Path directory, String clusterId, Set<String> suspects)
+      throws IOException {
+    Inventory files = new Inventory(directory, suspects::contains, bytes -> {});
+    Archive all = read(directory, files.skippingCovered(clusterId));
+    return clusterId.isEmpty() ? all : all.of(clusterId);
+  }
+
   /** Whether a path is a directory with a base or segment. */
   public static boolean isArchive(Path path) throws IOException {
-    return Files.isDirectory(path) && !FileName.list(path).isEmpty();
+    if (!Files.isDirectory(path)) {
+      return false;
+    }
+    try (Stream<Path> files = Files.list(path)) {
+      return files.anyMatch(file -> FileName.parse(file) != null);
+    }
   }
 
   /** The size of the bases and segments in a directory. */

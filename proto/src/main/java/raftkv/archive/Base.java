@@ -49,7 +49,7 @@ public record Base(Path path, String clusterId, long index, String stateHash, lo
   }
 
   /** Checks the checksum of the whole file. */
-  void verify(LongConsumer progress) throws IOException {
+  public void verify(LongConsumer progress) throws IOException {
     try (FileBytes file = FileBytes.open(path)) {
       long end = sizeBytes - FOOTER_BYTES;
       CRC32C crc = new CRC32C();

@@ -1,11 +1,15 @@
 package raftkv.archive;
 
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -18,6 +22,11 @@ record FileName(boolean isBase, long firstIndex, long lastIndex) {
 
   private static final Pattern NAME =
       Pattern.compile("base-([0-8]\\d{18})\\.snap|log-([0-8]\\d{18})-([0-8]\\d{18})\\.seg");
+
+  private static final Comparator<FileName> ORDER =
+      Comparator.comparing((FileName name) -> !name.isBase)
+          .thenComparingLong(FileName::firstIndex)
+          .thenComparingLong(name -> -name.lastIndex);
 
   static FileName ofBase(long index) {
     return new FileName(true, index, index);
@@ -38,9 +47,28 @@ record FileName(boolean isBase, long firstIndex, long lastIndex) {
         : ofSegment(Long.parseLong(name.group(2)), Long.parseLong(name.group(3)));
   }
 
-  /** The bases and then the segments of a directory, each in ascending order. */
+  /** The bases and then the segments of a directory, in ascending order and longest first. */
   static List<FileName> list(Path directory) throws IOException {
-    return files(directory).stream().map(FileName::parse).filter(Objects::nonNull).toList();
+    return list(directory, other -> {});
+  }
+
+  /** Keeps only the indexes, because a copy can have a million files. */
+  static List<FileName> list(Path directory, Consumer<Path> others) throws IOException {
+    List<FileName> names = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      for (Path file : files) {
+        FileName name = parse(file);
+        if (name == null) {
+          others.accept(file);
+        } else {
+          names.add(name);
+        }
+      }
+    } catch (DirectoryIteratorException failed) {
+      throw new IOException(failed.getMessage(), failed);
+    }
+    names.sort(ORDER);
+    return names;
   }
 
   static List<Path> files(Path directory) throws IOException {

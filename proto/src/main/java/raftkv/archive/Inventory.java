@@ -8,12 +8,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Checks the files of a directory one by one. An archiver may be changing it meanwhile. */
 final class Inventory {
@@ -30,27 +31,37 @@ final class Inventory {
   private final Predicate<String> readsWhole;
   private final LongConsumer progress;
 
+  /** See {@link #skippingCovered}; null to open every file. */
+  private @Nullable String coveringCluster;
+
   Inventory(Path directory, Predicate<String> readsWhole, LongConsumer progress) {
     this.directory = directory;
     this.readsWhole = readsWhole;
     this.progress = progress;
   }
 
+  /**
+   * Opens no segment whose entries a usable one of this cluster has too.
+   *
+   * @param clusterId empty for any
+   */
+  Inventory skippingCovered(String clusterId) {
+    coveringCluster = clusterId;
+    return this;
+  }
+
   void take() throws IOException {
-    Set<FileName> seen = new HashSet<>();
+    Map<FileName, Long> coverage = new HashMap<>();
+    Set<Path> others = new TreeSet<>();
     boolean vanished = true;
     for (int i = 0; vanished && i < MAX_LISTINGS; i++) {
-      vanished = false;
-      for (FileName name : list()) {
-        vanished |= seen.add(name) && !check(name);
-      }
+      vanished = !checkNew(list(others), coverage);
     }
     bases.sort(Comparator.comparingLong(Base::index));
     segments.sort(Comparator.comparingLong(Segment::firstIndex));
-    for (Path file : FileName.files(directory)) {
+    for (Path file : others) {
       String name = String.valueOf(file.getFileName());
-      if (FileName.parse(file) == null
-          && !name.equals(FileName.LOCK)
+      if (!name.equals(FileName.LOCK)
           && !name.equals("lost+found")
           && !name.endsWith(FileName.UNFINISHED)) {
         problems.add(new Problem(Problem.Kind.NOTE, file + " is not part of the archive"));
@@ -59,10 +70,45 @@ final class Inventory {
   }
 
   /** A listing may skip a file that is created during it, and still show the next one. */
-  private List<FileName> list() throws IOException {
+  private List<FileName> list(Set<Path> others) throws IOException {
     long highest =
         FileName.list(directory).stream().mapToLong(FileName::lastIndex).max().orElse(-1);
-    return FileName.list(directory).stream().filter(name -> name.lastIndex() <= highest).toList();
+    List<FileName> names = FileName.list(directory, others::add);
+    names.removeIf(name -> name.lastIndex() > highest);
+    return names;
+  }
+
+  /**
+   * Returns false if a file no longer exists.
+   *
+   * @param coverage for each file that was checked, the index up to which it makes others needless
+   */
+  private boolean checkNew(List<FileName> names, Map<FileName, Long> coverage) {
+    boolean allExist = true;
+    long covered = -1;
+    for (FileName name : names) {
+      if (name.lastIndex() > covered && !coverage.containsKey(name)) {
+        int usable = segments.size();
+        allExist &= check(name);
+        boolean covers = segments.size() > usable && covers(segments.get(usable));
+        coverage.put(name, covers ? name.lastIndex() : -1);
+      }
+      covered = Math.max(covered, coverage.getOrDefault(name, -1L));
+    }
+    return allExist;
+  }
+
+  /** Before the cluster's first base, it does not matter whose files a segment hides. */
+  private boolean covers(Segment segment) {
+    String id = coveringCluster;
+    return id != null
+        && (id.isEmpty()
+            || id.equals(segment.clusterId())
+            || bases.stream()
+                .filter(base -> base.clusterId().equals(id))
+                .findFirst()
+                .filter(first -> segment.lastIndex() < first.index())
+                .isPresent());
   }
 
   /** Returns false if the file no longer exists. */

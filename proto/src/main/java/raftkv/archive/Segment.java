@@ -58,7 +58,7 @@ public record Segment(
         throw ArchiveException.newer(path, format);
       }
       int flags = in.getShort();
-      String cluster = FileBytes.idAt(in, in.position());
+      String cluster = FileBytes.idAt(in, in.position()).intern();
       in.position(in.position() + FileBytes.ID_BYTES);
       long first = in.getLong();
       long last = in.getLong();

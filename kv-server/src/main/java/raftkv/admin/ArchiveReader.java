@@ -1,0 +1,148 @@
+package raftkv.admin;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import raftkv.archive.Archive;
+import raftkv.archive.ArchiveException;
+import raftkv.archive.Base;
+import raftkv.archive.Chain;
+import raftkv.archive.Mark;
+import raftkv.archive.Segment;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
+
+/**
+ * One cluster's part of an archive, of which only the files that a restore needs are read. A file
+ * counts as intact until it is read. If it is not, the directory is surveyed again without it, so
+ * that an older base or the parts of a merged segment take its place.
+ */
+final class ArchiveReader {
+  private final Path directory;
+  private final @Nullable String cluster;
+  private final Progress progress;
+  private final Set<String> suspects = new HashSet<>();
+  private final Set<String> checked = new HashSet<>();
+  private Archive archive;
+
+  /** A question that reads files. */
+  interface Query<T> {
+    T ask(Archive archive) throws IOException;
+  }
+
+  private interface Check {
+    void run() throws IOException;
+  }
+
+  /** The cluster may be null if the directory has only one. */
+  ArchiveReader(Path directory, @Nullable String cluster, Progress progress) throws IOException {
+    this.directory = directory;
+    this.cluster = cluster;
+    this.progress = progress;
+    this.archive = Archive.survey(directory, Objects.requireNonNullElse(cluster, ""), suspects);
+    requireOneCluster();
+  }
+
+  /** The archive as far as it is known. Each of the other methods may change it. */
+  Archive archive() {
+    return archive;
+  }
+
+  /** Repeats the question until it meets no damaged file. Each repetition excludes one more. */
+  <T> T ask(Query<T> query) throws IOException {
+    while (true) {
+      try {
+        return query.ask(archive);
+      } catch (ArchiveException damage) {
+        if (!suspects.add(damage.fileName())) {
+          throw new StorageFailure(
+              RestorePoint.exitCode(damage.problem()), damage.problem().message(), damage);
+        }
+        surveyAgain();
+      }
+    }
+  }
+
+  /**
+   * Checks the newest intact base up to an index, and the log from there through the next entry.
+   */
+  void checkUpTo(long index) throws IOException {
+    for (int known = -1; known < suspects.size(); ) {
+      known = suspects.size();
+      archive.chains().stream()
+          .map(Chain::base)
+          .filter(base -> base.index() <= index)
+          .reduce((older, newer) -> newer)
+          .ifPresent(base -> checkFrom(base, index));
+      if (known < suspects.size()) {
+        surveyAgain();
+      }
+    }
+  }
+
+  private void checkFrom(Base base, long index) {
+    List<Segment> log =
+        archive.log().stream()
+            .filter(each -> each.lastIndex() > base.index() && each.firstIndex() <= index + 1)
+            .toList();
+    progress.begin(
+        "checking the archive",
+        base.sizeBytes() + log.stream().mapToLong(Segment::sizeBytes).sum());
+    check(base.path(), () -> base.verify(progress::advance));
+    for (Segment segment : log) {
+      check(segment.path(), segment::lastMark);
+      progress.advance(segment.sizeBytes());
+    }
+  }
+
+  /** The next survey reads a suspect itself, and reports what is wrong with it. */
+  private void check(Path file, Check check) {
+    String name = String.valueOf(file.getFileName());
+    try {
+      if (checked.add(name)) {
+        check.run();
+      }
+    } catch (IOException failed) {
+      suspects.add(name);
+    }
+  }
+
+  private void surveyAgain() throws IOException {
+    archive = Archive.survey(directory, Objects.requireNonNullElse(cluster, ""), suspects);
+    requireOneCluster();
+  }
+
+  private void requireOneCluster() throws IOException {
+    List<String> ids = archive.clusterIds();
+    if (cluster == null ? ids.size() < 2 : ids.contains(cluster)) {
+      return;
+    }
+    StringBuilder text = new StringBuilder(directory.toString());
+    text.append(
+        cluster == null ? " has the files of several clusters" : " has no cluster " + cluster);
+    text.append(". Choose one; a restored cluster has higher indexes than its source:");
+    for (String id : ids) {
+      text.append("\n  " + ArchiveOptions.CLUSTER + " " + id + "  " + summary(archive.of(id)));
+    }
+    throw new StorageFailure(ExitCode.USAGE, text.toString());
+  }
+
+  private static String summary(Archive archive) throws IOException {
+    if (archive.chains().isEmpty()) {
+      return "has no base, only log such as " + archive.log().get(0).path();
+    }
+    String indexes =
+        "indexes " + archive.chains().get(0).base().index() + " to " + archive.endIndex();
+    try {
+      List<Archive.Range> ranges = archive.ranges();
+      Mark last = ranges.get(ranges.size() - 1).lastMark();
+      return indexes + (last == null ? "" : ", until " + RestorePoint.timeOf(last));
+    } catch (ArchiveException damage) {
+      return indexes + "; " + damage.getMessage();
+    }
+  }
+}
