@@ -47,7 +47,7 @@ record RestoreRequest(
       boolean keepLeases) {}
 
   static final String USAGE =
-      "kv-server restore FILE --id N --members 1,2,3 --cluster WORD --data-dir DIR";
+      "kv-server restore FILE --id N --members IDS [--cluster WORD] --data-dir DIR";
 
   /** Takes the entries of a directory that are not known to be committed. */
   static final String UNCOMMITTED = "--uncommitted";
@@ -80,15 +80,19 @@ record RestoreRequest(
     @Option(names = "--id", paramLabel = "N", description = "the node whose directory is created")
     String id = "";
 
-    @Option(names = "--members", paramLabel = "IDS", description = "all nodes of the new cluster")
+    @Option(
+        names = "--members",
+        paramLabel = "IDS",
+        description = "the nodes that are restored; usually only --id, which the others then join")
     String members = "";
 
     @Option(
         names = "--cluster",
         paramLabel = "WORD",
         description =
-            "the same on all members, and different for each cluster restored from this file")
-    String word = "";
+            "for several members: the same on all, and different for each cluster restored from this"
+                + " file")
+    @Nullable String word;
 
     @Option(names = "--data-dir", paramLabel = "DIR", description = "a new or empty directory")
     String directory = "";
@@ -158,11 +162,14 @@ record RestoreRequest(
     String source = ToolArguments.onePath(options.sources, "FILE");
     check(!options.id.isBlank(), "--id is required");
     check(!options.members.isBlank(), "--members is required");
-    check(!options.word.isBlank(), "--cluster is required");
     check(!options.directory.isBlank(), "--data-dir is required");
     NodeId self = node("--id", options.id);
     SortedSet<NodeId> members = members(options.members);
     check(members.contains(self), "--members does not contain --id " + self);
+    // A single member has to agree with nobody, so each restore gives it a cluster of its own.
+    String ownWord = members.size() == 1 ? "restored at " + nowMillis : "";
+    String word = options.word == null ? ownWord : options.word;
+    check(!word.isBlank(), "--cluster is required");
     return new RestoreRequest(
         path(source),
         new Flags(
@@ -173,7 +180,7 @@ record RestoreRequest(
             isSet(options.keepLeases)),
         self,
         members,
-        options.word,
+        word,
         path(options.directory),
         gap(options.gap),
         options.archive.parse(options.end == null ? 0 : end(options.end), nowMillis));

@@ -41,8 +41,17 @@ final class RestoreRequestTest {
         .isFalse();
   }
 
+  @Test
+  void eachRestoreOfASingleMemberGetsAWordOfItsOwn() throws ToolArguments.Wrong {
+    List<String> words = List.of("file", "--id=1", "--members=1", "--data-dir=new");
+
+    assertThat(RestoreRequest.parse(words, 1).word())
+        .isNotEqualTo(RestoreRequest.parse(words, 2).word());
+  }
+
   @ParameterizedTest
   @CsvSource({
+    "--keep-leases, --cluster is required",
     "--cluster, --cluster needs a value",
     "--cluster=, --cluster is required",
     "--cluster w second, unexpected argument 'second'",
