@@ -26,8 +26,17 @@ import raftkv.values.ValueHandle;
  * Loads the base of a chain and applies its log, with the large values in a {@link ScratchFile}.
  * The state hash is compared at every mark. The replay continues past the last wanted index until a
  * mark has confirmed it.
+ *
+ * <p>The target's state is kept while the replay goes on, but two states that differ much may not
+ * fit into the node's heap. So it is dropped if the log goes on for long, and then replayed again.
  */
 final class ArchiveReplay implements AutoCloseable {
+  /** As a target: only the users and roles are wanted. */
+  static final long NO_TARGET = 0;
+
+  /** This much log can change a few thousand keys. */
+  private static final long MAX_BYTES_PAST_TARGET = 256 << 10;
+
   private final KvStateMachine machine = new KvStateMachine();
   private final Chain chain;
   private final long target;
@@ -35,6 +44,7 @@ final class ArchiveReplay implements AutoCloseable {
   private final ScratchFile scratch;
 
   private @Nullable KvCapture state;
+  private long bytesPastTarget;
   private LogPosition position = LogPosition.ZERO;
   private AuthState targetAuth = AuthState.NONE;
   private AuthState newestAuth = AuthState.NONE;
@@ -67,6 +77,9 @@ final class ArchiveReplay implements AutoCloseable {
     boolean done = false;
     try {
       replay.applyLog(replay.loadBase(progress), progress);
+      if (replay.state == null && target != NO_TARGET) {
+        replay.returnToTarget(progress);
+      }
       done = true;
       return replay;
     } finally {
@@ -92,7 +105,7 @@ final class ArchiveReplay implements AutoCloseable {
             file.toString(),
             KvStateReader.indexing(scratch::appendValue));
     machine.restore(base.image());
-    confirmedIndex = machine.appliedIndex();
+    confirmedIndex = Math.max(confirmedIndex, machine.appliedIndex());
     Replay replay = Replay.ofArchive(scratch::read, machine, base.file().meta().lastIncluded());
     keepIfWanted(replay.last());
     return replay;
@@ -128,7 +141,30 @@ final class ArchiveReplay implements AutoCloseable {
     }
   }
 
+  /** The first pass has compared the hashes. */
+  private void returnToTarget(Progress progress) throws IOException {
+    machine.release();
+    scratch.clear();
+    Replay replay = loadBase(progress);
+    progress.begin("replaying the log again, up to index " + target, 0);
+    chain.replay(
+        target,
+        new Chain.Visitor() {
+          @Override
+          public void entry(long index, byte[] encoded) {
+            progress.advance(encoded.length);
+            apply(replay, index, encoded);
+          }
+
+          @Override
+          public void mark(Mark mark) {}
+        });
+  }
+
   private void apply(Replay replay, long index, byte[] encoded) {
+    if (index > target && (bytesPastTarget += encoded.length) > MAX_BYTES_PAST_TARGET) {
+      state = null;
+    }
     try {
       LogEntry entry = EntryCodec.decode(Bytes.wrap(encoded));
       // An entry is stored only if it has large values, and then once for all of them.
@@ -201,7 +237,7 @@ final class ArchiveReplay implements AutoCloseable {
     return after;
   }
 
-  /** The machine, which is at or after the newest wanted index. */
+  /** The machine, which is at or after the target. */
   KvStateMachine machine() {
     return machine;
   }

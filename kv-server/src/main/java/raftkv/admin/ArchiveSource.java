@@ -102,7 +102,8 @@ final class ArchiveSource implements RestoreSource {
 
   private static AuthState authAt(Chain chain, long index, Path scratch, Progress progress)
       throws IOException {
-    try (ArchiveReplay replay = ArchiveReplay.run(chain, index, index, scratch, progress)) {
+    try (ArchiveReplay replay =
+        ArchiveReplay.run(chain, ArchiveReplay.NO_TARGET, index, scratch, progress)) {
       return replay.newestAuth();
     }
   }

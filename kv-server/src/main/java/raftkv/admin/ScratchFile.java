@@ -68,6 +68,11 @@ final class ScratchFile implements AutoCloseable {
     return ValueLocation.inLog(appendEntry(Bytes.wrap(value)), 0);
   }
 
+  /** Forgets all values, and reuses their space. */
+  void clear() {
+    end = 1;
+  }
+
   /** Returns a value from memory, or reads and verifies it. */
   byte[] read(ValueHandle handle) {
     byte[] cached = handle.cached();

@@ -64,6 +64,48 @@ final class ArchiveRestoreTest extends ArchiveFixture {
   }
 
   @Test
+  void anEarlierIndexNeedsTheHeapOfOnlyOneState() throws Exception {
+    old.put("large", LARGE);
+    overwriteAll("a");
+    old.archiveBase(archive);
+    long target = old.put("large too", LARGE + 2);
+    List<KvEntry> expected = entriesOf(old.machine);
+    overwriteAll("b");
+    directory = temporary.resolve("node");
+
+    // One state takes about 40 MB.
+    Process restore =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx68m",
+                "-XX:+UseG1GC",
+                "-XX:TieredStopAtLevel=1",
+                "--class-path=" + System.getProperty("java.class.path"),
+                "raftkv.server.Main",
+                "restore",
+                archive.toString(),
+                "--until=" + target,
+                "--id=1",
+                "--members=1",
+                "--data-dir=" + directory)
+            .redirectErrorStream(true)
+            .start();
+
+    String output = new String(restore.getInputStream().readAllBytes(), UTF_8);
+    assertThat(restore.waitFor()).as(output).isZero();
+    assertThat(entriesOf(restored())).isEqualTo(expected);
+  }
+
+  private void overwriteAll(String letter) throws IOException {
+    for (int key = 1; key <= 64_000; key++) {
+      old.put("key" + key, letter.repeat(500));
+      if (key % 1_000 == 0 && Files.exists(archive)) {
+        old.archiveLog(archive);
+      }
+    }
+  }
+
+  @Test
   void theLogMayRaiseTheLevelOfTheBase() throws IOException {
     old = new OldCluster(new ClusterId(7, 9), 2);
     long before = old.put("in memory", LARGE);
