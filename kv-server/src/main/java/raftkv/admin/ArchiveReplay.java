@@ -49,6 +49,7 @@ final class ArchiveReplay implements AutoCloseable {
   private AuthState targetAuth = AuthState.NONE;
   private AuthState newestAuth = AuthState.NONE;
   private long confirmedIndex;
+  private long loadNanos;
   private @Nullable Mark before;
   private @Nullable Mark after;
 
@@ -99,12 +100,14 @@ final class ArchiveReplay implements AutoCloseable {
   private Replay loadBase(Progress progress) {
     Path file = chain.base().path().toAbsolutePath();
     progress.begin("loading " + file.getFileName(), chain.base().sizeBytes());
+    long startNanos = progress.nowNanos();
     BackupFile.Contents base =
         BackupFile.read(
             progress.reading(file.getRoot()),
             file.toString(),
             KvStateReader.indexing(scratch::appendValue));
     machine.restore(base.image());
+    loadNanos = progress.nowNanos() - startNanos;
     confirmedIndex = Math.max(confirmedIndex, machine.appliedIndex());
     Replay replay = Replay.ofArchive(scratch::read, machine, base.file().meta().lastIncluded());
     keepIfWanted(replay.last());
@@ -220,6 +223,11 @@ final class ArchiveReplay implements AutoCloseable {
         ExitCode.DAMAGED,
         (file + ": " + what + " at index " + index + "; the log is verified up to index ")
             + (confirmedIndex + ", and can be used if you move this file out of the archive"));
+  }
+
+  /** How long it took to load the base. */
+  long loadNanos() {
+    return loadNanos;
   }
 
   /** The last index whose state hash was compared. */

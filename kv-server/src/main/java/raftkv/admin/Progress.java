@@ -48,6 +48,11 @@ final class Progress {
     }
   }
 
+  /** The clock, for a tool that reports how long it took. */
+  long nowNanos() {
+    return clock.getAsLong();
+  }
+
   static String megabytes(long bytes) {
     return String.format(Locale.ROOT, "%,d MB", bytes / MEGABYTE);
   }

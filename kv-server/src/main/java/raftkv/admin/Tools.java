@@ -26,12 +26,27 @@ public final class Tools {
   private Tools() {}
 
   /** The arguments of the tools that only read. */
-  private static final class Options {
+  private static class Options {
     @Parameters(hidden = true)
     List<String> paths = new ArrayList<>();
 
     @Option(names = "--json", description = "print one JSON object per line")
     boolean json;
+  }
+
+  private static final class VerifyOptions extends Options {
+    @Option(
+        names = "--replay",
+        description =
+            "for an archive, also replay its newest base and log as a restore would, and compare"
+                + " the state hashes")
+    boolean replay;
+
+    @Option(
+        names = ArchiveOptions.SCRATCH,
+        paramLabel = "DIR",
+        description = "with --replay, where to keep large values meanwhile")
+    String scratch = System.getProperty("java.io.tmpdir");
   }
 
   /** Whether the command line names a tool, instead of options of a node. */
@@ -79,9 +94,9 @@ public final class Tools {
       return new ExtractTool(out, err, progress).run(rest, nowMillis);
     }
     try {
-      Options options = ToolArguments.parse(new Options(), rest);
+      Options options = ToolArguments.parse((Options) options(name), rest);
       Printer printer = new Printer(out, options.json ? Printer.Form.JSON : Printer.Form.TEXT);
-      return run(name, ToolArguments.onePath(options.paths, "a path"), printer, progress, err);
+      return run(name, options, printer, progress, err);
     } catch (ToolArguments.Wrong wrong) {
       err.println("kv-server " + name + ": expected one path: " + usage(name));
       return ExitCode.USAGE;
@@ -89,7 +104,9 @@ public final class Tools {
   }
 
   private static ExitCode run(
-      String name, String path, Printer printer, Progress progress, PrintStream err) {
+      String name, Options options, Printer printer, Progress progress, PrintStream err)
+      throws ToolArguments.Wrong {
+    String path = ToolArguments.onePath(options.paths, "a path");
     try {
       Path input = Path.of(path);
       ForeignInput.reject(input, progress);
@@ -98,7 +115,7 @@ public final class Tools {
             path
                 + " was written by etcd: check it with 'etcdutl snapshot status', or import it with 'kv-server restore'");
       }
-      return tool(name, input).run(printer, progress);
+      return tool(name, input, options).run(printer, progress);
     } catch (Tool.WrongFile foreign) {
       err.println("kv-server " + name + ": " + foreign.getMessage());
       return ExitCode.IDENTITY;
@@ -138,11 +155,16 @@ public final class Tools {
     }
   }
 
-  private static Tool tool(String name, Path path) {
+  private static Tool tool(String name, Path path, Options options) {
     return switch (name) {
       case "wal-dump" -> new WalDumpTool(path);
       case "snapshot-dump" -> new SnapshotDumpTool(path);
-      default -> new VerifyTool(path);
+      default ->
+          new VerifyTool(
+              path,
+              options instanceof VerifyOptions verify && verify.replay
+                  ? new RestoreDrill(path, Path.of(verify.scratch))
+                  : null);
     };
   }
 
@@ -159,6 +181,7 @@ public final class Tools {
     return switch (name) {
       case RESTORE -> RestoreRequest.options();
       case EXTRACT -> ExtractTool.options();
+      case "verify" -> new VerifyOptions();
       default -> new Options();
     };
   }
@@ -169,7 +192,7 @@ public final class Tools {
       case EXTRACT -> ExtractTool.USAGE;
       case "wal-dump" -> "kv-server wal-dump [--json] DIR";
       case "snapshot-dump" -> "kv-server snapshot-dump [--json] FILE";
-      default -> "kv-server verify [--json] DIR|FILE";
+      default -> "kv-server verify [--replay [--scratch-dir DIR]] [--json] DIR|FILE";
     };
   }
 }

@@ -45,15 +45,23 @@ import raftkv.storage.wal.WalConfig;
  * memory.
  *
  * <p>{@code verify ARCHIVE}: checks every checksum and the sequence of the files, and prints the
- * restorable ranges. It replays nothing.
+ * restorable ranges.
+ *
+ * @param drill what {@code --replay} adds for an archive; null without that option
  */
-record VerifyTool(Path path) implements Tool {
+record VerifyTool(Path path, @Nullable RestoreDrill drill) implements Tool {
   static final String LOG = "segment-*";
 
   @Override
   public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
     if (Archive.isArchive(path)) {
-      archive(printer, progress);
+      for (String cluster : archive(printer, progress)) {
+        replay(cluster, printer, progress);
+      }
+    } else if (drill != null) {
+      throw new StorageFailure(
+          ExitCode.USAGE,
+          "--replay needs an archive from 'kv-cli backup --follow', and " + path + " is not one");
     } else if (Files.isDirectory(path)) {
       directory(printer, progress);
     } else {
@@ -66,13 +74,14 @@ record VerifyTool(Path path) implements Tool {
     return printer.exitCode();
   }
 
-  private void archive(Printer printer, Progress progress) throws IOException {
+  /** Returns the ids of the clusters. */
+  private List<String> archive(Printer printer, Progress progress) throws IOException {
     progress.begin("checking the archive", Archive.sizeBytes(path));
     Archive all = Archive.verify(path, progress::advance);
     Set<Problem> printed = new HashSet<>();
     if (all.clusterIds().size() < 2) {
       cluster(all, printed, printer);
-      return;
+      return all.clusterIds();
     }
     for (String id : all.clusterIds()) {
       cluster(all.of(id), printed, printer);
@@ -81,6 +90,19 @@ record VerifyTool(Path path) implements Tool {
         printer,
         ".",
         "several clusters have files here: a restore needs " + ArchiveOptions.CLUSTER);
+    return all.clusterIds();
+  }
+
+  private void replay(String cluster, Printer printer, Progress progress) throws IOException {
+    try {
+      if (drill != null) {
+        printer.accept(drill.run(cluster, progress));
+      }
+    } catch (StorageFailure failure) {
+      // The drill has no options that could be wrong.
+      ExitCode code = failure.exitCode() == ExitCode.USAGE ? ExitCode.DAMAGED : failure.exitCode();
+      fault(printer, code, ".", String.valueOf(failure.getMessage()));
+    }
   }
 
   /** A file that cannot be read is among the problems of every cluster, and is printed once. */

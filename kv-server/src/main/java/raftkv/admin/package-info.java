@@ -8,6 +8,7 @@
  *   kv-server verify [--json] DIR            whether a node would start from it, and with what
  *   kv-server verify [--json] FILE           whether a backup is intact
  *   kv-server verify [--json] ARCHIVE        which indexes and times can be restored
+ *   kv-server verify --replay ARCHIVE        and whether its end gives the right state
  *   kv-server restore FILE ...               a data directory of a new cluster, from a backup
  *   kv-server extract FILE ...               a prefix of a backup or an archive, as text
  * </pre>

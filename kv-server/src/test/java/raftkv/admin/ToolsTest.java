@@ -196,7 +196,8 @@ final class ToolsTest {
     refused(ExitCode.USAGE, "[--json] DIR", "wal-dump");
     refused(ExitCode.USAGE, "[--json] DIR", "verify", "a", "b");
     refused(ExitCode.USAGE, "[--json] FILE", "snapshot-dump", "--all");
-    assertThat(run("verify", "--help").out).containsExactly("kv-server verify [--json] DIR|FILE");
+    assertThat(run("verify", "--help").out)
+        .containsExactly("kv-server verify [--replay [--scratch-dir DIR]] [--json] DIR|FILE");
   }
 
   /** The exit code is that of a start on the same files. */

@@ -1,0 +1,76 @@
+package raftkv.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.errors.ExitCode.CLEAN;
+import static raftkv.errors.ExitCode.DAMAGED;
+import static raftkv.errors.ExitCode.UNAVAILABLE;
+import static raftkv.errors.ExitCode.USAGE;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import raftkv.raft.ClusterId;
+
+/** {@code verify --replay}. */
+final class RestoreDrillTest extends ArchiveFixture {
+  @BeforeEach
+  void archiveOneWrite() throws IOException {
+    old.archiveBase(archive);
+    old.put("a", "large".repeat(200));
+    old.archiveLog(archive);
+  }
+
+  private ToolRun drill(Path scratch) {
+    return ToolRun.of("verify", "--replay", "--scratch-dir", scratch, archive);
+  }
+
+  @Test
+  void reportsTheNewestStateAndLeavesNoFile() throws IOException {
+    Path scratch = Files.createDirectory(temporary.resolve("scratch"));
+    String[] files = archive.toFile().list();
+
+    assertThat(drill(scratch).expect(CLEAN).out())
+        .contains(
+            ("replayed base=2 lastIndex=3 confirmedIndex=3 keys=1 hash=" + old.machine.hash())
+                + " restoreSeconds=1\n");
+    assertThat(scratch).isEmptyDirectory();
+    assertThat(archive.toFile().list()).containsExactlyInAnyOrder(files);
+    drill(temporary.resolve("absent")).expect(UNAVAILABLE);
+  }
+
+  @Test
+  void findsAWrongHashThatTheChecksumsDoNot() throws IOException {
+    old.put("b", "2");
+    Path wrong = old.archiveLog(archive, "ab".repeat(16));
+
+    ToolRun.of("verify", archive).expect(CLEAN);
+    assertThat(drill(temporary).expect(DAMAGED).out())
+        .contains(wrong + ": state hash mismatch at index 4", "not intact");
+  }
+
+  @Test
+  void anUnknownHashConfirmsNothing() throws IOException {
+    old.put("b", "2");
+    old.archiveLog(archive, "");
+
+    assertThat(drill(temporary).expect(CLEAN).out()).contains("lastIndex=4 confirmedIndex=3 ");
+  }
+
+  @Test
+  void replaysEachClusterOfACopy() throws IOException {
+    old.continueAsRestored(new ClusterId(1, 1), GAP);
+    old.archiveBase(archive);
+
+    assertThat(drill(temporary).expect(CLEAN).out())
+        .contains("replayed base=2 ", "replayed base=1000000003 ");
+  }
+
+  @Test
+  void needsAnArchive() throws IOException {
+    archive = old.backUpTo(temporary.resolve("backup"));
+
+    assertThat(drill(temporary).expect(USAGE).err()).contains("--replay needs an archive");
+  }
+}
