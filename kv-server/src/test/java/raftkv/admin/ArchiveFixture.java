@@ -13,6 +13,7 @@ import raftkv.state.model.KvEntry;
 /** The base of tests that archive a cluster and restore it. */
 abstract class ArchiveFixture {
   static final long GAP = RestoreRequest.DEFAULT_GAP;
+  static final String LARGE = "large".repeat(200);
 
   OldCluster old = new OldCluster();
 
@@ -36,6 +37,18 @@ abstract class ArchiveFixture {
 
   KvStateMachine restored() {
     return ToolRun.stateOf(directory);
+  }
+
+  /** A base at index 2, and segments that end at 4, 6 and 8. */
+  List<Path> threeSegments() throws IOException {
+    old.archiveBase(archive);
+    Path[] segments = new Path[3];
+    for (int i = 0; i < segments.length; i++) {
+      old.put("small" + i, "x");
+      old.put("large" + i, LARGE);
+      segments[i] = old.archiveLog(archive);
+    }
+    return List.of(segments);
   }
 
   /** Equal entries have the same value and versions. */
