@@ -2,12 +2,15 @@ package raftkv.node;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.addressbook.AddressBook;
+import raftkv.addressbook.KnownMembers;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.ports.Probe;
@@ -33,8 +36,8 @@ abstract class MemoryHost implements Transport {
   private final MemoryNetwork network;
   private final VirtualTime time;
 
-  /** Where each node was last heard from, as its Hello would say. */
-  private final SortedMap<NodeId, String> heard = new TreeMap<>();
+  private final KnownMembers<String> members;
+  private final AddressBook<String> addresses;
 
   /** One for each request to another host; fails it if that host is the one that has died. */
   private final List<Consumer<MemoryHost>> whenGone = new ArrayList<>();
@@ -42,14 +45,19 @@ abstract class MemoryHost implements Transport {
   private @Nullable Receiver receiver;
   private @Nullable ClusterId clusterId;
   private Incarnation incarnation = Incarnation.NONE;
-  private @Nullable Membership latest;
-  private @Nullable Membership committed;
 
   MemoryHost(MemoryNetwork network, VirtualTime time, Options options) {
     this.network = network;
     this.time = time;
     this.options = options;
     this.self = options.self();
+    this.members = new KnownMembers<>(options.founders(), text -> text);
+    Map<NodeId, String> peers = new TreeMap<>();
+    options.founders().forEach(founder -> peers.put(founder, addressOf(founder)));
+    peers.put(self, options.address());
+    this.addresses =
+        new AddressBook<>(
+            members, new AddressBook.Settings<>(self, peers, options.address()), any -> false);
   }
 
   /** The address of a node that a test has not placed elsewhere. */
@@ -66,16 +74,20 @@ abstract class MemoryHost implements Transport {
     receiver = nodeReceiver;
   }
 
-  /** The address at which this host reaches a node: the recorded one, the last heard, the usual. */
-  @Nullable String route(NodeId node) {
-    String recorded = latest == null ? null : latest.address(node);
-    for (String address : new String[] {recorded, heard.get(node), addressOf(node)}) {
-      MemoryHost host = address == null ? null : network.at(address);
+  /** The first address in the book at which that node answers, or null. */
+  private @Nullable String dial(NodeId node) {
+    for (String address : addresses.candidates(node)) {
+      MemoryHost host = network.at(address);
       if (host != null && host.self.equals(node) && !isForeign(host)) {
         return address;
       }
     }
     return null;
+  }
+
+  @Nullable MemoryHost linkTo(NodeId node) {
+    String address = dial(node);
+    return address == null ? null : network.at(address);
   }
 
   private boolean isForeign(MemoryHost other) {
@@ -84,14 +96,13 @@ abstract class MemoryHost implements Transport {
 
   /** Whether this host keeps a link to that one open. */
   boolean dials(MemoryHost other) {
-    boolean isPeer =
-        latest == null ? options.founders().contains(other.self) : latest.isMember(other.self);
-    return isPeer && other.options.address().equals(route(other.self));
+    return members.isMember(other.self) && other.options.address().equals(dial(other.self));
   }
 
   /** Exchanges Hellos with a host that has dialed this one. */
   void onDialed(MemoryHost caller) {
-    heard.put(caller.self, caller.options.address());
+    addresses.heard(
+        caller.self, List.of(caller.options.address()), caller.members.configurationIndex(), null);
     if (!network.exchangesHellos) {
       return;
     }
@@ -99,8 +110,8 @@ abstract class MemoryHost implements Transport {
     if (mayForm && caller.clusterId != null && !options.founders().contains(caller.self)) {
       receiver().formedClusterSeen(caller.self, caller.clusterId);
     }
-    long removal = committed == null ? 0 : committed.removedAt(caller.self);
-    if (removal > 0 && latest != null && !latest.isMember(caller.self)) {
+    long removal = members.removedAt(caller.self);
+    if (removal > 0) {
       caller.receiver().removedAt(self, removal);
     }
   }
@@ -121,25 +132,22 @@ abstract class MemoryHost implements Transport {
 
   @Override
   public void membershipChanged(Membership membership) {
-    latest = membership;
+    addresses.membershipChanged(membership);
   }
 
   @Override
   public void membershipCommitted(Membership membership) {
-    committed = membership;
+    members.committed(membership);
   }
 
   @Override
   public SortedMap<NodeId, String> startupAddresses() {
-    SortedMap<NodeId, String> addresses = new TreeMap<>();
-    options.founders().forEach(founder -> addresses.put(founder, addressOf(founder)));
-    addresses.put(self, options.address());
-    return addresses;
+    return addresses.startupAddresses();
   }
 
   @Override
   public @Nullable String reachedAt(NodeId peer) {
-    return peer.equals(self) ? null : route(peer);
+    return peer.equals(self) ? null : dial(peer);
   }
 
   @Override
@@ -150,7 +158,7 @@ abstract class MemoryHost implements Transport {
     } else if (!network.isOpen(self, host.self)) {
       later(PROBE_TIMEOUT_NANOS, () -> answer.accept(new Probe.Unanswered("timed out")));
     } else {
-      heard.putIfAbsent(host.self, address);
+      addresses.probed(host.self, address);
       Probe found =
           new Probe.Answered(
               host.self,
@@ -175,9 +183,11 @@ abstract class MemoryHost implements Transport {
   @Override
   public void forwardMemberRequest(
       NodeId node, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer) {
-    String address = route(node);
-    MemoryHost host = address == null ? null : network.at(address);
-    call(host, timeoutNanos, answer, (to, reply) -> to.memberRequested(self, request, reply));
+    call(
+        linkTo(node),
+        timeoutNanos,
+        answer,
+        (to, reply) -> to.memberRequested(self, request, reply));
   }
 
   private void call(

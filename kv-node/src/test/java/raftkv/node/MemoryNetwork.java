@@ -27,6 +27,8 @@ import raftkv.raft.NodeId;
  * the nodes.
  */
 public final class MemoryNetwork {
+  private static final List<NodeId> FOUNDERS = List.of(new NodeId(1), new NodeId(2), new NodeId(3));
+
   private record Way(int from, int to) {}
 
   private final VirtualTime time;
@@ -79,11 +81,11 @@ public final class MemoryNetwork {
     return connect(node, 1);
   }
 
-  /** Connects a node whose program knows the levels of the state up to that one. */
+  /** Connects a founder of three, whose program knows the levels of the state up to that one. */
   Transport connect(NodeId node, int newestLevel) {
     return connect(
         new MemoryHost.Options(
-            node, MemoryHost.addressOf(node), List.of(), newestLevel, Long.MAX_VALUE));
+            node, MemoryHost.addressOf(node), FOUNDERS, newestLevel, Long.MAX_VALUE));
   }
 
   Transport connect(MemoryHost.Options options) {
@@ -179,8 +181,7 @@ public final class MemoryNetwork {
     }
 
     private @Nullable Endpoint reach(NodeId node) {
-      String address = route(node);
-      return address == null ? null : (Endpoint) at(address);
+      return (Endpoint) linkTo(node);
     }
 
     @Override

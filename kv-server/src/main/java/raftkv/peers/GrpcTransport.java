@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.addressbook.KnownMembers;
 import raftkv.errors.Outcome;
 import raftkv.net.NettyLoop;
 import raftkv.net.RateLimitedLog;
@@ -37,7 +37,7 @@ import raftkv.raft.NodeId;
  */
 public final class GrpcTransport implements Transport, AutoCloseable {
   private final LinkContext context;
-  private final KnownMembers members;
+  private final KnownMembers<NodeAddress> members;
   private final Handshake handshake;
   private final InboundLinks inbound;
   private final MemberClient calls;
@@ -56,7 +56,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
       NettyLoop netty,
       @Nullable ClusterId clusterId,
       Incarnation incarnation) {
-    this.members = new KnownMembers(settings.founders());
+    this.members = new KnownMembers<>(settings.founders(), NodeAddress::parse);
     PeerRules rules = new PeerRules(settings.self(), security, netty, this::isSoleMember);
     this.handshake = new Handshake(settings, members, clusterId, rules::requiresAuthentication);
     this.handshake.incarnationKnown(incarnation);
@@ -66,7 +66,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
             loop,
             netty,
             members,
-            new AddressBook(members, settings),
+            settings.addressBook(members),
             handshake,
             rules,
             new RateLimitedLog(loop::nowNanos));
@@ -119,8 +119,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
 
   @Override
   public void membershipChanged(Membership latest) {
-    context.addresses().keepDeparting(latest);
-    members.changed(latest);
+    context.addresses().membershipChanged(latest);
     outbound.followMembers();
     inbound.notifyRemoved();
   }
@@ -133,10 +132,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
 
   @Override
   public SortedMap<NodeId, String> startupAddresses() {
-    SortedMap<NodeId, String> addresses = new TreeMap<>();
-    context.settings().addresses().forEach((node, at) -> addresses.put(node, at.toString()));
-    addresses.put(context.settings().self(), context.settings().ownAddress().toString());
-    return addresses;
+    return context.addresses().startupAddresses();
   }
 
   @Override
@@ -149,7 +145,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
     if (reached == null || !inbound.hasDeliveredFrom(reached)) {
       return null;
     }
-    return members.isAtRecordedAddress(reached)
+    return reached.isAtRecordedAddress(members)
         ? members.recordedText(peer)
         : String.valueOf(reached.address());
   }

@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
+import raftkv.addressbook.KnownMembers;
 import raftkv.ports.FormatLevel;
 import raftkv.proto.raft.v1.Hello;
 import raftkv.raft.ClusterId;
@@ -23,7 +25,7 @@ final class Handshake {
   private static final long MILLISECOND = 1_000_000;
 
   private final PeerSettings settings;
-  private final KnownMembers members;
+  private final KnownMembers<NodeAddress> members;
   private final BooleanSupplier requiresAuthentication;
 
   /** Null until it is known. */
@@ -36,7 +38,7 @@ final class Handshake {
 
   Handshake(
       PeerSettings settings,
-      KnownMembers members,
+      KnownMembers<NodeAddress> members,
       @Nullable ClusterId clusterId,
       BooleanSupplier requiresAuthentication) {
     this.requiresAuthentication = requiresAuthentication;

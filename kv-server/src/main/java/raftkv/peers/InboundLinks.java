@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.addressbook.KnownMembers;
 import raftkv.ports.Transport;
 import raftkv.proto.raft.v1.ExchangeRequest;
 import raftkv.proto.raft.v1.ExchangeResponse;
@@ -27,7 +28,7 @@ import raftkv.raft.NodeId;
  */
 final class InboundLinks {
   private final LinkContext context;
-  private final KnownMembers members;
+  private final KnownMembers<NodeAddress> members;
   private final Handshake handshake;
   private final ExpectedCluster expected;
   private final Consumer<Remote> peerHeard;
@@ -167,7 +168,7 @@ final class InboundLinks {
    */
   private @Nullable String rivalRefusal(Remote process) {
     Remote holder = runningAs(process.node());
-    if (holder == null || !members.outranks(holder, process)) {
+    if (holder == null || !holder.outranks(process, members)) {
       return null;
     }
     NodeAddress address = holder.address();
@@ -210,7 +211,9 @@ final class InboundLinks {
         .loop()
         .execute(
             () -> {
-              context.addresses().heard(sender, hello.getConfigurationIndex(), dialled);
+              context
+                  .addresses()
+                  .heard(sender.node(), sender.addresses(), hello.getConfigurationIndex(), dialled);
               peerHeard.accept(sender);
             });
   }

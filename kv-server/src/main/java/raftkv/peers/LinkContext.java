@@ -1,5 +1,8 @@
 package raftkv.peers;
 
+import raftkv.address.NodeAddress;
+import raftkv.addressbook.AddressBook;
+import raftkv.addressbook.KnownMembers;
 import raftkv.net.NettyLoop;
 import raftkv.net.RateLimitedLog;
 import raftkv.ports.EventLoop;
@@ -9,8 +12,8 @@ record LinkContext(
     PeerSettings settings,
     EventLoop loop,
     NettyLoop netty,
-    KnownMembers members,
-    AddressBook addresses,
+    KnownMembers<NodeAddress> members,
+    AddressBook<NodeAddress> addresses,
     Handshake handshake,
     PeerRules rules,
     RateLimitedLog warnings) {}

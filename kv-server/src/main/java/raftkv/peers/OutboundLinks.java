@@ -6,6 +6,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.addressbook.KnownMembers;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Transport;
 import raftkv.raft.Check;
@@ -18,7 +19,7 @@ import raftkv.raft.NodeId;
  */
 final class OutboundLinks {
   private final LinkContext context;
-  private final KnownMembers members;
+  private final KnownMembers<NodeAddress> members;
   private final InboundLinks inbound;
   private final MemberClient calls;
   private final SortedMap<NodeId, Peer> peers = new TreeMap<>();

@@ -11,6 +11,7 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.addressbook.KnownMembers;
 import raftkv.net.RateLimitedLog;
 import raftkv.ports.EventLoop;
 import raftkv.ports.PeerMessage;
@@ -49,7 +50,7 @@ final class PeerLink {
   private final NodeId peer;
   private final EventLoop loop;
   private final Handshake handshake;
-  private final KnownMembers members;
+  private final KnownMembers<NodeAddress> members;
   private final Dialer dialer;
   private final InboundLinks inbound;
   private final PeerSettings.Limits limits;
@@ -177,7 +178,7 @@ final class PeerLink {
    */
   void peerHeard(Remote sender) {
     Remote reached = remote;
-    if (reached != null && members.outranks(sender, reached)) {
+    if (reached != null && sender.outranks(reached, members)) {
       fail("superseded");
     } else if (call == null) {
       dialAtOnce();

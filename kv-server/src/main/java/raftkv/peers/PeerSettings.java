@@ -6,6 +6,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.addressbook.AddressBook;
+import raftkv.addressbook.KnownMembers;
 import raftkv.net.ChannelLimits;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
@@ -60,6 +62,14 @@ public record PeerSettings(
   /** The address that this node's options give it. */
   NodeAddress ownAddress() {
     return advertised != null ? advertised : Check.present(addresses.get(self), "checked above");
+  }
+
+  /** An address book that knows only these addresses yet. */
+  AddressBook<NodeAddress> addressBook(KnownMembers<NodeAddress> members) {
+    return new AddressBook<>(
+        members,
+        new AddressBook.Settings<>(self, addresses, ownAddress()),
+        NodeAddress::isLoopback);
   }
 
   /**

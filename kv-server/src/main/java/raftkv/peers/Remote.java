@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.addressbook.AddressBook;
+import raftkv.addressbook.KnownMembers;
 import raftkv.proto.raft.v1.Hello;
 import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
@@ -23,6 +25,13 @@ record Remote(
     Incarnation incarnation,
     List<NodeAddress> addresses,
     @Nullable NodeAddress advertised) {
+  /** How strong a process's claim to its id is, weakest first. */
+  private enum Claim {
+    OTHER,
+    AT_RECORDED_ADDRESS,
+    NAMED_INCARNATION
+  }
+
   /**
    * The sender of a Hello.
    *
@@ -65,6 +74,36 @@ record Remote(
     return run != other.run
         && incarnation.equals(other.incarnation)
         && !incarnation.equals(Incarnation.NONE);
+  }
+
+  /**
+   * Whether this dialled process counts as being at its recorded address (safety rule 13.15). The
+   * membership may hold an {@code --advertise} that only clients can reach. A node that awaits its
+   * admission then qualifies by advertising it.
+   */
+  boolean isAtRecordedAddress(KnownMembers<NodeAddress> members) {
+    NodeAddress recorded = members.recordedAddress(node);
+    return recorded != null
+        && (recorded.equals(address())
+            || (recorded.equals(advertised) && !members.isNamed(node, incarnation)));
+  }
+
+  /**
+   * Whether this process has a stronger claim to its id than another one (safety rules 13.8,
+   * 13.15). Without this, both would keep superseding each other's stream.
+   */
+  boolean outranks(Remote other, KnownMembers<NodeAddress> members) {
+    return run != other.run && claim(members).compareTo(other.claim(members)) > 0;
+  }
+
+  private Claim claim(KnownMembers<NodeAddress> members) {
+    if (members.isNamed(node, incarnation)) {
+      return Claim.NAMED_INCARNATION;
+    }
+    NodeAddress recorded = members.recordedAddress(node);
+    return recorded != null && addresses.contains(recorded)
+        ? Claim.AT_RECORDED_ADDRESS
+        : Claim.OTHER;
   }
 
   Remote at(NodeAddress dialled) {

@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.address.NodeAddress;
+import raftkv.addressbook.KnownMembers;
 import raftkv.proto.raft.v1.Hello;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
@@ -142,9 +144,10 @@ class HandshakeTest {
   /** Released versions compare this list with their own, also after a rollback. */
   @Test
   void helloListsTheFoundersOfTheDataEvenWithoutPeers() {
-    KnownMembers members = new KnownMembers(List.of());
-    members.changed(Hosts.founded(1, 2, 3));
-    Handshake joined = new Handshake(TestLink.settings(2, 22, Map.of()), members, RED, () -> false);
+    KnownMembers<NodeAddress> members = new KnownMembers<>(List.of(), NodeAddress::parse);
+    PeerSettings settings = TestLink.settings(2, 22, Map.of());
+    settings.addressBook(members).membershipChanged(Hosts.founded(1, 2, 3));
+    Handshake joined = new Handshake(settings, members, RED, () -> false);
 
     assertThat(joined.hello(new NodeId(1), 1).getMembersList()).containsExactly(1, 2, 3);
   }
@@ -172,7 +175,11 @@ class HandshakeTest {
   }
 
   private static Handshake handshake(PeerSettings settings, ClusterId clusterId) {
-    return new Handshake(settings, new KnownMembers(settings.founders()), clusterId, () -> false);
+    return new Handshake(
+        settings,
+        new KnownMembers<>(settings.founders(), NodeAddress::parse),
+        clusterId,
+        () -> false);
   }
 
   private static Arguments different(String part, Consumer<Hello.Builder> change) {

@@ -108,6 +108,7 @@ final class BannedCalls {
   private static DescribedPredicate<JavaClass> mustBeDeterministic() {
     return resideInAnyPackage(
         "raftkv.raft..",
+        "raftkv.addressbook..",
         "raftkv.boot..",
         "raftkv.node..",
         "raftkv.service..",

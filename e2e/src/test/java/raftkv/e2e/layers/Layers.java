@@ -34,7 +34,8 @@ final class Layers {
           "raftkv.ports..",
           "raftkv.errors..",
           "raftkv.values..",
-          "raftkv.identity..");
+          "raftkv.identity..",
+          "raftkv.addressbook..");
 
   private Layers() {}
 

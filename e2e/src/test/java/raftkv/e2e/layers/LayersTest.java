@@ -32,6 +32,7 @@ final class LayersTest {
         "raftkv.errors",
         "raftkv.values",
         "raftkv.identity",
+        "raftkv.addressbook",
         "raftkv.monitoring",
         "raftkv.boot",
         "raftkv.node",

@@ -1,7 +1,10 @@
 package raftkv.simulation.net;
 
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
+import raftkv.addressbook.AddressBook;
 import raftkv.raft.NodeId;
 
 /**
@@ -29,6 +32,14 @@ public record Launch(
   /** The address of the first machine that runs under that id. */
   public static String firstAddress(NodeId node) {
     return "node" + node + ":" + (9_000 + node.value());
+  }
+
+  /** What these options tell the address book of that node. */
+  AddressBook.Settings<String> addresses(NodeId self) {
+    Map<NodeId, String> known = new TreeMap<>();
+    founders.forEach(founder -> known.put(founder, firstAddress(founder)));
+    known.put(self, address);
+    return new AddressBook.Settings<>(self, known, address);
   }
 
   /** The same options with another {@code --join}. */

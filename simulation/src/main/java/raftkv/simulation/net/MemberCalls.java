@@ -51,7 +51,7 @@ final class MemberCalls {
             respond(
                 target,
                 () -> {
-                  caller.directory().probed(target.self(), address);
+                  caller.addresses().probed(target.self(), address);
                   call.end(found);
                 });
           });
@@ -83,7 +83,7 @@ final class MemberCalls {
         caller,
         to,
         target -> {
-          if (target.directory().isMember(caller.self())) {
+          if (target.members().isMember(caller.self())) {
             target.receiver().memberRequested(caller.self(), request, responder(target, call));
           } else {
             responder(target, call).accept(notReady("not a member"));

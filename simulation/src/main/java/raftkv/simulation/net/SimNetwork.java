@@ -221,7 +221,7 @@ public final class SimNetwork {
     for (int peer = 1; peer < transports.length && isCurrent(transport); peer++) {
       if (peer != self && !links[self][peer].up) {
         redial(transport, peer);
-      } else if (peer != self && !transport.directory().isMember(new NodeId(peer))) {
+      } else if (peer != self && !transport.members().isMember(new NodeId(peer))) {
         expireLater(self, peer);
       }
       if (links[peer][self].up) {
@@ -231,7 +231,7 @@ public final class SimNetwork {
   }
 
   private boolean needsLink(SimTransport dialler, int to) {
-    return dialler.directory().isMember(new NodeId(to))
+    return dialler.members().isMember(new NodeId(to))
         || timeline.nowNanos() < links[dialler.self().value()][to].neededUntilNanos;
   }
 
@@ -248,7 +248,7 @@ public final class SimNetwork {
     SimTransport dialler = transports[from];
     if (dialler != null && !needsLink(dialler, to)) {
       breakLink(from, to);
-    } else if (dialler != null && !dialler.directory().isMember(new NodeId(to))) {
+    } else if (dialler != null && !dialler.members().isMember(new NodeId(to))) {
       expireLater(from, to);
     }
   }
@@ -319,7 +319,7 @@ public final class SimNetwork {
   void send(SimTransport sender, NodeId to, PeerMessage message) {
     tap.sent(sender.self(), to, message);
     Link link = links[sender.self().value()][to.value()];
-    if (!sender.directory().isMember(to)) {
+    if (!sender.members().isMember(to)) {
       link.neededUntilNanos = timeline.nowNanos() + IDLE_NANOS;
       expireLater(sender.self().value(), to.value());
       if (!link.up) {

@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.addressbook.AddressBook;
+import raftkv.addressbook.KnownMembers;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.ports.LogPage;
@@ -34,7 +36,9 @@ final class SimTransport implements Transport {
   private final SimNetwork network;
   private final NodeId self;
   private final String address;
-  private final PeerDirectory directory;
+  private final List<NodeId> founders;
+  private final KnownMembers<String> members;
+  private final AddressBook<String> addresses;
   private final MemberCalls memberCalls;
   private final ProcessLifetime lifetime;
   private final SimEventLoop loop;
@@ -62,7 +66,9 @@ final class SimTransport implements Transport {
     this.lifetime = lifetime;
     this.loop = loop;
     this.address = launch.address();
-    this.directory = new PeerDirectory(launch);
+    this.founders = launch.founders();
+    this.members = new KnownMembers<>(founders, text -> text);
+    this.addresses = new AddressBook<>(members, launch.addresses(self), any -> false);
     this.memberCalls = new MemberCalls(network, this, loop);
   }
 
@@ -74,8 +80,12 @@ final class SimTransport implements Transport {
     return address;
   }
 
-  PeerDirectory directory() {
-    return directory;
+  KnownMembers<String> members() {
+    return members;
+  }
+
+  AddressBook<String> addresses() {
+    return addresses;
   }
 
   Probe describe() {
@@ -84,20 +94,20 @@ final class SimTransport implements Transport {
 
   /** Whether this process would dial the address at which that one listens. */
   boolean finds(SimTransport peer) {
-    return directory.finds(peer.self, peer.address);
+    return addresses.candidates(peer.self).contains(peer.address);
   }
 
   /** Handles the Hello that a peer sends when a link opens in either direction. */
   void onHello(SimTransport peer) {
-    directory.heard(peer.self, peer.address);
-    if (peer.clusterId != null && !directory.isFounder(peer.self)) {
+    addresses.heard(peer.self, List.of(peer.address), peer.members.configurationIndex(), null);
+    if (peer.clusterId != null && !founders.contains(peer.self)) {
       receiver().formedClusterSeen(peer.self, peer.clusterId);
     }
   }
 
   /** Notifies a node with a link to this one if it was removed (safety rule 13.10). */
   void notifyIfRemoved(NodeId peer) {
-    long index = directory.removedAt(peer);
+    long index = members.removedAt(peer);
     if (index > 0) {
       network.carry(this, peer, target -> target.receiver().removedAt(self, index));
     }
@@ -165,19 +175,19 @@ final class SimTransport implements Transport {
 
   @Override
   public void membershipChanged(Membership latest) {
-    directory.latest(latest);
+    addresses.membershipChanged(latest);
     network.followMembership(this);
   }
 
   @Override
   public void membershipCommitted(Membership committed) {
-    directory.committed(committed);
+    members.committed(committed);
     network.followMembership(this);
   }
 
   @Override
   public SortedMap<NodeId, String> startupAddresses() {
-    return directory.startupAddresses(self);
+    return addresses.startupAddresses();
   }
 
   @Override
@@ -236,7 +246,7 @@ final class SimTransport implements Transport {
   }
 
   private void onForward(NodeId from, ForwardRequest request, Consumer<Outcome<Written>> answer) {
-    if (directory.removedAt(from) > 0) {
+    if (members.removedAt(from) > 0) {
       answer.accept(Outcome.refused(Refusal.notReady("removed")));
     } else {
       receiver().forwarded(from, request, answer);
@@ -257,7 +267,7 @@ final class SimTransport implements Transport {
     Exchange<LogPage> fetch =
         new Exchange<>(loop, FETCH_NANOS, new LogPage.Unanswered("no answer"), answer);
     SimTransport peer = network.at(to);
-    if (peer == null || !finds(peer) || peer.directory.removedAt(self) > 0) {
+    if (peer == null || !finds(peer) || peer.members.removedAt(self) > 0) {
       return;
     }
     network.carry(
