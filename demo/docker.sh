@@ -1,7 +1,7 @@
-# Sourced by failover.sh --docker and compose.sh: runs the cluster in containers. Replaces the functions of
-# lib.sh that start and signal processes. kv-cli runs on this machine and uses the published ports. A separate
-# project name keeps the containers apart from a cluster that already runs, but the ports are those of
-# docker-compose.yml.
+# Sourced by failover.sh --docker, compose.sh and quick-start.sh: runs the cluster in containers. Replaces the functions
+# of lib.sh that start and signal processes. Nodes get only the variables that docker-compose.yml passes through, not
+# node_options. kv-cli runs on this machine and uses the published ports. A separate project name keeps the containers
+# apart from a cluster that already runs, but the ports are those of docker-compose.yml.
 
 project=kv-demo-$$
 compose_file=docker-compose.yml
@@ -31,7 +31,7 @@ container_of() { compose ps -aq "node$1"; }
 
 node_signal() { docker kill --signal "$2" "$(container_of "$1")" >/dev/null; }
 
-node_wait() { docker wait "$(container_of "$1")" >/dev/null; }
+node_wait() { return "$(docker wait "$(container_of "$1")")"; }
 
 # `compose logs` would put terminal codes in front of the lines.
 node_log() { docker logs "$(container_of "$1")" 2>&1; }

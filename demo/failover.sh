@@ -7,6 +7,9 @@
 #   --docker  in containers, by docker compose, instead of processes of this machine
 #   --keep    keep the directory with logs and data
 #
+# The election timeouts are fixed at their defaults, 150 to 300 ms. Nodes that have just started or are busy would
+# otherwise extend them, and take longer to notice a hung leader.
+#
 # Each step checks its claims. The script ends with an exit code other than zero at the first claim that does
 # not hold. The output is also written to demo_step1.log to demo_step6.log in the current directory.
 set -euo pipefail
@@ -43,8 +46,8 @@ trap 'exit 130' INT TERM
 
 detection_limit=300
 election_limit=500
-# The default timeouts. Unless they are set, nodes on a busy machine extend them beyond these limits.
-node_options=(--election-timeout-min-ms 150 --election-timeout-max-ms 300)
+# Variables reach both processes and containers.
+export KV_ELECTION_TIMEOUT_MIN_MS=150 KV_ELECTION_TIMEOUT_MAX_MS=300
 # On a busy machine, a cold kv-cli needs seconds for its first request.
 export KV_TIMEOUT=30s
 
@@ -85,6 +88,8 @@ step1() {
   choose_ports
   KV_ENDPOINTS=localhost:${ports[1]},localhost:${ports[2]},localhost:${ports[3]}
   export KV_ENDPOINTS
+  say "the election timeouts are fixed at $KV_ELECTION_TIMEOUT_MIN_MS to $KV_ELECTION_TIMEOUT_MAX_MS ms;" \
+    "by default, a node extends them while it warms up or is busy"
   local id
   for ((id = 1; id <= nodes; id++)); do node_start "$id"; done
   old=$(await_leader)
@@ -135,7 +140,7 @@ step2() {
   old_term=$(term_led_by "$old")
   watch_failover $signal "$old"
   node_wait "$old" && code=0 || code=$?
-  if [ $signal = TERM ] && [ $docker = no ]; then check "exit code of the leader" "$code" 0; fi
+  if [ $signal = TERM ]; then check "exit code of the leader" "$code" 0; fi
   say "leader $old killed at $(stamp_of_ms "$killed_at") by SIG$signal, in term $old_term; its process is gone"
   tell_followers "$old"
   say "  $detected"
