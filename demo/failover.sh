@@ -23,7 +23,7 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
 while [ $# -gt 0 ]; do
   case $1 in
-    --signal) signal=${2:-}; shift ;;
+    --signal) signal=${2:-}; shift $(($# > 1)) ;;
     --signal=*) signal=${1#*=} ;;
     --docker) docker=yes ;;
     --keep) keep=yes ;;

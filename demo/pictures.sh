@@ -15,12 +15,13 @@ seconds=180
 
 while [ $# -gt 0 ]; do
   case $1 in
-    --seconds) seconds=${2:?needs a number}; shift ;;
+    --seconds) seconds=${2:-}; shift $(($# > 1)) ;;
     -h | --help) sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0 ;;
     *) echo "pictures.sh: unknown option '$1'; see --help" >&2; exit 2 ;;
   esac
   shift
 done
+[[ $seconds =~ ^[1-9][0-9]*$ ]] || { echo "pictures.sh: --seconds needs a positive whole number" >&2; exit 2; }
 command -v chromium >/dev/null || { echo "pictures.sh: chromium is needed" >&2; exit 2; }
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/kv-pictures.XXXXXX")
