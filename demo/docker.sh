@@ -36,12 +36,16 @@ node_wait() { return "$(docker wait "$(container_of "$1")")"; }
 # `compose logs` would put terminal codes in front of the lines.
 node_log() { docker logs "$(container_of "$1")" 2>&1; }
 
-# The docker command takes some time, so this reads from its events when the signal was sent.
+# The docker command takes some time, so this reads from its events when the signal was sent. Docker records the event
+# after the delivery, and followers log the end of a process within milliseconds. Such a signal is therefore dated
+# 50 ms earlier, so that their lines are not missed.
 signal_time() {
-  local nanos
+  local nanos millis
   nanos=$(docker events --since "$(($2 / 1000 - 1))" --until "$(date +%s.%N)" \
     --filter "container=$(container_of "$1")" --filter event=kill --format '{{.TimeNano}}' | tail -n 1)
-  printf '%s' "$((${nanos:-${2}000000} / 1000000))"
+  millis=$((${nanos:-0} / 1000000))
+  if [ "$3" != STOP ]; then millis=$((millis - 50)); fi
+  printf '%s' $((millis > $2 ? millis : $2))
 }
 
 is_container_healthy() { [ "$(docker inspect -f '{{.State.Health.Status}}' "$(container_of "$1")")" = healthy ]; }

@@ -210,7 +210,7 @@ end_leader() {
     ended=$(await_leader)
     killed_at=$(now_ms)
     node_signal "$ended" "$1"
-    killed_at=$(signal_time "$ended" "$killed_at")
+    killed_at=$(signal_time "$ended" "$killed_at" "$1")
     if led_at "$ended" "$killed_at"; then return; fi
     say "  node $ended had just lost the lead when the signal came: once more"
     if [ "$1" = STOP ]; then
@@ -224,7 +224,7 @@ end_leader() {
   fail "the lead changed $attempt times between a question and a signal: this machine is too busy"
 }
 
-# signal_time ID MILLIS: prints when a signal was sent that was requested at the given time.
+# signal_time ID MILLIS SIGNAL: prints when a signal was sent that was requested at the given time.
 signal_time() { printf '%s' "$2"; }
 
 # column_of ID COLUMN: prints the role, term, leader or applied index of a node from the table of kv-cli
