@@ -27,3 +27,14 @@ end_steps() {
   end_step
   printf -- '-- %s all of %s\n' "$(time_since "$ci_started")" "$0"
 }
+
+# Runs a check that exits with code 3 if the programs that it needs are not available.
+if_available() {
+  status=0
+  "$@" || status=$?
+  case $status in
+    0) ;;
+    3) echo "$1: skipped, its programs are not available" ;;
+    *) exit "$status" ;;
+  esac
+}
