@@ -17,7 +17,11 @@ if [ ! -r "$released/built" ]; then
   echo "building $revision" >&2
   # Older revisions cannot be packaged without compiling their tests.
   if grep -q maven.test.skip "$released/kv-cli/pom.xml"; then skip=-Dmaven.test.skip; else skip=-DskipTests; fi
-  (cd "$released" && mvn -B -q "$skip" -pl kv-server,kv-cli -am package) >&2
+  modules=kv-server,kv-cli
+  for library in kv-testing kv-spring-boot-starter; do
+    if [ -d "$released/$library" ]; then modules=$modules,$library; fi
+  done
+  (cd "$released" && mvn -B -q "$skip" -pl $modules -am package) >&2
   touch "$released/built"
 fi
 echo "$released"

@@ -5,7 +5,8 @@
 #
 # Builds an earlier release and starts three nodes of it. Then replaces them one by one by the current version
 # while eight clients write and read. If the release has leases, watches and transactions, a ninth client uses
-# them. At the end, every answer is checked.
+# them. At the end, every answer is checked. If the release has an archiver, that runs throughout and is upgraded
+# after the nodes; a restore of its archive must equal the cluster.
 # Some values have several KiB, and one node is rolled back before the level is raised. After the upgrade, the
 # cluster grows to five nodes. If the level has not changed, a node is then rolled back once more.
 # Without a revision, each release in config/releases.txt gets a run; with --tls, only the first.

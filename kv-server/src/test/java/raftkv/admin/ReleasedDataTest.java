@@ -29,7 +29,6 @@ import raftkv.state.model.Access;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.Permission;
 import raftkv.state.store.EntrySource;
-import raftkv.storage.FileDisk;
 
 /**
  * Data directories that earlier versions have written open unchanged, with all that is in them. The
@@ -41,6 +40,10 @@ import raftkv.storage.FileDisk;
  * in the WAL. Its cluster began as node 1, to which a voter and a replica were added. After the
  * backup and the last snapshot, node 4 joined, node 2 was removed, a user was added, and a large
  * value was overwritten.
+ *
+ * <p>The directory, backup and archive of 49de96e2 are of one cluster, with users, large values and
+ * a key that is not UTF-8. Node 2 joined while the archiver ran. The backup is of index 38. Entry
+ * 45 deletes the prefix large/, and 57 reverts that. Then a value was overwritten and a user added.
  */
 class ReleasedDataTest {
   @TempDir Path directory;
@@ -51,10 +54,11 @@ class ReleasedDataTest {
     "fb9f2d8.zip,  applied=9 keys=5 sessions=8 hash=fd9f79bfc38209afbab57e3e1f71fb26",
     "819cb270.zip, applied=23 keys=9 sessions=8 hash=7964fd1a05fed3337cc0cc340e24b551",
     "5349f795.zip, applied=27 keys=5 sessions=2 hash=8839b5685bf9272f0abb545d51616daa",
-    "22489280.zip, applied=121 keys=5 sessions=6 hash=489f485371457122e1257646194f13e0"
+    "22489280.zip, applied=121 keys=5 sessions=6 hash=489f485371457122e1257646194f13e0",
+    "49de96e2.zip, applied=78 keys=6 sessions=5 hash=0b05fc93dfce729a699172bae11eef62"
   })
   void isWhole(String archive, String state) throws IOException {
-    unpack(archive);
+    unpack(archive, directory);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
 
     Tools.run(
@@ -69,7 +73,7 @@ class ReleasedDataTest {
 
   @Test
   void historyAndLastAcknowledgedWriteAreReadable() throws Exception {
-    unpack("5349f795.zip");
+    unpack("5349f795.zip", directory);
     List<String> notes = new ArrayList<>();
 
     KvStateMachine committed =
@@ -103,7 +107,7 @@ class ReleasedDataTest {
 
   @Test
   void largeValuesUsersAndChangedMembersAreReadable() throws IOException {
-    unpack("22489280.zip");
+    unpack("22489280.zip", directory);
 
     try (DirectorySource source =
         DirectorySource.read(directory, false, false, quiet, note -> {})) {
@@ -137,6 +141,42 @@ class ReleasedDataTest {
     }
   }
 
+  /** Members that restore with different releases must get the same state and cluster. */
+  @Test
+  void backupWithABinaryKeyRestoresAsInItsRelease() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/49de96e2.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("index 38: 5 keys, hash e6bd9a90ac4b7646f1df37ff214fb43d")
+        .contains("cluster 7609b71c2c0bc88d1ea79970efba4121");
+  }
+
+  @Test
+  void archiveRestoresToItsEnd(@TempDir Path archive) throws IOException {
+    unpack("49de96e2-archive.zip", archive);
+
+    assertThat(ToolRun.of("verify", archive).expect(ExitCode.CLEAN).out())
+        .contains("restorable firstIndex=16 lastIndex=75 ");
+    assertThat(restore(archive))
+        .contains("index 75: 5 keys, hash 75bf0fa2df8edf7dd8cc67e6134abe59")
+        .contains("cluster 6a2e5a8147cbc5dc35dbfeca10b4edcb");
+    try (DirectorySource restored =
+        DirectorySource.read(directory, false, false, quiet, note -> {})) {
+      assertThat(largeValues(restored))
+          .containsExactlyInAnyOrder("c".repeat(40_000), "b".repeat(5_000), "o".repeat(20_000));
+      assertUsers(restored.machine().auth(), "alice", "bob", "root");
+    }
+  }
+
+  @Test
+  void archiveRestoresToAnEarlierIndexWithItsLeases(@TempDir Path archive) throws IOException {
+    unpack("49de96e2-archive.zip", archive);
+
+    assertThat(restore(archive, "--until=46", "--keep-leases"))
+        .contains("index 46: 3 keys, hash 97d5bd5eb7a7dcf7df1467ff93b0b8f0")
+        .contains("cluster 8864fcf0e6b7a3ec6c44147466f6cf2d");
+  }
+
   private static void assertUsers(AuthState auth, String... names) {
     assertThat(auth.isEnabled()).isTrue();
     assertThat(auth.users()).extracting(User::name).containsExactlyInAnyOrder(names);
@@ -160,23 +200,12 @@ class ReleasedDataTest {
   }
 
   /** Restores node 1 of three into the directory, and returns what the tool printed. */
-  private String restore(Path backup) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    PrintStream both = new PrintStream(out, true, StandardCharsets.UTF_8);
-
-    ExitCode code =
-        new RestoreTool(both, both, FileDisk::open, quiet, task -> {})
-            .run(
-                List.of(
-                    backup.toString(),
-                    "--id=1",
-                    "--members=1,2,3",
-                    "--cluster=word",
-                    "--data-dir=" + directory),
-                0);
-
-    assertThat(code).isEqualTo(ExitCode.CLEAN);
-    return out.toString(StandardCharsets.UTF_8);
+  private String restore(Path source, String... options) {
+    List<String> words = new ArrayList<>(List.of("restore", source.toString()));
+    words.addAll(List.of("--id=1", "--members=1,2,3", "--cluster=word", "--data-dir=" + directory));
+    words.addAll(List.of(options));
+    ToolRun run = ToolRun.of(words.toArray()).expect(ExitCode.CLEAN);
+    return run.err() + run.out();
   }
 
   private static List<String> contents(EntrySource entries) {
@@ -188,11 +217,11 @@ class ReleasedDataTest {
     return found;
   }
 
-  private void unpack(String archive) throws IOException {
+  private void unpack(String archive, Path target) throws IOException {
     try (InputStream file = getClass().getResourceAsStream("/released/" + archive);
         ZipInputStream zip = new ZipInputStream(file)) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-        Files.copy(zip, directory.resolve(entry.getName()));
+        Files.copy(zip, target.resolve(entry.getName()));
       }
     }
   }

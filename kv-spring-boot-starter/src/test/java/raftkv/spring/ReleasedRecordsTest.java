@@ -1,4 +1,4 @@
-package raftkv.client;
+package raftkv.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,9 +8,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 
 /**
- * The public records of kv-client and proto keep the components they were released with. A record
+ * The public records of the four libraries keep the components they were released with. A record
  * pattern (Java 21) lists all components, so a new one breaks users' code even if the old
- * constructor remains, which japicmp does not detect.
+ * constructor remains, which japicmp does not detect. Only this module has all four on its class
+ * path.
  */
 class ReleasedRecordsTest {
   @ParameterizedTest

@@ -38,6 +38,7 @@ import raftkv.proto.kv.v1.StatusResponse;
  * until the last node is replaced; then it rises, and the earlier program is refused. Finally two
  * nodes join. A release that has the newest level can still be rolled back to after that. If the
  * earlier release has leases, watches and transactions, a {@link FeatureLoad} uses them throughout.
+ * If it has an archiver, an {@link UpgradedArchiver} runs throughout.
  *
  * <p>The release first writes {@link StoredData}, which every node must hold at the end. With the
  * system property {@code full}, it does so until its store is full and takes a backup, which the
@@ -68,10 +69,14 @@ class UpgradeRun {
   Path directory;
 
   private Path released;
+  private @Nullable UpgradedArchiver archiver;
   private final Map<NodeProcess, ClosedPort> advertised = new HashMap<>();
 
   @AfterEach
-  void releasePorts() throws IOException {
+  void releaseArchiverAndPorts() throws IOException {
+    if (archiver != null) {
+      archiver.close();
+    }
     for (ClosedPort port : advertised.values()) {
       port.close();
     }
@@ -96,6 +101,7 @@ class UpgradeRun {
       StoredData kept = written.shrink(cluster);
       String featureReport;
       Verdict verdict;
+      archiver = UpgradedArchiver.start(cluster, directory, released);
       try (Load load = Load.start(cluster, "", LARGE_VALUE_BYTES);
           FeatureLoad features = level == 1 ? null : new FeatureLoad(cluster)) {
         upgrade(cluster, load, level);
@@ -111,6 +117,9 @@ class UpgradeRun {
       assertNeverFenced(cluster);
       kept.assertIntactIn(cluster);
       assertEarlierCommandLineWorks(cluster);
+      if (archiver != null) {
+        archiver.assertRestores();
+      }
       if (FULL) {
         assertBackupHolds(written);
       }
@@ -180,7 +189,10 @@ class UpgradeRun {
     assertThat(program.exitCode()).as(program.err()).isZero();
   }
 
-  private void upgrade(Cluster cluster, Load load, int level) {
+  private void upgrade(Cluster cluster, Load load, int level) throws Exception {
+    if (archiver != null) {
+      archiver.awaitCaughtUp();
+    }
     load.awaitProgress(WRITES_BETWEEN);
     replace(cluster, load, cluster.node(1), null);
     replace(cluster, load, cluster.node(1), released);
@@ -195,6 +207,9 @@ class UpgradeRun {
     }
     awaitLevel(cluster, FormatLevel.NEWEST.number());
     assertThat(leaseRefusal(cluster)).isEmpty();
+    if (archiver != null) {
+      archiver.upgrade();
+    }
   }
 
   private void afterUpgrade(Cluster cluster, Load load, int level) {
@@ -360,7 +375,7 @@ class UpgradeRun {
     return Program.run(directory, environment, Duration.ofSeconds(60), command);
   }
 
-  private static String summary(
+  private String summary(
       Cluster cluster, int level, String features, StoredData stored, long start) {
     List<String> versions =
         cluster.nodes().stream().map(node -> statusOf(cluster, node).getVersion()).toList();
@@ -371,6 +386,7 @@ class UpgradeRun {
           versions      %s
           level         %d to %d
           features      %s
+          archiver      %s
           stored before %,d keys
         """,
         (System.nanoTime() - start) / 1_000_000_000,
@@ -378,6 +394,7 @@ class UpgradeRun {
         level,
         FormatLevel.NEWEST.number(),
         features,
+        archiver == null ? "not in the earlier release" : "upgraded after the nodes",
         stored.keys());
   }
 }
