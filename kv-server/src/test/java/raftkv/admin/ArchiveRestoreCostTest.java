@@ -76,6 +76,7 @@ final class ArchiveRestoreCostTest extends ArchiveFixture {
                 "--until=" + target,
                 "--id=1",
                 "--members=1",
+                "--cluster=new",
                 "--data-dir=" + directory)
             .redirectErrorStream(true)
             .start();

@@ -124,7 +124,7 @@ final class ArchiveRestoreTest extends ArchiveFixture {
     }
 
     assertRefused(
-        "--until=2026-12-26 15:00:02.5 UTC",
+        "--until=2026-12-26T15:00:02.5Z",
         "more than once (first: index 5 at 2026-12-26T15:00:02Z; last: index 9 at");
     ToolRun.of("extract", archive, "--prefix=", "--until=2026-12-26T15:00:02.5Z").expect(USAGE);
     assertThat(restore("--until=2026-12-26T14:00:01.5Z").out()).contains("at index 4:");

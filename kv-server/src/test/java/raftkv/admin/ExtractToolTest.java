@@ -21,8 +21,6 @@ import raftkv.state.model.Put;
 
 /** {@code extract} from a backup and from an archive. */
 final class ExtractToolTest extends ArchiveFixture {
-  private static final String LARGE = "large".repeat(200);
-
   @Test
   void backupAndArchiveGiveTheSameExportWithoutLeasedKeys() throws IOException {
     old.put("app/large", LARGE);
