@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Checks that an archive is restored with KV_HEAP=1g, in time linear in its size.
 #
-#   bench/restore.sh [--megabytes N]
+#   bench/restore.sh [--megabytes N | --days N]
 #
 #   --megabytes  size of the largest base backup, and of the log after it (default 2000). A quarter and a half of that
 #                are restored too
+#   --days       instead, restore with KV_HEAP=512m from a copy that has a file for every second of that many days.
+#                Each day needs 87,000 inodes and 400 MB
 #
 # One node stores values of 64 kB, and then overwrites each once while 'kv-cli backup --follow' runs. Needs GNU time,
 # and six times the size plus 2 GB of disk. Exits with code 1 if a check fails. The output is also in bench_restore.log.
@@ -12,6 +14,7 @@ set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 megabytes=2000
+days=
 timeout_seconds=180
 value_bytes=64000
 
@@ -24,6 +27,7 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 while [ $# -gt 0 ]; do
   case $1 in
     --megabytes) megabytes=${2:-}; shift $(($# > 1)) ;;
+    --days) days=${2:-}; require_count --days "$days"; shift $(($# > 1)) ;;
     -h | --help) usage; exit 0 ;;
     *) die 2 "unknown option '$1'; see --help" ;;
   esac
@@ -32,7 +36,7 @@ done
 require_count --megabytes "$megabytes"
 [ "$megabytes" -ge 4 ] || die 2 "--megabytes must be at least 4"
 
-require_disk $((2000 + 6 * megabytes)) "$home/bench"
+require_disk $((2000 + (days > 0 ? 400 * days : 6 * megabytes))) "$home/bench"
 [ -x /usr/bin/time ] || die 3 "install GNU time"
 begin restore
 archive=$work/archive
@@ -74,22 +78,50 @@ make_archive() {
   check "base backups" "$(find "$archive" -name 'base-*.snap' | wc -l)" 1
 }
 
+# timed TOOL ARGUMENT...: runs a tool of kv-server on the archive. Its output is in $work/tool.out.
+timed() {
+  /usr/bin/time --output "$work/time.out" --format '%e %U %S %M' "$home/bin/kv-server" "$1" "$archive" "${@:2}" 2>&1 |
+    tee "$work/tool.out" | quote || fail "kv-server $1 failed"
+  say "$(awk '{printf "  %.1f s, %.1f s of CPU, peak resident memory %d MiB", $1, $2 + $3, $4 / 1024}' "$work/time.out")"
+  check "warnings" "$(grep -c warning "$work/tool.out")" 0
+}
+
+restore() { timed restore --id 1 --members 1 --data-dir "$work/restored" "$@"; }
+
+restored_index() { sed -n 's/^restored the state at index \([0-9]*\):.*/\1/p' "$work/tool.out"; }
+
+measure_aged_copy() {
+  [ "$(df --output=iavail "$work" | tail -n 1)" -gt $((87000 * days)) ] || die 3 "$work has too few free inodes"
+  [ -r "$home/kv-server/target/test-classes/raftkv/admin/AgedCopy.class" ] ||
+    die 3 "build the tests first: mvn -B -DskipTests package"
+  export KV_HEAP=512m
+  "${JAVA_HOME:+$JAVA_HOME/bin/}java" -cp "$home/kv-server/target/test-classes:$home/kv-server/target/kv-server.jar" \
+    raftkv.admin.AgedCopy "$archive" "$days"
+  say "a copy of $days days, with $(find "$archive" -type f | wc -l) files"
+  restore
+  check "index of the end" "$(restored_index)" $((86400 * days + 2))
+  rm -r "$work/restored"
+  restore --until 2026-01-01T12:00:00Z
+  check "index of the first noon" "$(restored_index)" 43202
+  timed verify --replay
+}
+
 # measure MEGABYTES: sets cpu_per_gb.
 measure() {
   keys=$(($1 * 1000000 / value_bytes))
   say "a base of $1 MB, and $1 MB of log"
   make_archive
-  /usr/bin/time --output "$work/time.out" --format '%e %U %S %M' "$home/bin/kv-server" restore "$archive" \
-    --id 1 --members 1 --cluster bench --data-dir "$work/restored" 2>&1 | tee "$work/restore.out" | quote ||
-    fail "the archive was not restored"
-  check "restored keys" "$(sed -n 's/^restored .*: \([0-9,]*\) keys.*/\1/p' "$work/restore.out" | tr -d ,)" "$stored_keys"
-  check "warnings" "$(grep -c warning "$work/restore.out")" 0
+  restore
+  check "restored keys" "$(sed -n 's/^restored .*: \([0-9,]*\) keys.*/\1/p' "$work/tool.out" | tr -d ,)" "$stored_keys"
   cpu_per_gb=$(awk -v mb="$1" '{printf "%.1f", ($2 + $3) * 500 / mb}' "$work/time.out")
-  say "$(awk '{printf "  %.1f s, %.1f s of CPU, peak resident memory %d MiB", $1, $2 + $3, $4 / 1024}' "$work/time.out")"
   say "  $cpu_per_gb s of CPU per GB"
   rm -r "$archive" "$work/restored"
 }
 
+if [ -n "$days" ]; then
+  measure_aged_copy
+  exit
+fi
 measure $((megabytes / 4))
 smallest=$cpu_per_gb
 measure $((megabytes / 2))
