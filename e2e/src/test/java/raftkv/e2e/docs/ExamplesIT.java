@@ -77,6 +77,8 @@ final class ExamplesIT extends ExamplesFixture {
                 client().cluster().status(0, Job.PATIENCE).join().getBackups().getArchiveIndex()
                     >= last);
     archiver.stop();
+    Block drill = block("backup#drill").with("0 4 * * *", "").with(archive, "archive");
+    assertThat(shell.run(drill)).contains("replayed base=", "intact");
     Block extract = block("undo#beyond-the-history").with(archive, "archive");
     shell.run(extract.with("2026-12-26T14:03:00Z", index));
     assertThat(valueOf("app/config")).isEqualTo("good");
@@ -188,13 +190,13 @@ final class ExamplesIT extends ExamplesFixture {
   }
 
   private void restore() throws IOException {
-    Block fromBackup = block("backup#restore").with("FILE", "backups/*").with("WORD", "second");
+    Block fromBackup =
+        block("backup#restore-all-members-at-once")
+            .with("FILE", "backups/*")
+            .with("WORD", "second");
     shell.run(fromBackup.with("data/node1", "restored"));
 
-    shell.run(
-        block("recovery#a-majority-lost-its-disks")
-            .with("DIR", "data/node1")
-            .with("WORD", "third"));
+    shell.run(block("recovery#a-majority-lost-its-disks").with("DIR", "data/node1"));
     shell.run(block("recovery#salvage").with("DIR", "data/node1").with("data/new1", "salvaged"));
 
     shell.run("mkdir pod && mv backups/* pod/backup");
