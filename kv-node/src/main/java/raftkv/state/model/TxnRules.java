@@ -76,13 +76,21 @@ public final class TxnRules {
     /** Adds changes that happen in the same transaction. */
     void add(Changes others) throws Rejection {
       for (byte[] key : others.stored) {
-        unlessTwice(stored.contains(key) || isIn(removed, key));
+        unlessTwice(stored.contains(key) || isRemoved(key));
       }
       for (KeyRange range : others.removed) {
-        byte[] next = stored.ceiling(range.from());
-        unlessTwice(next != null && range.contains(next));
+        unlessTwice(isStoredIn(range));
       }
       either(others);
+    }
+
+    void store(byte[] key) throws Rejection {
+      unlessTwice(isRemoved(key) || !stored.add(key));
+    }
+
+    void remove(KeyRange range) throws Rejection {
+      unlessTwice(isStoredIn(range));
+      removed.add(range);
     }
 
     /** Adds changes that happen instead of these. */
@@ -91,8 +99,13 @@ public final class TxnRules {
       removed.addAll(others.removed);
     }
 
-    private static boolean isIn(List<KeyRange> ranges, byte[] key) {
-      return ranges.stream().anyMatch(range -> range.contains(key));
+    private boolean isRemoved(byte[] key) {
+      return !removed.isEmpty() && removed.stream().anyMatch(range -> range.contains(key));
+    }
+
+    private boolean isStoredIn(KeyRange range) {
+      byte[] next = stored.ceiling(range.from());
+      return next != null && range.contains(next);
     }
 
     private static void unlessTwice(boolean twice) throws Rejection {
@@ -111,15 +124,13 @@ public final class TxnRules {
   private static Changes changes(List<TxnStep> steps) throws Rejection {
     Changes all = Changes.none();
     for (TxnStep step : steps) {
-      Changes own = Changes.none();
       if (step instanceof TxnStep.Store store) {
-        own.stored.add(KvEntry.exact(store.key()));
+        all.store(KvEntry.exact(store.key()));
       } else if (step instanceof TxnStep.Remove remove) {
-        own.removed.add(remove.range());
+        all.remove(remove.range());
       } else if (step instanceof TxnStep.Nested nested) {
-        own = changes(nested.branches());
+        all.add(changes(nested.branches()));
       }
-      all.add(own);
     }
     return all;
   }
