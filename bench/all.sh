@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures everything in docs/benchmarks.md, in about 75 minutes. Run it on an otherwise idle machine.
+# Measures everything in docs/benchmarks.md, in about 105 minutes. Run it on an otherwise idle machine.
 #
 #   bench/all.sh [PART...]    default: all parts, in the order below
 #
@@ -7,6 +7,7 @@
 #   small-values   puts and gets against etcd, ZooKeeper and RheaKV
 #   failover       a killed leader and a lost machine, against etcd
 #   overload       a bystander beside clients that overload a node
+#   flood          the requests that take the most heap, on a nearly full store
 #   bystander      a bystander beside a heavy client, against etcd
 #   cold-starts    elections in 20 starts under full load
 #   attribution    the cost of the counters behind kv-cli top and the slow-request log
@@ -19,7 +20,7 @@ set -euo pipefail
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 bench=$home/bench
 results=$bench/results
-all=(control-plane small-values failover overload bystander cold-starts attribution key-browser large)
+all=(control-plane small-values failover overload flood bystander cold-starts attribution key-browser large)
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
@@ -45,6 +46,7 @@ measure() {
       "$bench/bystander.sh" --systems raftkv --warm-up 24 --seconds 3 --apis etcd,kv --placements LL,FF \
         watch-churn unread-connections large-txns
       ;;
+    flood) "$bench/flood.sh" ;;
     bystander) "$bench/bystander.sh" --seconds 12 ;;
     cold-starts) "$bench/cold-starts.sh" ;;
     attribution) "$bench/jmh.sh" Attribution -f 1 -wi 8 -w 1 -i 8 -r 1 ;;

@@ -6,13 +6,14 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import raftkv.bench.machine.Launcher;
 import raftkv.bench.machine.Processes;
 
 /** Three nodes on this machine with empty data directories, for one measurement. */
-record LocalNodes(Processes processes, List<Integer> ports) implements AutoCloseable {
+public record LocalNodes(Processes processes, List<Integer> ports) implements AutoCloseable {
   private static final int NODES = 3;
   private static final int FIRST_PORT = 9_101;
   private static final int LAST_PORT = 9_999;
@@ -24,10 +25,16 @@ record LocalNodes(Processes processes, List<Integer> ports) implements AutoClose
    * @param parent where to create the data directory, which {@link #close} removes
    */
   static LocalNodes start(Path home, Path parent) throws IOException {
+    return start(home, parent, Map.of());
+  }
+
+  /** The same, with further environment variables. */
+  public static LocalNodes start(Path home, Path parent, Map<String, String> environment)
+      throws IOException {
     LocalNodes nodes = new LocalNodes(new Processes(parent, "bench"), freePorts());
     try {
       for (int id = 1; id <= NODES; id++) {
-        nodes.processes.start(id, nodes.launcher(home, id));
+        nodes.processes.start(id, nodes.launcher(home, id).environment(environment));
       }
       return nodes;
     } catch (IOException failed) {
@@ -68,7 +75,8 @@ record LocalNodes(Processes processes, List<Integer> ports) implements AutoClose
     }
   }
 
-  List<String> endpoints() {
+  /** The address of each node. */
+  public List<String> endpoints() {
     return ports.stream().map(port -> "localhost:" + port).toList();
   }
 
@@ -78,7 +86,7 @@ record LocalNodes(Processes processes, List<Integer> ports) implements AutoClose
   }
 
   /** Whether a node has ended unexpectedly. */
-  boolean isAnyGone() {
+  public boolean isAnyGone() {
     return !IntStream.rangeClosed(1, NODES).allMatch(processes::isAlive);
   }
 

@@ -23,7 +23,7 @@ import raftkv.address.NodeAddress;
 import raftkv.bench.target.Failure;
 
 /** Persistent HTTP/1.1 connections to one node, one per request in flight, all on one thread. */
-final class ConnectionPool implements AutoCloseable {
+public final class ConnectionPool implements AutoCloseable {
   private static final int MAX_RESPONSE_BYTES = 8 << 20;
   private static final int TIMEOUT_SECONDS = 10;
 
@@ -34,24 +34,35 @@ final class ConnectionPool implements AutoCloseable {
   private final ArrayDeque<Connection> idle = new ArrayDeque<>();
   private final String endpoint;
   private final NodeAddress address;
+  private final int timeoutSeconds;
+  private final String timeoutHeader;
 
   /** Gets the body of a response with status 200, or the failure. Called on the pool's thread. */
-  interface Receiver {
+  public interface Receiver {
     void received(String body, @Nullable Failure failure);
   }
 
   ConnectionPool(String endpoint) {
+    this(endpoint, TIMEOUT_SECONDS);
+  }
+
+  /** A pool whose requests have another deadline than a node's default. */
+  public ConnectionPool(String endpoint, int timeoutSeconds) {
+    this.timeoutSeconds = timeoutSeconds;
+    this.timeoutHeader =
+        timeoutSeconds == TIMEOUT_SECONDS ? "" : "\r\nGrpc-Timeout: " + timeoutSeconds + "S";
     this.endpoint = endpoint;
     this.address = NodeAddress.parse(endpoint);
   }
 
   /** Sends a request with an ASCII body. Thread-safe. */
-  void post(String path, String body, Receiver receiver) {
+  public void post(String path, String body, Receiver receiver) {
     if (!loop.inEventLoop()) {
       loop.execute(() -> post(path, body, receiver));
       return;
     }
-    String head = "POST " + path + " HTTP/1.1\r\nHost: " + endpoint + "\r\nContent-Length: ";
+    String head =
+        "POST " + path + " HTTP/1.1\r\nHost: " + endpoint + timeoutHeader + "\r\nContent-Length: ";
     String request = head + body.length() + "\r\n\r\n" + body;
     Connection reused = idle.poll();
     Connection connection = reused == null ? new Connection() : reused;
@@ -76,7 +87,7 @@ final class ConnectionPool implements AutoCloseable {
       channel
           .pipeline()
           .addLast(
-              new ReadTimeoutHandler(TIMEOUT_SECONDS),
+              new ReadTimeoutHandler(timeoutSeconds),
               new HttpResponseDecoder(),
               new HttpObjectAggregator(MAX_RESPONSE_BYTES));
       var unused =

@@ -2,6 +2,7 @@ package raftkv.bench.load;
 
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.bench.target.Failure;
 
@@ -11,14 +12,26 @@ import raftkv.bench.target.Failure;
  * latency does not predict that of a fixed rate.
  */
 public final class ClosedLoop {
-  private final Operations operations;
+  /** Starts operations that are not a workload's puts and gets. Thread-safe. */
+  public interface Source {
+    /** Starts the next operation. */
+    void begin(Ending ending);
+  }
+
+  /** Called once when an operation has ended. */
+  public interface Ending {
+    /** The failure is null if the operation succeeded. */
+    void ended(@Nullable Failure failure);
+  }
+
+  private final Consumer<Operations.Done> operations;
   private final Limit limit;
   private final long start = System.nanoTime();
   private final Recorder recorder = new Recorder(start);
   private final AtomicLong begun = new AtomicLong();
   private final CountDownLatch lanes;
 
-  private ClosedLoop(Operations operations, int inFlight, Limit limit) {
+  private ClosedLoop(Consumer<Operations.Done> operations, int inFlight, Limit limit) {
     this.operations = operations;
     this.limit = limit;
     this.lanes = new CountDownLatch(inFlight);
@@ -27,6 +40,20 @@ public final class ClosedLoop {
   /** Runs until the limit is reached and all operations have ended. */
   public static Recorder.Result run(Operations operations, int inFlight, Limit limit)
       throws InterruptedException {
+    return runLanes(operations::begin, inFlight, limit);
+  }
+
+  /** The same for any operations. */
+  public static Recorder.Result run(Source source, int inFlight, Limit limit)
+      throws InterruptedException {
+    return runLanes(
+        done -> source.begin(failure -> done.done(failure, Operations.Share.MEASURED)),
+        inFlight,
+        limit);
+  }
+
+  private static Recorder.Result runLanes(
+      Consumer<Operations.Done> operations, int inFlight, Limit limit) throws InterruptedException {
     ClosedLoop loop = new ClosedLoop(operations, inFlight, limit);
     for (int lane = 0; lane < inFlight; lane++) {
       loop.sendNext(System.nanoTime());
@@ -44,7 +71,7 @@ public final class ClosedLoop {
     long sent = now;
     while (!limit.isReached(begun.getAndIncrement(), sent - start)) {
       Sending sending = new Sending(sent);
-      operations.begin(sending);
+      operations.accept(sending);
       if (!sending.endedAtOnce()) {
         return;
       }

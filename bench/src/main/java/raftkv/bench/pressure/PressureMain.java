@@ -54,8 +54,8 @@ public final class PressureMain {
     }
   }
 
-  /** Waits for a leader that accepts writes. */
-  private static List<String> leaderFirst(List<String> endpoints) throws InterruptedException {
+  /** Waits for a leader that accepts writes, and returns the endpoints with the leader's first. */
+  public static List<String> leaderFirst(List<String> endpoints) throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(Calls.TIMEOUT_SECONDS);
     CompletionException lastFailure = null;
     List<String> nodes = new ArrayList<>(endpoints);
