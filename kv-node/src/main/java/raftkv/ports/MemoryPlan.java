@@ -17,6 +17,12 @@ public final class MemoryPlan {
   /** What an idle stream is charged, of which it takes about an eighth. */
   private static final int HEAP_BYTES_PER_STREAM = 32 << 10;
 
+  /**
+   * What a waiting request is charged besides its encoded command or its keys. It must hold nothing
+   * else that grows with its size (ADR 87).
+   */
+  public static final int WAITING_REQUEST_BYTES = 1 << 10;
+
   private MemoryPlan() {}
 
   /** The size of keys, small values, leases and sessions above which the store is full. */

@@ -8,9 +8,6 @@ import org.jspecify.annotations.Nullable;
  * has left. Owned by the loop.
  */
 public final class Allowance {
-  /** The approximate heap of a waiting request without its keys and values. */
-  private static final long REQUEST_OVERHEAD_BYTES = 1 << 10;
-
   private final OutboundBudget budget;
   private final OutboundBudget.Share share;
   private final Runnable cancel;
@@ -154,9 +151,8 @@ public final class Allowance {
   }
 
   /** Accounts for the heap of a request that has to wait. Fails if too many requests wait. */
-  boolean tryPark(long requestBytes) {
+  boolean tryPark(long bytes) {
     unpark();
-    long bytes = REQUEST_OVERHEAD_BYTES + requestBytes;
     if (closed || !share.parked.fitsShare(bytes)) {
       return false;
     }

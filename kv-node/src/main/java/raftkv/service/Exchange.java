@@ -1,9 +1,13 @@
 package raftkv.service;
 
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.identity.Client;
+import raftkv.ports.MemoryPlan;
+import raftkv.raft.Bytes;
 import raftkv.service.activity.Activity;
 import raftkv.service.activity.Measurement;
 import raftkv.service.auth.Permit;
@@ -23,6 +27,9 @@ final class Exchange<A> extends Measurement {
 
   /** Most responses are tiny and never need an allowance. */
   private boolean usesAllowance;
+
+  /** The size of the encoded command that stands for the request; 0 if there is none. */
+  private int encodedBytes;
 
   Exchange(Responder<A> responder, OutboundBudget.Limits limits, Activity activity) {
     this.responder = responder;
@@ -48,6 +55,17 @@ final class Exchange<A> extends Measurement {
 
   void count(long responseBytes, @Nullable Refusal refusal) {
     activity.end(this, responder.credentials(), responder.requestBytes(), responseBytes, refusal);
+  }
+
+  /** Notes that only this encoding of the request stays on the heap. */
+  void setEncoded(Bytes command) {
+    encodedBytes = command.length();
+  }
+
+  /** The heap that the request takes while it waits. */
+  long heapBytes() {
+    long content = encodedBytes > 0 ? encodedBytes : responder.requestBytes();
+    return MemoryPlan.WAITING_REQUEST_BYTES + keyBytes() + content;
   }
 
   Client client() {
@@ -148,11 +166,30 @@ final class Exchange<A> extends Measurement {
     return allowance;
   }
 
+  /**
+   * Returns a callback that forgets {@code next}, and with it the request, when the call ends. That
+   * is when a parked request stops being charged.
+   */
+  <T> Consumer<T> untilClosed(Consumer<T> next) {
+    Allowance allowance = responder.allowance();
+    if (allowance == null) {
+      return next;
+    }
+    AtomicReference<@Nullable Consumer<T>> target = new AtomicReference<>(next);
+    allowance.onClose(() -> target.set(null));
+    return value -> {
+      Consumer<T> open = target.getAndSet(null);
+      if (open != null) {
+        open.accept(value);
+      }
+    };
+  }
+
   /** Accounts for the request while it waits, or refuses it and returns false. */
   boolean park() {
     usesAllowance = true;
     Allowance allowance = responder.allowance();
-    boolean parked = allowance == null || allowance.tryPark(responder.requestBytes());
+    boolean parked = allowance == null || allowance.tryPark(heapBytes());
     if (!parked) {
       refuse(Refusal.overloaded("requests waiting for a large response"));
     }

@@ -4,6 +4,7 @@ package raftkv.service;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.ReadRequest;
@@ -13,6 +14,7 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
 import raftkv.ports.FormatLevel;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
@@ -29,6 +31,7 @@ import raftkv.state.model.Principal;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnResult;
 
 /** Serves writes, reads and lease requests for one caller at a time. Called on the loop. */
 public final class KvService {
@@ -37,6 +40,9 @@ public final class KvService {
 
   /** The write window in production: about 3,000 small puts, 8 MiB, or 16,000 keys. */
   public static final long WRITE_WINDOW_COST = 1 << 17;
+
+  /** The heap of the largest read that waits for the node without being charged. */
+  private static final long MAX_UNPARKED_BYTES = MemoryPlan.WAITING_REQUEST_BYTES + 512;
 
   /** How long a request waits for the state that can verify its caller. */
   private static final long CATCH_UP_NANOS = 2_000_000_000L;
@@ -62,6 +68,12 @@ public final class KvService {
   public interface Scan<H, A> {
     /** Builds the response from its arguments alone. */
     A read(ReadView view, H header) throws Rejection;
+  }
+
+  /** Turns the result of a read-only transaction into a response. It may run on the read worker. */
+  public interface TxnResponse<H, A> {
+    /** Builds the response from its arguments alone. */
+    Draft<A> of(TxnResult.Branch result, H header) throws Rejection;
   }
 
   /**
@@ -191,24 +203,33 @@ public final class KvService {
     exchange.measure(Activity.Operation.WRITE);
     exchange.setCommand(command);
     boolean identified = command.identity() != null;
-    Runnable propose =
-        () -> {
-          Bytes encoded = CommandCodec.encode(command, principalOf(exchange));
+    Consumer<KvCommand> propose =
+        decoded -> {
+          Bytes encoded = CommandCodec.encode(decoded, principalOf(exchange));
+          exchange.setEncoded(encoded);
           WriteRequest request =
               new WriteRequest(
                   encoded, identified, routing, deadlineNanos, exchange.responder::isAbandoned);
-          long expected = machine.expectedResultBytes(command);
-          new PendingWrite<>(scheduler, machine, request, acknowledge, command, exchange, response)
-              .start(Math.min(expected, budget.limits().maxResponseBytes()), window);
+          long ticket = decoded instanceof Txn txn ? txn.ticket() : Txn.NO_TICKET;
+          new PendingWrite<>(scheduler, machine, request, acknowledge, ticket, exchange, response)
+              .start(decoded, window);
         };
     // Rights are checked at apply. An earlier copy may have been applied (safety rule 14.4).
     Refusal.Fate fate = identified ? Refusal.Fate.UNKNOWN : Refusal.Fate.NOT_APPLIED;
     Credentials caller = exchange.responder.credentials();
     if (caller.isAheadOf(machine) || Permit.USER.refusalOf(caller, machine) != null) {
-      recheck(Permit.USER, fate, deadlineNanos, exchange, propose);
+      Supplier<KvCommand> waiting = encoded(command, exchange);
+      recheck(Permit.USER, fate, deadlineNanos, exchange, () -> propose.accept(waiting.get()));
     } else {
-      propose.run();
+      propose.accept(command);
     }
+  }
+
+  /** Holds a command in encoded form while its request waits (ADR 87). */
+  private static Supplier<KvCommand> encoded(KvCommand command, Exchange<?> exchange) {
+    Bytes encoded = CommandCodec.encode(command);
+    exchange.setEncoded(encoded);
+    return () -> CommandCodec.decode(encoded);
   }
 
   private Principal principalOf(Exchange<?> exchange) {
@@ -325,17 +346,41 @@ public final class KvService {
     whenReadable(request, level, exchange, pending::tryOnLoop);
   }
 
+  /** As {@link #fetch}, for a transaction that cannot write. */
+  public <H, A> void evaluate(
+      ReadRequest request,
+      TxnBranches branches,
+      Responder<A> responder,
+      Supplier<H> header,
+      TxnResponse<H, A> response) {
+    Exchange<A> exchange = exchange(responder);
+    exchange.measure(Activity.Operation.READ);
+    exchange.setRange(branches.span());
+    Supplier<KvCommand> txn = encoded(new Txn(null, branches), exchange);
+    Supplier<TxnBranches> decoded = () -> ((Txn) txn.get()).branches();
+    Permit permit = (caller, state) -> caller.rights(state).requireReadOnly(decoded.get());
+    Scan<H, Draft<A>> scan = (view, at) -> response.of(view.transaction(decoded.get()), at);
+    PendingScan<H, A> pending =
+        new PendingScan<>(scheduler, machine, request, permit, exchange, header, scan, 0);
+    whenReadable(request, FormatLevel.HISTORY, exchange, pending::tryOnLoop);
+  }
+
   /** Runs the action once the state may be read. The responder gets only a refusal or failure. */
   public void whenReadable(
       ReadRequest request, FormatLevel level, Responder<?> responder, Runnable action) {
     whenReadable(request, level, exchange(responder), action::run);
   }
 
+  /** The node limits only the number of the reads that wait in it, so large ones are parked. */
   private void whenReadable(
       ReadRequest request, FormatLevel level, Exchange<?> exchange, Exchange.Step step) {
-    requests.read(
-        request,
-        outcome -> exchange.proceed(outcome, () -> onReadable(request, level, exchange, step)));
+    Consumer<Outcome<Long>> next =
+        outcome -> exchange.proceed(outcome, () -> onReadable(request, level, exchange, step));
+    if (exchange.heapBytes() <= MAX_UNPARKED_BYTES) {
+      requests.read(request, next);
+    } else if (exchange.park()) {
+      requests.read(request, exchange.untilClosed(next));
+    }
   }
 
   /** A restarted node has replayed its log by now, so it needs no quorum for a stale read. */

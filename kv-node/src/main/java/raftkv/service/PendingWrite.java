@@ -11,6 +11,7 @@ import raftkv.service.auth.AuthRefusals;
 import raftkv.service.auth.Credentials;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.Txn;
@@ -18,19 +19,24 @@ import raftkv.state.model.Txn;
 /**
  * A write on its way: reserve memory, wait for its turn, propose, wait for the local apply if asked
  * to, respond. The result of a transaction with a ticket may come from this node's own apply.
+ *
+ * <p>It holds its command only in encoded form, which is a fraction of the decoded one (ADR 87).
  */
 record PendingWrite<A>(
     ReadScheduler scheduler,
     KvStateMachine machine,
     WriteRequest request,
     KvService.Acknowledge acknowledge,
-    KvCommand command,
+    long ticket,
     Exchange<A> exchange,
     Function<KvAnswer, Draft<A>> response) {
 
-  void start(long expectedBytes, WriteWindow window) {
+  /** Starts the write. The command saves decoding it, and is not retained. */
+  void start(KvCommand command, WriteWindow window) {
+    long expectedBytes =
+        Math.min(machine.expectedResultBytes(command), exchange.limits.maxResponseBytes());
     if (exchange.reserve(expectedBytes, () -> submitUnlessLate(window))) {
-      window.submit(this);
+      window.submit(this, command);
     }
   }
 
@@ -38,29 +44,29 @@ record PendingWrite<A>(
     if (scheduler.requests.nowNanos() - request.deadlineNanos() >= 0) {
       exchange.refuse(Refusal.overloaded("memory for unread responses"));
     } else {
-      window.submit(this);
+      window.submit(this, decode());
     }
   }
 
-  long ticket() {
-    return command instanceof Txn txn ? txn.ticket() : Txn.NO_TICKET;
+  KvCommand decode() {
+    return CommandCodec.decode(request.command());
   }
 
   /** What the write would cost in the present state. */
-  long cost() {
+  long cost(KvCommand command) {
     return Cost.expected(command, request.command().length(), machine);
   }
 
   /** Called once, just before the write is proposed. */
-  Consumer<Outcome<Written>> outcomeHandler() {
+  Consumer<Outcome<Written>> outcomeHandler(KvCommand command) {
     exchange.touch(Cost.keysOf(command, machine));
     Consumer<Outcome<Written>> handler =
-        ticket() == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome;
-    if (!(command instanceof Txn txn) || !machine.isAuthEnabled()) {
+        ticket == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome;
+    if (!(command instanceof Txn) || !machine.isAuthEnabled()) {
       return handler;
     }
     return outcome -> {
-      exchange.run(() -> exchange.responder.credentials().auditDeletions(txn, outcome));
+      exchange.run(() -> exchange.responder.credentials().auditDeletions((Txn) decode(), outcome));
       handler.accept(outcome);
     };
   }

@@ -46,7 +46,7 @@ public interface Responder<A> extends Requester {
     return 0;
   }
 
-  /** The size of the request, which stays on the heap while it waits. */
+  /** The serialized size of the request. A responder does not hold the request itself. */
   default long requestBytes() {
     return 0;
   }

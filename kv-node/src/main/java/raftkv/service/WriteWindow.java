@@ -9,6 +9,7 @@ import raftkv.node.contract.Requests;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Written;
 import raftkv.service.activity.Cost;
+import raftkv.state.model.KvCommand;
 
 /**
  * Bounds the {@link Cost} of the writes that this node has in flight (ADR 78). Every member applies
@@ -17,8 +18,6 @@ import raftkv.service.activity.Cost;
  * by the loop.
  */
 final class WriteWindow {
-  /** The approximate heap of a waiting write without its command. */
-  private static final long OVERHEAD_BYTES = 1 << 10;
 
   private static final Refusal OVERLOADED = Refusal.overloaded("writes waiting for their turn");
 
@@ -55,7 +54,7 @@ final class WriteWindow {
     }
 
     long cost() {
-      return write == null ? 0 : write.cost();
+      return write == null ? 0 : write.cost(write.decode());
     }
 
     void expire() {
@@ -79,17 +78,17 @@ final class WriteWindow {
   }
 
   /** Proposes the write, after all earlier ones of its client, or refuses it. */
-  void submit(PendingWrite<?> write) {
+  void submit(PendingWrite<?> write, KvCommand command) {
     if (inFlight < maxCost && queue.isEmpty()) {
-      propose(write, write.cost(), false);
+      propose(write, command);
       return;
     }
     Client client = write.exchange().client();
     boolean first = !queue.contains(client);
-    long cost = first && bypassing < maxBypassCost ? write.cost() : Long.MAX_VALUE;
-    long bytes = OVERHEAD_BYTES + write.request().command().length();
+    long cost = first && bypassing < maxBypassCost ? write.cost(command) : Long.MAX_VALUE;
+    long bytes = write.exchange().heapBytes();
     if (cost <= lightCost) {
-      propose(write, cost, true);
+      propose(write, command, cost, true);
     } else if (waitingBytes + bytes > maxWaitingBytes + (first ? maxWaitingBytes / 8 : 0)) {
       write.exchange().refuse(OVERLOADED);
     } else {
@@ -98,8 +97,12 @@ final class WriteWindow {
     }
   }
 
-  private void propose(PendingWrite<?> write, long cost, boolean bypasses) {
-    Consumer<Outcome<Written>> respond = write.outcomeHandler();
+  private void propose(PendingWrite<?> write, KvCommand command) {
+    propose(write, command, write.cost(command), false);
+  }
+
+  private void propose(PendingWrite<?> write, KvCommand command, long cost, boolean bypasses) {
+    Consumer<Outcome<Written>> respond = write.outcomeHandler(command);
     if (bypasses) {
       bypassing += cost;
     } else {
@@ -143,7 +146,7 @@ final class WriteWindow {
       next.deadline.cancel();
       PendingWrite<?> write = next.write;
       if (write != null) {
-        write.exchange().run(() -> propose(write, write.cost(), false));
+        write.exchange().run(() -> propose(write, write.decode()));
       }
     }
     admitting = false;

@@ -44,7 +44,7 @@ public abstract class Call<T> implements Responder<T> {
    * Creates a unary call, inside its handler. It gets exactly one response, even if the client has
    * gone.
    *
-   * @param request null if it is always small
+   * @param request null if it is always small. Only its size is retained
    * @param size returns the serialized size of a response
    */
   public static <T> Call<T> unary(
@@ -55,7 +55,8 @@ public abstract class Call<T> implements Responder<T> {
       ToLongFunction<T> size) {
     // Without a handler, responding to a cancelled call throws.
     ((ServerCallStreamObserver<T>) observer).setOnCancelHandler(() -> {});
-    return new Unary<>(errors, refusals, GuardedCall.current(), request, observer, size);
+    int requestBytes = request == null ? 0 : request.getSerializedSize();
+    return new Unary<>(errors, refusals, GuardedCall.current(), requestBytes, observer, size);
   }
 
   /** Returns the deadline of the call whose handler is running. */
@@ -124,7 +125,7 @@ public abstract class Call<T> implements Responder<T> {
 
   private static final class Unary<T> extends Call<T> {
     private final GuardedCall<?, ?> guarded;
-    private final @Nullable MessageLite request;
+    private final int requestBytes;
     private final StreamObserver<T> observer;
     private final ToLongFunction<T> size;
     private boolean responded;
@@ -133,12 +134,12 @@ public abstract class Call<T> implements Responder<T> {
         Errors errors,
         Function<Refusal, StatusRuntimeException> refusals,
         GuardedCall<?, ?> guarded,
-        @Nullable MessageLite request,
+        int requestBytes,
         StreamObserver<T> observer,
         ToLongFunction<T> size) {
       super(errors, refusals, guarded.credentials());
       this.guarded = guarded;
-      this.request = request;
+      this.requestBytes = requestBytes;
       this.observer = observer;
       this.size = size;
     }
@@ -184,7 +185,7 @@ public abstract class Call<T> implements Responder<T> {
 
     @Override
     public long requestBytes() {
-      return request == null ? 0 : request.getSerializedSize();
+      return requestBytes;
     }
 
     @Override

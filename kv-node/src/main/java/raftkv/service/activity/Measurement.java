@@ -53,6 +53,15 @@ public class Measurement {
     workerNanos += nanos;
   }
 
+  /** The size of the keys that this object holds. */
+  protected final long keyBytes() {
+    if (range == null) {
+      return key == null ? 0 : key.length();
+    }
+    byte[] end = range.end();
+    return range.from().length + (end == null ? 0L : end.length);
+  }
+
   /** Null if the request names no key. */
   final @Nullable KeyRange range() {
     return key == null ? range : KeyRange.only(key);

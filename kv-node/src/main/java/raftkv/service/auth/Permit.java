@@ -8,7 +8,6 @@ import raftkv.state.auth.User;
 import raftkv.state.model.Access;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.Rejection;
-import raftkv.state.model.TxnBranches;
 
 /** What a request requires of its caller while authentication is on. Checked on the loop. */
 public interface Permit {
@@ -39,21 +38,6 @@ public interface Permit {
       @Override
       public KeyRange keys() {
         return range;
-      }
-    };
-  }
-
-  /** READ on every range of a transaction that cannot write. */
-  static Permit read(TxnBranches branches) {
-    return new Permit() {
-      @Override
-      public void require(Credentials caller, KvStateMachine machine) throws Rejection {
-        caller.rights(machine).requireReadOnly(branches);
-      }
-
-      @Override
-      public @Nullable KeyRange keys() {
-        return branches.span();
       }
     };
   }

@@ -117,7 +117,7 @@ final class EtcdNode {
         scan);
   }
 
-  private static ReadRequest request(boolean serializable, long answerBy) {
+  static ReadRequest request(boolean serializable, long answerBy) {
     return new ReadRequest(
         serializable ? new ReadRequest.Stale(0, 0) : new ReadRequest.Linearizable(), answerBy);
   }

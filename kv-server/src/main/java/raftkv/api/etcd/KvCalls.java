@@ -69,6 +69,7 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
         () -> {
           RangeQuery query = KvMessages.query(request);
           long revision = Math.max(0, request.getRevision());
+          boolean keysOnly = request.getKeysOnly();
           node.scan(
               request.getSerializable(),
               Call.answerBy(node.requests.nowNanos()),
@@ -77,8 +78,8 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
               (view, header) -> {
                 view.requireReached(revision);
                 RangeResult range = view.range(query, revision);
-                return RangeResponses.range(range, request.getKeysOnly(), header)
-                    .reading(request.getKeysOnly() ? List.of() : range.entries());
+                return RangeResponses.range(range, keysOnly, header)
+                    .reading(keysOnly ? List.of() : range.entries());
               });
         });
   }
@@ -128,15 +129,13 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
             write(branches, call, RangeResponses::transaction);
           } else {
             check(branches);
-            node.scan(
-                isSerializable(request),
-                Call.answerBy(node.requests.nowNanos()),
-                Permit.read(branches),
+            node.service.evaluate(
+                EtcdNode.request(isSerializable(request), Call.answerBy(node.requests.nowNanos())),
+                branches,
                 call,
-                (view, header) -> {
-                  TxnResult.Branch result = view.transaction(branches);
-                  return RangeResponses.transaction(result, header).reading(result.entries());
-                });
+                node::header,
+                (TxnResult.Branch result, ResponseHeader header) ->
+                    RangeResponses.transaction(result, header).reading(result.entries()));
           }
         });
   }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.net.http.Exchange;
 import raftkv.net.http.RequestBody;
 import raftkv.net.inbound.Http1Call;
+import raftkv.net.inbound.Http1Reservation;
 
 /**
  * An HTTP request as a gRPC call. It keeps gRPC's contract with the handler: callbacks never nest,
@@ -55,8 +56,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
   private @Nullable Status status;
 
   /**
-   * Creates the call. A unary call keeps its body in the budget until it ends, because the parsed
-   * request stays on the heap while it waits. A stream releases it once the handler has read it.
+   * Creates the call. It releases its body once the handler has read it. Only a large unary call
+   * keeps it until it ends, with the reservation that makes further large requests wait.
    */
   JsonCall(
       Gateway.Node node,
@@ -112,7 +113,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
     deliveryDue = false;
     if (status == null && requests.isEmpty() && !halfClosed) {
       halfClosed = true;
-      if (endpoint.streamsResponses()) {
+      if (endpoint.streamsResponses() || body.size() <= Http1Reservation.EXEMPT_BYTES) {
         body.release();
       }
       callHandler(handler::onHalfClose);

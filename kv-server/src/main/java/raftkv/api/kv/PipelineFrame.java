@@ -2,7 +2,7 @@ package raftkv.api.kv;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
@@ -17,18 +17,17 @@ import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.PipelineRequest;
 
 /**
- * One message of a pipeline. Its calls are parsed one by one if necessary, so that only a malformed
- * call is refused.
+ * One message of a pipeline, split into its calls. They are parsed one at a time: all together
+ * could take thirty times the message's size, and a malformed one would fail the others.
  *
- * @param calls the calls that were parsed
- * @param unreadable the malformed calls
+ * @param calls the calls, up to the number that a message may have
+ * @param count the number of calls
  * @param fault the error if the message cannot be split into calls, else null
  */
-record PipelineFrame(
-    List<PipelineCall> calls, List<Unreadable> unreadable, @Nullable String fault) {
+record PipelineFrame(List<Unparsed> calls, int count, @Nullable String fault) {
 
-  /** A malformed call: its id, and the parser's error. */
-  record Unreadable(long id, String fault) {}
+  /** A call, and the id under which it is refused if it is malformed. */
+  record Unparsed(long id, ByteString bytes) {}
 
   /** Parses the requests of {@code Pipeline}. It never throws on malformed bytes. */
   static final MethodDescriptor.Marshaller<PipelineFrame> MARSHALLER = new Marshaller();
@@ -37,38 +36,23 @@ record PipelineFrame(
       PipelineRequest.CALLS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
   private static final int ID = PipelineCall.ID_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_VARINT;
 
-  static PipelineFrame read(byte[] bytes) {
-    try {
-      return new PipelineFrame(PipelineRequest.parseFrom(bytes).getCallsList(), List.of(), null);
-    } catch (InvalidProtocolBufferException malformed) {
-      return readCallByCall(bytes);
-    }
-  }
-
-  private static PipelineFrame readCallByCall(byte[] bytes) {
-    List<PipelineCall> calls = new ArrayList<>();
-    List<Unreadable> unreadable = new ArrayList<>();
-    try {
-      CodedInputStream input = CodedInputStream.newInstance(bytes);
-      for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
-        if (tag != CALLS) {
-          input.skipField(tag);
-          continue;
-        }
+  private static PipelineFrame read(byte[] bytes) throws IOException {
+    List<Unparsed> calls = new ArrayList<>();
+    int count = 0;
+    CodedInputStream input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+    input.enableAliasing(true);
+    for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
+      if (tag == CALLS && ++count <= StreamBudget.MAX_CALLS) {
         ByteString call = input.readBytes();
-        try {
-          calls.add(PipelineCall.parseFrom(call));
-        } catch (InvalidProtocolBufferException malformed) {
-          unreadable.add(new Unreadable(idOf(call), String.valueOf(malformed.getMessage())));
-        }
+        calls.add(new Unparsed(idOf(call), call));
+      } else {
+        input.skipField(tag);
       }
-      return new PipelineFrame(calls, unreadable, null);
-    } catch (IOException malformed) {
-      return new PipelineFrame(List.of(), List.of(), String.valueOf(malformed.getMessage()));
     }
+    return new PipelineFrame(calls, count, null);
   }
 
-  /** Returns the id of a malformed call, or 0 if it has none. */
+  /** Returns the id of a call, or 0 if it has none. */
   private static long idOf(ByteString call) throws IOException {
     long id = 0;
     CodedInputStream input = call.newCodedInput();
@@ -96,7 +80,7 @@ record PipelineFrame(
                 ? stream.readNBytes(stream.available())
                 : stream.readAllBytes());
       } catch (IOException | StatusRuntimeException undecodable) {
-        return new PipelineFrame(List.of(), List.of(), Causes.message(undecodable));
+        return new PipelineFrame(List.of(), 0, Causes.message(undecodable));
       }
     }
   }

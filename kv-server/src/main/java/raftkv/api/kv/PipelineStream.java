@@ -1,5 +1,6 @@
 package raftkv.api.kv;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.rpc.Status;
 import io.grpc.MethodDescriptor;
@@ -109,7 +110,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
   @Override
   public void onNext(PipelineFrame message) {
     String fault = message.fault();
-    int count = message.calls().size() + message.unreadable().size();
+    int count = message.count();
     if (fault != null || count > StreamBudget.MAX_CALLS) {
       end(
           fault != null
@@ -121,20 +122,16 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
       return;
     }
     long now = pipelines.requests().nowNanos();
-    for (PipelineCall call : message.calls()) {
-      begin(call, answerBy(call, now));
-    }
-    for (PipelineFrame.Unreadable call : message.unreadable()) {
-      refuse(call.id(), 0, pipelines.errors().malformed(call.fault()));
+    for (PipelineFrame.Unparsed call : message.calls()) {
+      begin(call, now);
     }
     askForMore();
   }
 
-  /** Returns the size of the calls. Each message caches its size, so asking again is cheap. */
-  private static long sizeOf(List<PipelineCall> calls) {
+  private static long sizeOf(List<PipelineFrame.Unparsed> calls) {
     long bytes = 0;
-    for (PipelineCall call : calls) {
-      bytes += call.getSerializedSize();
+    for (PipelineFrame.Unparsed call : calls) {
+      bytes += call.bytes().size();
     }
     return bytes;
   }
@@ -155,23 +152,32 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     return Math.min(answerBy, endNanos);
   }
 
-  private void begin(PipelineCall call, long answerBy) {
+  private void begin(PipelineFrame.Unparsed unparsed, long now) {
+    int size = unparsed.bytes().size();
+    PipelineCall call;
+    try {
+      call = PipelineCall.parseFrom(unparsed.bytes());
+    } catch (InvalidProtocolBufferException malformed) {
+      String fault = String.valueOf(malformed.getMessage());
+      refuse(unparsed.id(), size, pipelines.errors().malformed(fault));
+      return;
+    }
     DataMethod<?, ?> method = METHODS.get(call.getCallCase());
     if (method == null) {
       InvalidRequest missing = new InvalidRequest("CALL_MISSING", "call", "call is not set");
-      refuse(call.getId(), call.getSerializedSize(), pipelines.errors().invalid(missing));
+      refuse(call.getId(), size, pipelines.errors().invalid(missing));
     } else {
-      begin(method, call, answerBy);
+      begin(method, call, size, answerBy(call, now));
     }
   }
 
   private <Q extends MessageLite, A extends MessageLite> void begin(
-      DataMethod<Q, A> method, PipelineCall call, long answerBy) {
+      DataMethod<Q, A> method, PipelineCall call, int requestBytes, long answerBy) {
     Reply<A> reply =
         new Reply<>(
             method.descriptor,
             call.getId(),
-            call.getSerializedSize(),
+            requestBytes,
             (answer, response) -> method.addTo(response, answer));
     data.begin(method, method.requestOf(call), answerBy, reply);
   }

@@ -3,7 +3,6 @@ package raftkv.api.kv;
 import raftkv.api.Call;
 import raftkv.api.InvalidRequest;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PipelineAnswer;
@@ -13,7 +12,6 @@ import raftkv.proto.kv.v1.Routing;
 import raftkv.proto.kv.v1.TxnRequest;
 import raftkv.proto.kv.v1.TxnResponse;
 import raftkv.service.Draft;
-import raftkv.service.auth.Permit;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
@@ -41,15 +39,16 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
       return;
     }
     data.fields().checkSize(request);
-    data.scan(
-        new ReadRequest(RequestFields.consistency(request.getRead()), answerBy),
-        FormatLevel.HISTORY,
-        Permit.read(txn.branches()),
-        call,
-        (view, header) -> {
-          TxnResult.Branch result = withinLimits(view.transaction(txn.branches()));
-          return Draft.of(result.entries(), () -> response(result).setHeader(header).build());
-        });
+    data.service()
+        .evaluate(
+            new ReadRequest(RequestFields.consistency(request.getRead()), answerBy),
+            txn.branches(),
+            call,
+            data::header,
+            (found, header) -> {
+              TxnResult.Branch result = withinLimits(found);
+              return Draft.of(result.entries(), () -> response(result).setHeader(header).build());
+            });
   }
 
   private static TxnResult.Branch withinLimits(TxnResult.Branch result) throws Rejection {
