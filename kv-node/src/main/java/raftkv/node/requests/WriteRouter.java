@@ -40,6 +40,38 @@ import raftkv.raft.RaftConfig;
  * Brings each write to the leader and waits until it is decided (safety rules 3.1 to 3.4). Proposes
  * the write on this node if it leads, else forwards it to the leader. Waits during elections until
  * the deadline. Answers each write exactly once. Owned by the loop.
+ *
+ * <p>A write can wait in seven places, listed in the order of its path. Each guards another
+ * resource. The last three are in this class, where at most 16,384 requests may be open.
+ *
+ * <pre>
+ *   where and who       for what           bound              ends when         refusal
+ * 1 InboundBudget       memory to receive  1/32 of the heap,  an earlier large  none: flow control.
+ *   requests above      the request        at most 16 MiB     call ends         A stalled upload is
+ *   32 KiB                                                                      dropped
+ * 2 OutboundBudget      memory for its     32 MiB of waiting  clients read      "requests waiting
+ *   writes that will    response           requests, 8 MiB    responses, or     for a large
+ *   return values                          per connection     stall for 30 s    response"
+ * 3 WriteWindow         less cost in       1/16 of the heap,  earlier writes    "writes waiting for
+ *   all but light       flight from this   at most 48 MiB     are decided       their turn"
+ *   writes              node
+ * 4 Inbox               the next turn      8,192 requests,    a turn takes it   "queued requests"
+ *   every write                            32 MiB
+ * 5 WaitingWrites       a leader that      32 MiB, shared     a leader is       "bytes of writes
+ *   on any node         takes writes       with 6             known; retried    waiting for a
+ *                                                             every 20 ms       leader"; NO_LEADER
+ *                                                                               at the deadline
+ * 6 WaitingWrites       one of the slots   as 5               the leader        as 5; "writes in
+ *   on a follower       to the leader:                        answers an        flight to the
+ *                       256, or 16 MiB                        earlier write     leader" when late
+ * 7 HeldWrites          disk, apply,       8,192 writes;      the leader has    names the backlog;
+ *   on the leader       values, members    1/16 of the heap,  caught up, or     DISK_FULL if that
+ *                       or a checkpoint    at most 32 MiB     no longer leads   is a full disk
+ * </pre>
+ *
+ * <p>A quoted refusal is OVERLOADED, with that text as its limit. The write's deadline ends the
+ * waits 3, 5, 6 and 7 at once, and is checked after 2. A forwarded write passes 4 and 7 on the
+ * leader. A write whose caller has gone is dropped instead of being proposed or forwarded (ADR 86).
  */
 public final class WriteRouter {
   private static final Refusal NO_ROOM_AT_LEADER =
