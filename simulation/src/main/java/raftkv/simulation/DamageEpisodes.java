@@ -80,6 +80,18 @@ final class DamageEpisodes {
     };
   }
 
+  /**
+   * Every node finds a damaged value that its next start would have to replay (safety rule 6.11).
+   */
+  Harm damageValueInLog() {
+    int valueBytes = world.tuning().segmentBytes() / 16;
+    // The later values push the first out of the cache.
+    boolean written = load.write(KEYS, valueBytes, number -> load.put(key(number), valueBytes));
+    operator.recover(Harm.NONE);
+    world.runFor(Timeline.SECOND);
+    return written ? damageValue(world.nodes(), key(0), Discovery.READ) : Harm.NONE;
+  }
+
   private static String key(int number) {
     return "data/0/victim-" + number;
   }
@@ -94,8 +106,10 @@ final class DamageEpisodes {
   }
 
   private Harm damageValue(List<SimNode> nodes) {
-    String key = key(draw(0, KEYS - 1));
-    Discovery discovery = oneOf(List.of(Discovery.values()));
+    return damageValue(nodes, key(draw(0, KEYS - 1)), oneOf(List.of(Discovery.values())));
+  }
+
+  private Harm damageValue(List<SimNode> nodes, String key, Discovery discovery) {
     episode(EventCounts.Kind.VALUE_ROT, key + " on " + nodes.size() + " nodes, " + discovery);
     Copies copies = new Copies();
     nodes.forEach(node -> flipValue(node, key));

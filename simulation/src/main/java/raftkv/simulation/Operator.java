@@ -1,3 +1,4 @@
+// One thing: the steps of docs/recovery.md, in one place so that they can be compared with it.
 package raftkv.simulation;
 
 import java.util.ArrayList;
@@ -22,10 +23,12 @@ import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.Compact;
+import raftkv.state.model.Delete;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
+import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.TxnStep;
 import raftkv.storage.FileFenceStore;
 
@@ -66,6 +69,7 @@ final class Operator {
   /** Whether keys were deleted in this incident. Once has to be enough. */
   private boolean deleted;
 
+  private int sessions;
   private long stuckSinceSeconds;
   private final TreeMap<String, Seen> symptoms = new TreeMap<>();
 
@@ -259,6 +263,38 @@ final class Operator {
     if (!load.write(prefixes.size(), 0, delete)) {
       throw RecoveryPromise.violated(world, "a delete fails with " + load.lastFailure());
     }
+  }
+
+  /**
+   * Runs {@code kv-cli del KEY} for that many keys. Each run has a session of its own.
+   *
+   * @param simpleSessions whether it passes {@code --client-id}. A full disk may refuse that
+   */
+  void deleteOneByOne(int count, boolean simpleSessions) {
+    world.note("operator: deletes " + count + " keys one by one");
+    List<KvEntry> entries =
+        currentEntries().stream().filter(entry -> entry.keyText().startsWith("data/")).toList();
+    for (KvEntry entry : entries.subList(0, Math.min(count, entries.size()))) {
+      if (!deleteInNewSession(entry.keyText(), simpleSessions)) {
+        if (simpleSessions) {
+          return;
+        }
+        throw RecoveryPromise.violated(world, "no node deletes " + entry.keyText());
+      }
+    }
+  }
+
+  private boolean deleteInNewSession(String key, boolean simple) {
+    for (long limit = seconds() + DISK_FULL_SECONDS; seconds() <= limit; ) {
+      RequestIdentity identity = RequestIdentity.of("operator-" + ++sessions, 1);
+      Delete delete = new Delete(simple ? identity : identity.withAckSeq(0), Load.key(key));
+      SimNode node = world.nodes().get(sessions % world.nodes().size());
+      if (load.writeAt(node, delete).failure() == null) {
+        return true;
+      }
+      world.runFor(Timeline.SECOND / 4);
+    }
+    return false;
   }
 
   /** No delete helps a member whose disk is too small for the data that the others hold. */

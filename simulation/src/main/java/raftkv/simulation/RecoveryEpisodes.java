@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
@@ -67,23 +68,33 @@ final class RecoveryEpisodes {
         "the cluster does not reach the newest level",
         () -> world.nodes().stream().allMatch(node -> node.level() == FormatLevel.NEWEST.number()));
     startWatchers();
-    for (int left = draw(1, 3); left > 0; left--) {
-      operator.beginIncident();
-      useLeasesAndBackups();
-      operator.recover(playEpisode());
-      if (operator.hasRestored()) {
-        return;
-      }
-      expectSteadyWrites();
-      if (left == 1 || oneIn(3)) {
-        new RecoveryPromise(world, random).check();
-      }
-      world.machines().stream()
-          .filter(node -> !world.isInUse(node))
-          .forEach(node -> world.switchOn(node, node.launch()));
-      world.runFor(Timeline.MILLI);
-      operator.recover(Harm.NONE);
+    for (int left = draw(1, 3); left > 0 && !operator.hasRestored(); left--) {
+      playIncident(this::playEpisode, left == 1);
     }
+    // These come last, so that the recorded seeds of planted bugs keep their histories up to here.
+    if (!operator.hasRestored() && oneIn(2)) {
+      playIncident(oneIn(2) ? this::fillAndDeleteOneByOne : damage::damageValueInLog, true);
+    }
+  }
+
+  private void playIncident(Supplier<Harm> episode, boolean checksPromise) {
+    operator.beginIncident();
+    useLeasesAndBackups();
+    operator.recover(episode.get());
+    if (operator.hasRestored()) {
+      return;
+    }
+    expectSteadyWrites();
+    if (checksPromise || oneIn(3)) {
+      RecoveryPromise promise = new RecoveryPromise(world, random);
+      promise.check();
+      promise.expectPackedValues();
+    }
+    world.machines().stream()
+        .filter(node -> !world.isInUse(node))
+        .forEach(node -> world.switchOn(node, node.launch()));
+    world.runFor(Timeline.MILLI);
+    operator.recover(Harm.NONE);
   }
 
   /** The disks are all equal, all random, or all large but one. */
@@ -174,6 +185,21 @@ final class RecoveryEpisodes {
     } else {
       operator.deleteSomeKeys();
     }
+  }
+
+  /** The answer to each delete has the old value, of 1.4 MB, and no client acknowledges it. */
+  private Harm fillAndDeleteOneByOne() {
+    int valueBytes = segmentBytes / 12;
+    episode(EventCounts.Kind.FILLED, "fills the disks, and deletes keys one by one");
+    addKeys(valueBytes, FILLED_SEGMENTS);
+    boolean simpleSessions = oneIn(3);
+    operator.deleteOneByOne(simpleSessions ? 26 : oneOf(26, 72), simpleSessions);
+    if (oneIn(4)) {
+      crashSomeNodes();
+      world.nodes().stream().filter(node -> !node.isUp()).forEach(world::start);
+    }
+    operator.deleteKeys(List.of("data/"));
+    return Harm.NONE;
   }
 
   private void addKeys(int valueBytes, int segments) {

@@ -38,6 +38,11 @@ final class RecoveryPromise {
 
   private static final long SLACK_CHECKPOINTS = 8;
 
+  /** With less free space than this, value files are packed (docs/internals/budgets.md). */
+  private static final long SPARE_FILES = 16;
+
+  private static final double PACKED_FACTOR = 1.15;
+
   private final SimWorld world;
   private final RandomGenerator random;
   private final Load load;
@@ -97,6 +102,36 @@ final class RecoveryPromise {
         });
   }
 
+  /**
+   * The bound of {@link #allowedBytes} is above the size of a small disk. There, and on any disk
+   * that has little space left, the value files have to be packed.
+   */
+  void expectPackedValues() {
+    for (SimNode node : world.nodes()) {
+      await(
+          () -> "node " + node.id() + " keeps " + valueFileBytes(node) + " bytes of value files",
+          () -> node.isServing() && valueFileBytes(node) <= allowedValueFileBytes(node));
+    }
+  }
+
+  private long allowedValueFileBytes(SimNode node) {
+    long fileBytes = world.valuePlan().fileBytes();
+    long spare = SPARE_FILES * fileBytes;
+    long values = liveValueBytes(node.machine());
+    return node.disk().capacityBytes() - node.disk().usedBytes() < spare
+        ? (long) (PACKED_FACTOR * values) + fileBytes
+        : 2 * values + spare;
+  }
+
+  private static long valueFileBytes(SimNode node) {
+    return node.values().files().valueFileBytes();
+  }
+
+  /** History that a watch holds back is not data that is left. */
+  private static long liveValueBytes(KvStateMachine state) {
+    return Math.min(state.storedValueBytes(), state.liveBytes() + state.historyBytes());
+  }
+
   private long allowedBytes(SimNode node) {
     NodeTuning tuning = world.tuning();
     long fileBytes = Math.max(tuning.segmentBytes(), world.valuePlan().fileBytes());
@@ -104,10 +139,8 @@ final class RecoveryPromise {
     if (!node.isServing()) {
       return slack;
     }
-    // History that a watch holds back is not data that is left.
     KvStateMachine state = node.machine();
-    long values = Math.min(state.storedValueBytes(), state.liveBytes() + state.historyBytes());
-    return 2 * values + 8 * state.heapBytes() + slack;
+    return 2 * liveValueBytes(state) + 8 * state.heapBytes() + slack;
   }
 
   private void expectData(SimNode node) {

@@ -73,7 +73,8 @@ public final class DiskValues {
     return disk.names().stream().filter(DiskValues::isCheckpoint).toList();
   }
 
-  long valueFileBytes() {
+  /** The size of the value files, without the WAL. */
+  public long valueFileBytes() {
     return disk.names().stream()
         .filter(name -> ValueNames.idOf(name) > 0)
         .mapToLong(name -> disk.file(name).contents().remaining())
