@@ -87,6 +87,9 @@ public final class FloodMain implements Callable<Integer> {
   public static void main(String[] arguments) {
     System.exit(
         new CommandLine(new FloodMain())
+            .setTrimQuotes(false)
+            .setExpandAtFiles(false)
+            .setInterpolateVariables(false)
             .setCaseInsensitiveEnumValuesAllowed(true)
             .execute(arguments));
   }
