@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -81,6 +82,46 @@ class LeaseClockTest {
 
     assertThat(leader.status().raft().longestTimeoutNanos()).isGreaterThan(2_000_000_000L);
     assertThat(keys()).isZero();
+  }
+
+  /** The shorter stall ends within the leader's patience, the longer one after it. */
+  @ParameterizedTest
+  @ValueSource(ints = {2_000, 3_000})
+  void aPatientLeaderWithoutAMajorityEndsNoLease(int stallMillis) {
+    KvNode follower = stallFollowersOfAPatientLeader(stallMillis);
+    cluster.pass(300);
+
+    assertThat(renew(follower)).isEqualTo(new LeaseTime(TTL, TTL));
+    assertThat(keys()).isEqualTo(1);
+  }
+
+  @Test
+  void leasesGoOnCountingDownOnceAPatientLeaderHasItsMajorityBack() {
+    stallFollowersOfAPatientLeader(2_000);
+    cluster.pass(900);
+    assertThat(keys()).isEqualTo(1);
+
+    cluster.pass(400);
+
+    assertThat(keys()).isZero();
+  }
+
+  /** The lease has 1.1 s left when the stall begins. Returns a follower. */
+  private KvNode stallFollowersOfAPatientLeader(int millis) {
+    cluster.tuning = config -> config.withColdStart(true);
+    cluster.running().forEach(KvNode::restart);
+    KvNode leader = cluster.awaitLeader();
+    List<KvNode> followers = cluster.running().stream().filter(node -> node != leader).toList();
+    renew(followers.get(0));
+    cluster.pass(TTL - 1_200);
+    for (int i = 0; i < 100; i++) {
+      leader.read("lock");
+    }
+    cluster.pass(100);
+    followers.forEach(KvNode::pause);
+    cluster.pass(millis);
+    followers.forEach(KvNode::resume);
+    return followers.get(0);
   }
 
   @Test

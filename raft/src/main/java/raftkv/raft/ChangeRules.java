@@ -121,7 +121,7 @@ final class ChangeRules {
     if (progress == null || respondsAtOldAddress(progress)) {
       return new Refused(Reason.MEMBER_ALIVE);
     }
-    if (leader.isNew() && progress.identity() == null) {
+    if (leader.awaitsAnswer(progress)) {
       return new ChangeResult.Wait();
     }
     return listNewMachine(id, address, membership.isReplica(id));

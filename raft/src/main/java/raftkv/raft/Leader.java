@@ -52,6 +52,10 @@ final class Leader extends Role {
   private final ReadQueue reads = new ReadQueue();
   private final AdmissionRules admissionRules;
   private final List<ReadAnswer> answers = new ArrayList<>();
+
+  /** When a majority last began to follow: at the election, or after {@link #isOverdue}. */
+  private long followedSinceNanos;
+
   private long heartbeatNanos;
   private boolean heartbeatDue = true;
   private @Nullable Transfer transfer;
@@ -62,6 +66,7 @@ final class Leader extends Role {
   Leader(RaftNode node, long firstIndex) {
     super(node);
     this.sinceNanos = node.now();
+    this.followedSinceNanos = sinceNanos;
     this.firstIndex = firstIndex;
     this.heartbeatNanos = sinceNanos + node.config().elections().heartbeatNanos();
     this.followers = new Followers(node);
@@ -101,9 +106,23 @@ final class Leader extends Role {
     return Check.present(node.stable().votingRules().membership(), "a leader's log has members");
   }
 
-  /** Whether this leader is less than an election timeout old, so silence proves nothing yet. */
+  /**
+   * Whether this leader has had its majority for less than an election timeout, so silence proves
+   * nothing yet.
+   */
   boolean isNew() {
-    return node.now() - sinceNanos < node.longestTimeoutNanos();
+    return node.now() - followedSinceNanos < node.longestTimeoutNanos();
+  }
+
+  /** Whether that follower may not have had the time to answer this new leader. */
+  boolean awaitsAnswer(Progress progress) {
+    return isNew() && progress.contactNanos() < followedSinceNanos;
+  }
+
+  /** See {@link RaftNode#isOverdue}. */
+  boolean isOverdue() {
+    return node.lateness().patienceNanos() > 0
+        && node.now() - quorumContactNanos() > node.longestTimeoutNanos();
   }
 
   /**
@@ -201,6 +220,9 @@ final class Leader extends Role {
     if (progress == null) {
       return;
     }
+    if (isOverdue()) {
+      followedSinceNanos = node.now();
+    }
     progress.heard(
         reply.identity(), reply.abilities(), reply.round(), reads.sentNanos(reply.round()));
     progress.silentSince(node.now());
@@ -282,7 +304,7 @@ final class Leader extends Role {
       OptionalLong expectedIndex,
       Map<NodeId, String> startupAddresses,
       long arrivalNanos) {
-    return mayChangeMembers()
+    return mayChangeMembers() && !isOverdue()
         ? new ChangeRules(node, this, startupAddresses).decide(change, expectedIndex, arrivalNanos)
         : new ChangeResult.Wait();
   }

@@ -382,6 +382,14 @@ public final class RaftNode {
   }
 
   /**
+   * Whether this node has lost its majority, and still leads only because it is patient (ADR 79).
+   * It must not conclude anything from silence meanwhile: it may be the one that nobody reaches.
+   */
+  public boolean isOverdue() {
+    return role instanceof Leader leader && leader.isOverdue();
+  }
+
+  /**
    * Whether this node leads, and has applied the first entry of its term. Its state then contains
    * everything that earlier leaders committed (Raft §8).
    */

@@ -67,6 +67,34 @@ class ChangeRulesTest {
         .containsExactly("kv2:1", "kv3:1", "kv3:1");
   }
 
+  /** A warm leader would have stepped down, and the next one would wait for the first answers. */
+  @Test
+  void aPatientLeaderWithoutAMajorityTakesNoMemberForDead() {
+    commit(add(3, "kv3:1"));
+    leader.turn(core -> core.setPatience(2_000_000_000L));
+    leader.pass(1_000);
+    MemberChange replace = new MemberChange.Replace(id(3), "other:1");
+
+    assertThat(leader.core().isOverdue()).isTrue();
+    assertThat(ask(replace)).isEqualTo(new ChangeResult.Wait());
+    answerTheNextHeartbeat();
+    assertThat(leader.core().isOverdue()).isFalse();
+    assertThat(ask(replace)).as("3 may be about to answer too").isEqualTo(new ChangeResult.Wait());
+
+    for (int i = 0; i < 7; i++) {
+      answerTheNextHeartbeat();
+    }
+    assertThat(ask(replace)).isInstanceOf(ChangeResult.Proposed.class);
+  }
+
+  private void answerTheNextHeartbeat() {
+    leader.said();
+    leader.pass(50);
+    RaftMessage.AppendEntries heartbeat =
+        (RaftMessage.AppendEntries) leader.said().get(0).message();
+    leader.hearAck(2, leader.view().lastIndex(), heartbeat.round());
+  }
+
   private static MemberChange add(int id, String address) {
     return new MemberChange.Add(id(id), address, false);
   }

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,8 @@ import raftkv.raft.RaftConfig;
 /**
  * Times all leases during one term of this leader, and proposes their expiry. It gives each lease
  * one election timeout more than its holder is told: too long is allowed, too short is not (safety
- * rule 10.3). Pauses of this process and of apply do not count.
+ * rule 10.3). Time in which no renewal can succeed does not count: pauses of this process and of
+ * apply, and the time without a majority.
  *
  * <p>Each turn and each log entry handles at most one batch of leases. Owned by the loop.
  */
@@ -59,6 +61,12 @@ final class LeaseClock {
   private long retryMillis = Long.MIN_VALUE;
   private @Nullable Deadline timer;
   private long timerMillis;
+
+  /** The time on this clock, while it is stopped because the leader has no majority. */
+  private OptionalLong stoppedAtNanos = OptionalLong.empty();
+
+  /** How far this clock is behind the node's, because of earlier stops. */
+  private long behindNanos;
 
   /**
    * Starts the clock. The leader must have applied an entry of its own term.
@@ -145,6 +153,12 @@ final class LeaseClock {
 
   /** Does one turn's share of the work, and schedules the next turn that is needed. */
   void check() {
+    if (context.raft.isOverdue()) {
+      stoppedAtNanos = OptionalLong.of(nowNanos());
+      return;
+    }
+    behindNanos = context.leaseNanos() - nowNanos();
+    stoppedAtNanos = OptionalLong.empty();
     if (adopting) {
       adoptBatch();
     }
@@ -209,6 +223,10 @@ final class LeaseClock {
   }
 
   private long nowMillis() {
-    return Math.floorDiv(context.leaseNanos(), MILLISECOND);
+    return Math.floorDiv(nowNanos(), MILLISECOND);
+  }
+
+  private long nowNanos() {
+    return stoppedAtNanos.orElse(context.leaseNanos() - behindNanos);
   }
 }
