@@ -2,6 +2,7 @@ package raftkv.boot;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.boot.Platform.Job;
+import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.node.NodeAssembly;
 import raftkv.node.RaftRuntime;
@@ -20,6 +21,7 @@ import raftkv.ports.ValueStore;
 import raftkv.raft.DurableState;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.FileFenceStore;
+import raftkv.storage.ForkMarker;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.WriteThrottle;
 import raftkv.storage.values.FileValueStore;
@@ -66,10 +68,11 @@ public final class Node {
    * other nodes. The result goes to {@link Platform.Host#opened}: before this method returns if the
    * log is intact, and otherwise once the peers have repaired it.
    *
-   * @throws StorageFailure if the directory cannot be used, or has lost entries and there is no
-   *     peer
+   * @throws StorageFailure if the directory cannot be used, is marked as forked, or has lost
+   *     entries and there is no peer
    */
   public static void open(Platform platform, Settings settings) {
+    ForkMarker.refuseStart(platform.directory().disk());
     new Recovery(platform, settings).proceed();
   }
 
@@ -100,10 +103,24 @@ public final class Node {
             values,
             from.settings.valueCacheBytes(),
             from.settings.tokenKeys(),
-            platform::fail);
+            failure -> fail(platform, host, failure));
     this.runtime = assembly.assemble(found, ports, platform.random());
     this.layer = from.layer(host, observed.requests(runtime.requests()), machine, values);
     this.recordClusterId = new ClusterIdWriter(platform, machine, host)::start;
+  }
+
+  /** Ends the process. A fork is recorded first, so that the node stays stopped. */
+  private static void fail(Platform platform, Platform.Host host, NodeFailure failure) {
+    if (failure.exitCode() != ExitCode.FORKED) {
+      platform.fail(failure);
+      return;
+    }
+    host.worker(Job.FILE)
+        .execute(
+            () -> {
+              ForkMarker.write(platform.directory().disk(), failure.sentence(), platform::warn);
+              platform.fail(failure);
+            });
   }
 
   private static FenceStore openFences(Platform platform, Platform.Host host) {
@@ -228,6 +245,11 @@ public final class Node {
     }
 
     private void repaired(Platform.Host host, DamagedLog damaged, LogRestoration.Result result) {
+      if (result instanceof LogRestoration.Result.Failed failed
+          && failed.failure().exitCode() == ExitCode.FORKED) {
+        fail(platform, host, NodeFailure.of(failed.failure()));
+        return;
+      }
       LogFragments whole = result.log();
       if (whole == null) {
         host.close();

@@ -19,7 +19,9 @@ public enum ExitCode {
   /** A write or force failed. */
   WRITE_FAILED(15),
   /** Out of memory. */
-  MEMORY(16);
+  MEMORY(16),
+  /** The members have committed different entries, and an operator has to choose. */
+  FORKED(17);
 
   private final int code;
 

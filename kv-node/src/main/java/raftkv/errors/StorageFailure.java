@@ -19,6 +19,17 @@ public final class StorageFailure extends RuntimeException {
     this.exitCode = exitCode;
   }
 
+  /** The members' logs have forked, as the evidence shows (safety rule 5.12). */
+  public static StorageFailure forked(String evidence) {
+    return new StorageFailure(
+        ExitCode.FORKED,
+        "the cluster's history has forked: "
+            + evidence
+            + "; other members were probably started from older copies of their data, and this"
+            + " directory may be the only copy of acknowledged writes: keep it, and see"
+            + " \"Members were rolled back\" in recovery.md");
+  }
+
   public ExitCode exitCode() {
     return exitCode;
   }

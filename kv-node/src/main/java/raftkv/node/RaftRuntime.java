@@ -507,7 +507,7 @@ public final class RaftRuntime {
       routers.writes.onApplied(entry, answer);
       leases.onApplied(entry.position());
       members.onApplied(entry.position());
-      replicas.onApplied(last);
+      replicas.onApplied(entry);
       snapshots.onApplied(entry);
     }
     if (last > 0) {

@@ -105,6 +105,12 @@ public final class EntryCodec implements EntryFormat {
     return body < 0 || body > bytes.length() - HEADER_BYTES ? -1 : HEADER_BYTES + body;
   }
 
+  /** The checksum that the entry carries. */
+  public static int checksumOf(LogEntry entry) {
+    Bytes encoded = entry.encoded();
+    return ByteBuffer.wrap(encoded.array()).getInt(encoded.offset() + CHECKSUM_OFFSET);
+  }
+
   /**
    * Whether the encoded bytes are intact and match the entry's fields. Checked again before an
    * entry is applied, because memory can be damaged too (safety rule 8.3).

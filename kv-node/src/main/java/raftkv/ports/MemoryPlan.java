@@ -71,9 +71,9 @@ public final class MemoryPlan {
     return Math.min(8L << 20, heapBytes / 32 - stateHashes(heapBytes));
   }
 
-  /** The state hashes of past indexes, for members that lag: 524,288 in a heap of 1 GiB. */
+  /** The state hashes and entry checksums of past indexes: 524,288 in a heap of 1 GiB. */
   public static long stateHashes(long heapBytes) {
-    return heapBytes / 128;
+    return heapBytes / 512 * 5;
   }
 
   /** All watches, with their backlogs. */

@@ -18,6 +18,7 @@ import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvEntry;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileFenceStore;
+import raftkv.storage.ForkMarker;
 import raftkv.storage.OverlayDisk;
 import raftkv.storage.wal.LogSalvage;
 import raftkv.storage.wal.WalConfig;
@@ -89,7 +90,8 @@ final class DirectorySource implements RestoreSource {
 
   private static void checkFence(String source, Disk disk, Consumer<String> notes) {
     Fence fence = FileFenceStore.find(disk);
-    if (fence != null) {
+    // After a fork, the fence only says that the majority has another log.
+    if (fence != null && !ForkMarker.exists(disk)) {
       throw new StorageFailure(
           ExitCode.DAMAGED,
           source

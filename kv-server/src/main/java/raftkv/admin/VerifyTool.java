@@ -31,6 +31,7 @@ import raftkv.state.image.KvStateReader;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.DumpLine;
 import raftkv.storage.FileFenceStore;
+import raftkv.storage.ForkMarker;
 import raftkv.storage.MembershipDump;
 import raftkv.storage.OverlayDisk;
 import raftkv.storage.snapshot.SnapshotDump;
@@ -226,6 +227,9 @@ record VerifyTool(Path path, @Nullable RestoreDrill drill) implements Tool {
               contents, new Replay(opened.values(), machine, contents.snapshot(), false), printer);
       checkValues(opened, started ? machine : null, checkpoints, printer, progress);
       fence(FileFenceStore.find(disk), printer);
+      if (ForkMarker.exists(disk)) {
+        warn(printer, ForkMarker.NAME, "the node has found a fork, and does not start");
+      }
       return contents.opensAlone();
     } catch (StorageFailure failure) {
       fault(printer, failure.exitCode(), LOG, String.valueOf(failure.getMessage()));

@@ -3,6 +3,7 @@ package raftkv.peers;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.Lineage;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateHash;
 import raftkv.proto.raft.v1.NamedMember;
@@ -24,17 +25,13 @@ final class SnapshotCodec {
   record Route(NodeId sender, NodeId receiver, long term) {}
 
   static SnapshotOffer write(Route route, SnapshotFile file) {
-    LogPosition last = file.meta().lastIncluded();
     SnapshotOffer.Builder offer =
         SnapshotOffer.newBuilder()
             .setClusterId(WireBytes.ofClusterId(file.meta().membership().clusterId()))
             .setSender(route.sender().value())
             .setReceiver(route.receiver().value())
             .setTerm(route.term())
-            .setLastIncluded(
-                raftkv.proto.raft.v1.LogPosition.newBuilder()
-                    .setIndex(last.index())
-                    .setTerm(last.term()))
+            .setLastIncluded(write(file.meta().lastIncluded()))
             .setHash(WireBytes.of(file.hash().high(), file.hash().low()))
             .setSizeBytes(file.sizeBytes());
     for (Membership.Named named : file.meta().membership().members()) {
@@ -48,7 +45,23 @@ final class SnapshotCodec {
     if (roster != null) {
       offer.setRoster(WireBytes.wrap(roster.encode()));
     }
+    Lineage lineage = file.lineage();
+    lineage.landmarks().forEach(landmark -> offer.addLandmarks(write(landmark)));
+    offer.setSampleIndex(lineage.sampleIndex()).setSampleChecksum(lineage.sampleChecksum());
     return offer.build();
+  }
+
+  private static raftkv.proto.raft.v1.LogPosition write(LogPosition position) {
+    return raftkv.proto.raft.v1.LogPosition.newBuilder()
+        .setIndex(position.index())
+        .setTerm(position.term())
+        .build();
+  }
+
+  private static LogPosition read(raftkv.proto.raft.v1.LogPosition position, String field) {
+    BadPeerMessage.unless(
+        position.getIndex() >= 1 && position.getTerm() >= 1, field + " is out of range");
+    return new LogPosition(position.getIndex(), position.getTerm());
   }
 
   static Route route(SnapshotOffer offer) {
@@ -60,9 +73,7 @@ final class SnapshotCodec {
   }
 
   static SnapshotFile file(SnapshotOffer offer) {
-    LogPosition last =
-        new LogPosition(offer.getLastIncluded().getIndex(), offer.getLastIncluded().getTerm());
-    BadPeerMessage.unless(last.index() >= 1 && last.term() >= 1, "last_included is out of range");
+    LogPosition last = read(offer.getLastIncluded(), "last_included");
     BadPeerMessage.unless(last.term() <= offer.getTerm(), "last_included is of a later term");
     BadPeerMessage.unless(offer.getSizeBytes() > 0, "size_bytes is out of range");
     BadPeerMessage.unless(!offer.getClusterId().isEmpty(), "cluster_id is missing");
@@ -81,7 +92,16 @@ final class SnapshotCodec {
         new SnapshotMeta(
             last, new Membership(new ClusterId(cluster[0], cluster[1]), members, roster(offer))),
         new StateHash(hash[0], hash[1]),
-        offer.getSizeBytes());
+        offer.getSizeBytes(),
+        lineage(offer));
+  }
+
+  private static Lineage lineage(SnapshotOffer offer) {
+    BadPeerMessage.unless(offer.getSampleIndex() >= 0, "sample_index is out of range");
+    return new Lineage(
+        offer.getLandmarksList().stream().map(each -> read(each, "a landmark")).toList(),
+        offer.getSampleIndex(),
+        offer.getSampleChecksum());
   }
 
   private static @Nullable Roster roster(SnapshotOffer offer) {

@@ -50,7 +50,8 @@ import picocli.CommandLine.Option;
       "   2  invalid options                 13  data from a newer version",
       "  10  port or directory unavailable   14  invariant violated",
       "  11  directory in use, a copy, or    15  write or fsync failed",
-      "      of another node                 16  out of memory (also 3)"
+      "      of another node                 16  out of memory (also 3)",
+      "                                      17  the members' histories have forked"
     })
 final class Options {
   @Option(

@@ -85,6 +85,7 @@ final class Follower extends Role {
 
   /** Handles an append (Raft §5.3). Its sender leads this term. */
   void onAppendEntries(RaftMessage.AppendEntries append) {
+    checkHasCommitted(append);
     heardNanos = node.now();
     leaderLinkLost = false;
     skippedTimeouts = 0;
@@ -107,6 +108,34 @@ final class Follower extends Role {
     if (questions.hasUnanswered()
         && node.now() - askedNanos > 2 * node.config().elections().heartbeatNanos()) {
       askOwed = true;
+    }
+  }
+
+  /**
+   * Checks that the leader has what this node has committed, before this node says that it matches
+   * (safety rule 5.12). Terms never fall, so positions after the commit index add nothing.
+   */
+  private void checkHasCommitted(RaftMessage.AppendEntries append) {
+    checkFits(append.prev(), append.leaderCommit());
+    for (LogEntry entry : append.entries()) {
+      if (entry.index() > node.commitIndex()) {
+        break;
+      }
+      checkFits(entry.position(), append.leaderCommit());
+    }
+  }
+
+  /**
+   * A fork is certain only once the leader has committed its side of the difference. Until then it
+   * may be a deposed leader, of which a node that has restarted from a snapshot need not know.
+   */
+  private void checkFits(LogPosition leaders, long leaderCommit) {
+    LogPosition own = node.log().committedNear(leaders.index());
+    if (own.excludes(leaders)) {
+      Check.that(
+          leaderCommit >= Math.min(own.index(), leaders.index()),
+          "a leader's log has all committed entries" + Check.UNLESS_ROLLED_BACK);
+      throw new Fork(own, Check.present(leader, "an append has a leader"), leaders);
     }
   }
 

@@ -22,6 +22,14 @@ public record LogPosition(long index, long term) {
     return term > other.term || (term == other.term && index >= other.index);
   }
 
+  /** Whether no log can hold both positions: an index has one term, and terms never fall. */
+  public boolean excludes(LogPosition other) {
+    if (index == other.index) {
+      return term != other.term;
+    }
+    return index < other.index ? term > other.term : term < other.term;
+  }
+
   /** Whether this is {@link #ZERO}. */
   public boolean isZero() {
     return index == 0;

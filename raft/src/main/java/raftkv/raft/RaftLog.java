@@ -25,6 +25,7 @@ final class RaftLog {
   private static final int UNAPPLIED_FACTOR = 4;
 
   private final TermRuns terms;
+  private final Landmarks landmarks = new Landmarks();
   private final LogEntries tail = new LogEntries();
   private final long cacheBytes;
   private final LogCursor applyCursor = new LogCursor();
@@ -132,6 +133,18 @@ final class RaftLog {
     return position.index() <= lastIndex() && termAt(position.index()) == position.term();
   }
 
+  /** The position from the base to the commit index that is nearest to that index. */
+  LogPosition committedNear(long index) {
+    long nearest = Math.max(base().index(), Math.min(index, commitIndex));
+    return new LogPosition(nearest, termAt(nearest));
+  }
+
+  /** See {@link Landmarks}. */
+  List<LogPosition> landmarks() {
+    landmarks.record(terms, commitIndex);
+    return landmarks.toList();
+  }
+
   /**
    * Where the leader should look next after a refusal at that index: the first index of the term
    * that this log has there, or the index after the end if the log is too short.
@@ -181,6 +194,7 @@ final class RaftLog {
   /** Replaces the log by a snapshot that is ahead of the commit index. */
   void resetTo(LogPosition lastIncluded) {
     Check.that(lastIncluded.index() > commitIndex, "a snapshot never goes back");
+    landmarks.record(terms, commitIndex);
     terms.reset(lastIncluded);
     tail.beginAt(lastIncluded.index() + 1);
     commitIndex = lastIncluded.index();
@@ -227,6 +241,7 @@ final class RaftLog {
   void dropThrough(long droppedIndex) {
     long index = Math.min(droppedIndex, snapshot.index());
     if (index > base().index()) {
+      landmarks.record(terms, index);
       terms.dropThrough(index);
       tail.shrink(0, Math.min(index, writtenTo));
     }

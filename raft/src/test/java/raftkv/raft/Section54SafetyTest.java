@@ -97,6 +97,17 @@ class Section54SafetyTest {
         .hasMessageContaining("older copies of their data");
   }
 
+  /** Safety rule 5.12: a refusal would say that the log matches up to the commit index. */
+  @Test
+  void findsAForkBeforeItAnswersALeaderThatHasCommittedAnotherTerm() {
+    PaperNode node = new PaperNode(3, 1, 2);
+    node.hearAppend(2, 2, at(2, 2), 2);
+
+    assertThatThrownBy(() -> node.hearAppend(3, 5, at(2, 4), 2))
+        .isInstanceOf(Fork.class)
+        .hasMessage("this node has committed entry 2@2, but node 3 has entry 2@4");
+  }
+
   /** Voters that were rolled back elect a leader that lacks what the others have committed. */
   @Test
   void leaderStopsIfAFollowerHasCommittedMoreThanItHas() {

@@ -120,6 +120,11 @@ final class OfflineTools {
         root -> restore(root, copy(node, root).toString(), "--skip-damaged", "--uncommitted"));
   }
 
+  Restored restore(SimNode node) {
+    return inTemporaryDirectory(
+        root -> restore(root, copy(node, root).toString(), "--uncommitted"));
+  }
+
   Restored restore(BackupDownload backup) {
     return inTemporaryDirectory(
         root -> restore(root, Files.write(root.resolve("backup"), backup.bytes()).toString()));
@@ -183,7 +188,7 @@ final class OfflineTools {
   }
 
   /** An observer whose methods do nothing. */
-  private static <T> T ignoring(Class<T> observer) {
+  static <T> T ignoring(Class<T> observer) {
     return observer.cast(
         Proxy.newProxyInstance(
             observer.getClassLoader(), new Class<?>[] {observer}, (proxy, method, with) -> null));

@@ -320,6 +320,10 @@ public final class SimWorld {
       new OutageDrill(this, endingRandom).run(memberChanges != null);
     }
     new RecoveryPromise(this, endingRandom).check();
+    Xoshiro256 forkRandom = new Xoshiro256(endingRandom.nextLong());
+    if (levelThree != null && forkRandom.nextBoolean()) {
+      new ForkDrill(this, forkRandom).run();
+    }
   }
 
   private void runUntilStandard() {

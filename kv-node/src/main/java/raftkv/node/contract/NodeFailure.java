@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
+import raftkv.raft.Fork;
 
 /**
  * Why a node cannot continue. The receiver must end the process, because a node that works only in
@@ -17,6 +18,9 @@ public record NodeFailure(ExitCode exitCode, String sentence, @Nullable Throwabl
   /** Converts an exception that reached the top of the loop. */
   public static NodeFailure of(Throwable thrown) {
     String sentence = Causes.message(thrown);
+    if (thrown instanceof Fork) {
+      return of(StorageFailure.forked(sentence));
+    }
     if (thrown instanceof StorageFailure storage) {
       return new NodeFailure(storage.exitCode(), sentence, thrown);
     }

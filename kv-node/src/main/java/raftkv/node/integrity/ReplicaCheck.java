@@ -13,10 +13,14 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Fence;
+import raftkv.ports.Lineage;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateMachine;
+import raftkv.raft.LogEntry;
+import raftkv.raft.LogReader;
 import raftkv.raft.NodeId;
+import raftkv.raft.NodeView;
 
 /**
  * Exchanges state hashes with the other replicas, and acts on the comparison by {@link
@@ -37,6 +41,9 @@ public final class ReplicaCheck {
   private final Inbox inbox;
   private final Runnable onDiverged;
   private long warnedIndex = Long.MIN_VALUE;
+
+  /** The highest index at which a majority had this replica's hash, in this run. */
+  private long agreedIndex;
 
   /** The indexes at which this replica has answered a difference, at most {@link #TOLD}. */
   private final TreeSet<Long> told = new TreeSet<>();
@@ -101,8 +108,9 @@ public final class ReplicaCheck {
   }
 
   /** Called after each applied entry. */
-  public void onApplied(long index) {
-    ring.record(index, machine.hash());
+  public void onApplied(LogEntry entry) {
+    long index = entry.index();
+    ring.record(entry, machine.hash());
     if (index % interval() == 0) {
       speak();
     }
@@ -163,6 +171,26 @@ public final class ReplicaCheck {
   /** Whether a majority of the voters has this replica's hash at this index. */
   public boolean isConfirmed(long index, StateHash hash) {
     return comparison.isConfirmed(index, hash);
+  }
+
+  /** What a peer needs to tell whether this node's snapshot continues its log. */
+  public Lineage lineageFor(NodeId peer) {
+    long index =
+        context.raft.view().peers().stream()
+            .filter(each -> each.node().equals(peer))
+            .mapToLong(NodeView.PeerView::matchIndex)
+            .findAny()
+            .orElse(0);
+    int checksum = ring.checksumAt(index);
+    return new Lineage(LogReader.of(context.raft).landmarks(), checksum == 0 ? 0 : index, checksum);
+  }
+
+  int checksumAt(long index) {
+    return ring.checksumAt(index);
+  }
+
+  long agreedIndex() {
+    return agreedIndex;
   }
 
   private long interval() {
@@ -297,6 +325,7 @@ public final class ReplicaCheck {
   }
 
   private void agree(StateComparison.Agreed agreed) {
+    agreedIndex = Math.max(agreedIndex, agreed.index());
     Fence doubt = context.doubt();
     if (doubt != null && agreed.index() >= doubt.index()) {
       context.doubt(null);

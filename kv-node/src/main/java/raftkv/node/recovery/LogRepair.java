@@ -69,6 +69,23 @@ final class LogRepair {
     return anchor == null ? found.last() : anchor.first();
   }
 
+  /** Whether this node knows that the anchor was committed. Every leader then has it. */
+  boolean isAnchorCommitted() {
+    return anchor().index() <= found.commitIndex();
+  }
+
+  /** The first certain and committed position at or after that index, or else the last one. */
+  LogPosition committedNear(long index) {
+    LogPosition nearest = found.base();
+    for (LogSpan span : certain.toList()) {
+      if (nearest.index() < index && span.firstIndex() <= found.commitIndex()) {
+        long wanted = Math.min(Math.max(index, span.firstIndex()), found.commitIndex());
+        nearest = span.through(wanted).last();
+      }
+    }
+    return nearest;
+  }
+
   /**
    * The next question to a peer, for missing entries from {@code fromIndex} on; null if there are
    * none.

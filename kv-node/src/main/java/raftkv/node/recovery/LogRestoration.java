@@ -1,3 +1,4 @@
+// One thing: the repair of a damaged log, from the first question to its result.
 package raftkv.node.recovery;
 
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import raftkv.errors.Refusal;
 import raftkv.errors.StorageFailure;
 import raftkv.node.contract.Condition;
 import raftkv.node.contract.Requests;
+import raftkv.node.integrity.OfferCheck;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.EventLoop;
 import raftkv.ports.LogFragments;
@@ -41,6 +43,7 @@ import raftkv.raft.RaftMessage;
  *     a peer has them in a snapshot: receive and store it --------> covered: read the disk again
  *     no voter's log contains the anchor -------------------------> begins anew
  *     a leader with a quorum does not contain it -----------------> begins anew
+ *     the others lack or contradict what was committed here -------> failed: a fork
  * </pre>
  *
  * <p>A snapshot can replace lost entries if it reaches the anchor, or if it comes from a log that
@@ -84,7 +87,7 @@ public final class LogRestoration {
       }
     }
 
-    /** The disk failed, and the node must end. */
+    /** The disk failed or the logs have forked, and the node must end. */
     record Failed(StorageFailure failure) implements Result {
       @Override
       public LogFragments log() {
@@ -224,18 +227,29 @@ public final class LogRestoration {
         ask(node, peer, question.wantingSnapshot());
       }
     } else if (sources.allVoters(voter -> peer(voter).said instanceof LogPage.NoAnchor)) {
-      finish(new Result.Anew(repair.anew(), "no other member's log contains " + repair.anchor()));
+      onAnchorUnknown();
     }
+  }
+
+  /** If the anchor was committed, this log is its last copy (safety rule 5.12). */
+  private void onAnchorUnknown() {
+    String reason = "no other member's log contains " + repair.anchor();
+    finish(
+        repair.isAnchorCommitted()
+            ? new Result.Failed(StorageFailure.forked(reason + ", which this node has committed"))
+            : new Result.Anew(repair.anew(), reason));
   }
 
   /**
    * Handles a message from a leader that a majority follows. If its log lacks the anchor, the lost
-   * entries were not committed.
+   * entries were not committed. If they were, its answer is outdated or the logs have forked, which
+   * the next answers show.
    */
   private void onLeaderOfQuorum(NodeId leader) {
     LogPage said = peer(leader).said;
     boolean hasNothing = said instanceof LogPage.Compacted some && some.snapshot() == null;
-    if (!ended && (said instanceof LogPage.NoAnchor || hasNothing)) {
+    boolean lacksAnchor = said instanceof LogPage.NoAnchor && !repair.isAnchorCommitted();
+    if (!ended && (lacksAnchor || hasNothing)) {
       finish(
           new Result.Anew(
               repair.anew(),
@@ -248,6 +262,10 @@ public final class LogRestoration {
    * the peer has named, whose log contains the anchor.
    */
   private void onOffer(NodeId from, SnapshotFile file, Consumer<SnapshotAnswer> answer) {
+    StorageFailure fork = OfferCheck.forkOfTerms(from, file, repair::committedNear);
+    if (fork != null && !ended) {
+      finish(new Result.Failed(fork));
+    }
     LogPosition end = file.meta().lastIncluded();
     Peer peer = peers.get(from);
     boolean isNamed =
@@ -264,7 +282,7 @@ public final class LogRestoration {
       LOG.warn("receiving a snapshot with lost entries from {}: {} {}", from, end, place());
       arriving =
           new CoveringSnapshot(
-              from, loop, snapshots.receive(file, null), this::onReceived, this::giveUp);
+              from, loop, snapshots.receive(file.stored(), null), this::onReceived, this::giveUp);
       arriving.begin(answer);
     }
   }

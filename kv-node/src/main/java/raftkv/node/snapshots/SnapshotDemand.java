@@ -1,6 +1,7 @@
 package raftkv.node.snapshots;
 
 import java.util.function.BooleanSupplier;
+import raftkv.node.integrity.LogComparison;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.PeerMessage;
@@ -24,6 +25,7 @@ final class SnapshotDemand {
 
   private final NodeContext context;
   private final NodePorts ports;
+  private final LogComparison comparison;
   private final BooleanSupplier isArriving;
 
   /** The last entry that could not be applied because a value was lost. */
@@ -40,7 +42,9 @@ final class SnapshotDemand {
   private int pauseFactor = 1;
   private long pauseEndNanos = Long.MIN_VALUE;
 
-  SnapshotDemand(NodeContext context, NodePorts ports, BooleanSupplier isArriving) {
+  SnapshotDemand(
+      NodeContext context, NodePorts ports, LogComparison comparison, BooleanSupplier isArriving) {
+    this.comparison = comparison;
     this.context = context;
     this.ports = ports;
     this.isArriving = isArriving;
@@ -102,7 +106,7 @@ final class SnapshotDemand {
     if (isBlocked()) {
       ask(blockedIndex);
     } else if (context.reportedFence() != null) {
-      ask(context.raft.logBase().index());
+      comparison.unlessForked(() -> ask(context.raft.logBase().index()));
     } else if (isStuck() && context.now() >= pauseEndNanos) {
       ask(stuckIndex);
     }

@@ -4,6 +4,7 @@ import java.util.function.Consumer;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.node.integrity.LogComparison;
 import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.turn.Inbox;
@@ -61,14 +62,15 @@ final class SnapshotReceiving {
       Inbox inbox,
       Snapshotter snapshotter,
       ReplicaCheck replicas,
-      RequestRouters routers) {
+      RequestRouters routers,
+      LogComparison comparison) {
     this.context = context;
     this.ports = ports;
     this.inbox = inbox;
     this.snapshotter = snapshotter;
     this.replicas = replicas;
     this.routers = routers;
-    this.demand = new SnapshotDemand(context, ports, () -> arriving != null);
+    this.demand = new SnapshotDemand(context, ports, comparison, () -> arriving != null);
   }
 
   /** Whether this node reaches the state at that index by applying its own log. */
@@ -76,24 +78,21 @@ final class SnapshotReceiving {
     return !context.isFenced() && index <= context.raft.commitIndex() && !demand.unblocks(index);
   }
 
-  /** Answers a peer that offers a snapshot. Can be called from any thread. */
+  /** Answers a peer that offers a snapshot. */
   void offered(NodeId from, long term, SnapshotFile file, Consumer<SnapshotAnswer> answer) {
-    inbox.onLoop(
-        () -> {
-          SnapshotAnswer refusal = makeWayFor(from, term, file);
-          if (refusal == null) {
-            receive(from, term, file, answer);
-          } else {
-            answer.accept(refusal);
-          }
-        });
+    SnapshotAnswer refusal = makeWayFor(from, term, file);
+    if (refusal == null) {
+      receive(from, term, file, answer);
+    } else {
+      answer.accept(refusal);
+    }
   }
 
   /** Returns why the snapshot is not taken, or null if this node is now ready to store it. */
   private @Nullable SnapshotAnswer makeWayFor(NodeId from, long term, SnapshotFile file) {
     long index = file.meta().lastIncluded().index();
     boolean fenced = context.isFenced();
-    if (context.isEnded()) {
+    if (context.isEnded() || inbox.failure() != null) {
       return new SnapshotAnswer.Declined("stopping");
     } else if (term < context.raft.term()) {
       return new SnapshotAnswer.Declined("it is from an earlier term");

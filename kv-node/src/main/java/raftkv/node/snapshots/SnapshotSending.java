@@ -10,6 +10,7 @@ import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
+import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.limits.Retention;
 import raftkv.node.requests.WriteRouter;
 import raftkv.node.turn.NodeContext;
@@ -92,6 +93,7 @@ public final class SnapshotSending {
   private final NodePorts ports;
   private final Snapshotter snapshotter;
   private final CatchUps catchUps;
+  private final ReplicaCheck replicas;
   private final WriteRouter writes;
   private final Map<NodeId, Outgoing> underWay = new TreeMap<>();
   private final Map<NodeId, TooLarge> tooLarge = new TreeMap<>();
@@ -101,7 +103,9 @@ public final class SnapshotSending {
       NodePorts ports,
       Snapshotter snapshotter,
       CatchUps catchUps,
+      ReplicaCheck replicas,
       WriteRouter writes) {
+    this.replicas = replicas;
     this.context = context;
     this.ports = ports;
     this.snapshotter = snapshotter;
@@ -177,9 +181,10 @@ public final class SnapshotSending {
         TextFormat.bytes(file.sizeBytes()),
         context.self(),
         term);
+    SnapshotFile offered = file.offeredWith(replicas.lineageFor(to));
     ports
         .transport()
-        .sendSnapshot(to, term, file, source, delivery -> onSent(to, outgoing, delivery, done));
+        .sendSnapshot(to, term, offered, source, delivery -> onSent(to, outgoing, delivery, done));
   }
 
   /**

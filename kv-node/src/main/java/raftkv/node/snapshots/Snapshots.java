@@ -1,13 +1,18 @@
 package raftkv.node.snapshots;
 
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
+import raftkv.node.integrity.LogComparison;
+import raftkv.node.integrity.OfferCheck;
 import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.ports.LogPage;
+import raftkv.ports.LogQuestion;
 import raftkv.ports.SnapshotAnswer;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Received;
@@ -26,6 +31,7 @@ public final class Snapshots {
   public final LogLoads loads;
   public final LogPages pages;
   public final AppliedLog applied;
+  private final OfferCheck offers;
   private final SnapshotReceiving receiving;
   private final Inbox inbox;
   private final NodePorts ports;
@@ -42,11 +48,17 @@ public final class Snapshots {
     LogRetention retention = new LogRetention(context, ports, catchUps);
     this.own = new Snapshotter(context, ports, replicas, retention, inbox::snapshotSaved);
     this.loads = new LogLoads(context, ports, inbox, retention, own);
-    this.sending = new SnapshotSending(context, ports, own, catchUps, routers.writes);
+    this.sending = new SnapshotSending(context, ports, own, catchUps, replicas, routers.writes);
     this.pages = new LogPages(LogReader.of(context.raft), ports.snapshots(), loads, sending);
     this.applied = new AppliedLog(context, loads, routers.hashes);
     this.backups = new Backups(context, ports, routers.reads, own);
-    this.receiving = new SnapshotReceiving(context, ports, inbox, own, replicas, routers);
+    BiConsumer<LogQuestion, Consumer<LogPage>> ownLog =
+        (question, answer) -> pages.answer(context.self(), question, answer);
+    this.offers = new OfferCheck(LogReader.of(context.raft), inbox, replicas, ownLog);
+    LogComparison comparison =
+        new LogComparison(context, ports.transport(), inbox, replicas, ownLog);
+    this.receiving =
+        new SnapshotReceiving(context, ports, inbox, own, replicas, routers, comparison);
   }
 
   public void start() {
@@ -80,7 +92,8 @@ public final class Snapshots {
 
   /** Can be called from any thread. */
   public void offered(NodeId from, long term, SnapshotFile file, Consumer<SnapshotAnswer> answer) {
-    receiving.offered(from, term, file, answer);
+    inbox.onLoop(
+        () -> offers.check(from, file, () -> receiving.offered(from, term, file.stored(), answer)));
   }
 
   /** Called once a turn. */
