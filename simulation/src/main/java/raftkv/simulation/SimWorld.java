@@ -484,16 +484,21 @@ public final class SimWorld {
     if (node.isUp()) {
       end(node, SimNode.End.POWER_CUT);
     }
-    node.disk().keepVolume();
+    keepVolume(node);
     replaceVolume(node);
   }
 
   /** Stops a node, copies its volume for {@link #remount}, and starts it again. */
   void copyVolume(SimNode node) {
     end(node, SimNode.End.POWER_CUT);
+    keepVolume(node);
+    start(node);
+  }
+
+  /** Disk and checker have to agree on which volume {@link #remount} brings back. */
+  private void keepVolume(SimNode node) {
     node.disk().keepVolume();
     checker.volumeCopied(node.id());
-    start(node);
   }
 
   /** Replaces the volume of a node by the one that was lost or copied last. */

@@ -247,7 +247,7 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   public void wiped(NodeId node) {
     trace.add(TraceEvent.WIPED, node.value(), 0, 0, 0);
     corrupted.fenceEnds(node);
-    logs.volumeLost(node);
+    logs.wiped(node);
   }
 
   @Override

@@ -41,10 +41,10 @@ final class NodeLogs {
     /** The durable logs that the node had before: on lost volumes, or as another incarnation. */
     final List<LogCopy> lost = new ArrayList<>();
 
-    /** What was durable on the volume that was lost last. */
+    /** What was durable on the volume that was kept last. Not every lost volume is kept. */
     LogCopy formerVolume = new LogCopy();
 
-    /** Writes that were pending when that volume was lost. */
+    /** Writes that were pending when that volume was kept. */
     List<Write> formerPending = List.of();
 
     /** Replaces the log by what a process found at its start. */
@@ -166,12 +166,6 @@ final class NodeLogs {
     }
   }
 
-  /** The node gets an empty volume. */
-  void volumeLost(NodeId node) {
-    volumeCopied(node);
-    wiped(node);
-  }
-
   /** The node's volume may come back as it is now. */
   void volumeCopied(NodeId node) {
     NodeLog log = of(node);
@@ -189,7 +183,7 @@ final class NodeLogs {
     log.configurations.clear();
   }
 
-  /** Replaces the node's volume by the one that it lost last. */
+  /** Replaces the node's volume by the one that was kept last. */
   void remounted(NodeId node) {
     NodeLog log = of(node);
     LogCopy back = log.formerVolume.copy();
