@@ -82,23 +82,25 @@ final class OutageDrill {
     }
     world.remount(node);
     world.writeBurst().begin(leader.id(), draw(0, 1) * 3, 10 * Timeline.MILLI);
+    BooleanSupplier isRetired =
+        () -> world.checker().counts(node.id()) && !view(node).incarnation().equals(old);
     await(
         "node " + node.id() + " runs on an older copy of its directory, and is not retired",
-        () ->
-            !hasEvidence(view(leader), before)
-                || (world.checker().counts(node.id()) && !view(node).incarnation().equals(old)));
-    world
-        .eventCounts()
-        .count(EventCounts.Kind.OLD_COPY_RETIRED, hasEvidence(view(leader), before) ? 1 : 0);
+        () -> !hasEvidence(view(leader), before, node) || isRetired.getAsBoolean());
+    world.eventCounts().count(EventCounts.Kind.OLD_COPY_RETIRED, isRetired.getAsBoolean() ? 1 : 0);
     RecoveryPhase.expectAll(world);
   }
 
   /**
-   * Whether the leader can still notice that a follower lost the entries that it had before. It
-   * cannot in another term, or once it has to send a snapshot in place of an append after them.
+   * Whether the leader has noticed that a follower lost the entries that it had before, or still
+   * can. It cannot once it has to send a snapshot in place of an append after them, and it forgets
+   * what it has noticed when its term ends.
    */
-  private static boolean hasEvidence(NodeView leader, NodeView before) {
-    return leader.term() == before.term() && leader.firstIndex() <= before.lastIndex() + 1;
+  private static boolean hasEvidence(NodeView leader, NodeView before, SimNode node) {
+    boolean hasNoticed =
+        leader.peers().stream().anyMatch(peer -> peer.node().equals(node.id()) && !peer.counts());
+    return leader.term() == before.term()
+        && (hasNoticed || leader.firstIndex() <= before.lastIndex() + 1);
   }
 
   private boolean isAcknowledgedBy(SimNode node) {
