@@ -70,8 +70,10 @@ public record ClientConfig(
    * Checks the values.
    *
    * @throws IllegalArgumentException if one is invalid
+   * @throws IllegalStateException if the class path has too old a version of gRPC or protobuf
    */
   public ClientConfig {
+    Libraries.check();
     endpoints = List.copyOf(NodeAddress.items(endpoints));
     if (endpoints.isEmpty()) {
       throw new IllegalArgumentException("at least one endpoint is required");

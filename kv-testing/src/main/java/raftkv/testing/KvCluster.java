@@ -48,6 +48,7 @@ public final class KvCluster implements AutoCloseable {
 
   private final Builder settings;
   private final Path directory;
+  private final ClientConfig clientConfig;
   private final List<ReservedPort> ports = new ArrayList<>();
   private final Map<Integer, ClusterNode> nodes = new TreeMap<>();
 
@@ -173,6 +174,8 @@ public final class KvCluster implements AutoCloseable {
       for (int i = 0; i < settings.nodes; i++) {
         ports.add(settings.ports.get());
       }
+      // This checks the versions of gRPC and protobuf, which the nodes need too.
+      this.clientConfig = ClientConfig.of(endpoints());
       this.directory = settings.directory == null ? temporaryDirectory() : settings.directory;
     } catch (RuntimeException failure) {
       ports.forEach(ReservedPort::close);
@@ -232,7 +235,7 @@ public final class KvCluster implements AutoCloseable {
   public synchronized KvClient client() {
     checkOpen();
     if (client == null) {
-      client = settings.connector.apply(ClientConfig.of(endpoints()));
+      client = settings.connector.apply(clientConfig);
     }
     return client;
   }
