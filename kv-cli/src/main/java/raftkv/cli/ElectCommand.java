@@ -7,7 +7,6 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
@@ -33,12 +32,6 @@ final class ElectCommand implements Callable<Integer> {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private LockFlags flags = new LockFlags();
 
-  @Option(
-      names = "--value",
-      paramLabel = "TEXT",
-      description = "The value that identifies this leader. Default: HOSTNAME, if set.")
-  private @Nullable String value;
-
   @Parameters(index = "0", paramLabel = "NAME", description = "Name of the election.")
   private String name = "";
 
@@ -56,10 +49,8 @@ final class ElectCommand implements Callable<Integer> {
     if (command.isEmpty()) {
       return printLeader(shared);
     }
-    String given = value;
-    String shown =
-        given == null ? shared.terminal().environment().getOrDefault("HOSTNAME", "") : given;
-    Turn<Election> turn = shared.client().async().elect(name, KvValue.of(shown), flags.options());
+    KvValue shown = flags.value(shared.terminal().environment().get("HOSTNAME"), command);
+    Turn<Election> turn = shared.client().async().elect(name, shown, flags.options());
     OptionalInt code =
         new GuardedCommand(shared, command, flags.options().ttl()).run(turn, Holding::of);
     if (code.isEmpty()) {

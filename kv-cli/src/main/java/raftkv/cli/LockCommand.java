@@ -11,6 +11,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
+import raftkv.client.KvValue;
 import raftkv.client.Lock;
 import raftkv.client.Turn;
 
@@ -45,7 +46,8 @@ final class LockCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     RootCommand shared = Objects.requireNonNull(root);
     name = shared.key(name);
-    Turn<Lock> turn = shared.client().async().lock(name, flags.options());
+    KvValue holder = flags.value(null, command);
+    Turn<Lock> turn = shared.client().async().lock(name, holder, flags.options());
     OptionalInt code =
         new GuardedCommand(shared, command, flags.options().ttl()).run(turn, Holding::of);
     if (code.isEmpty()) {

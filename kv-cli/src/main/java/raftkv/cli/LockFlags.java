@@ -1,8 +1,11 @@
 package raftkv.cli;
 
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
+import raftkv.client.HolderName;
+import raftkv.client.KvValue;
 import raftkv.client.LockOptions;
 
 /** The options that lock and elect share. */
@@ -21,6 +24,23 @@ final class LockFlags {
       description =
           "The TTL, after which it expires if this process cannot renew it. Default: 10s.")
   private Duration ttl = LockOptions.DEFAULT.ttl();
+
+  @Option(
+      names = "--value",
+      paramLabel = "TEXT",
+      description =
+          "The value that identifies the holder. Default: the command's name, with the process id"
+              + " and host; for elect, HOSTNAME if it is set.")
+  private @Nullable String value;
+
+  /** The command's arguments are left out, because they may hold secrets. */
+  KvValue value(@Nullable String preferredDefault, List<String> command) {
+    String given = value == null ? preferredDefault : value;
+    String program = command.get(0);
+    return given == null
+        ? HolderName.of(program.substring(program.lastIndexOf('/') + 1))
+        : KvValue.of(given);
+  }
 
   LockOptions options() {
     Duration limit = patience;

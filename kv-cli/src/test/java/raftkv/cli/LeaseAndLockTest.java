@@ -7,6 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +76,27 @@ class LeaseAndLockTest {
     assertThat(Long.parseLong(Files.readString(seen).strip())).isPositive();
     assertThat(fixture.cluster().store().entries("job/")).isEmpty();
     assertThat(fixture.cluster().store().leases()).isEmpty();
+  }
+
+  @Test
+  void lockNamesItsCommandWithoutTheArgumentsUnlessItHasAValue() throws IOException {
+    assertThat(valueWhileLocked()).matches("sh \\(pid \\d+ on \\S+\\)");
+    assertThat(valueWhileLocked("--value", "nightly")).isEqualTo("nightly");
+  }
+
+  private String valueWhileLocked(String... options) throws IOException {
+    Path done = Files.createTempDirectory(directory, "lock").resolve("done");
+    List<String> words = new ArrayList<>(List.of("lock", "job"));
+    words.addAll(List.of(options));
+    words.addAll(List.of("--", "/bin/sh", "-c", "until [ -e " + done + " ]; do sleep 0.05; done"));
+    CompletableFuture<Call> call =
+        CompletableFuture.supplyAsync(() -> fixture.call(words.toArray(String[]::new)));
+    try (KvClient other = KvClient.connect(fixture.cluster().config())) {
+      return await().until(() -> other.leaderOf("job"), Objects::nonNull).value().toText();
+    } finally {
+      Files.createFile(done);
+      call.join();
+    }
   }
 
   @Test

@@ -117,7 +117,12 @@ public final class AsyncKv {
 
   /** Waits for a lock, see {@link KvClient#tryLock}. Cancelling the future stops waiting. */
   public Turn<Lock> lock(String name, LockOptions options) {
-    return new LockAttempt<>(engine, this, name, options, Lock::new).start(KvValue.of(""));
+    return lock(name, HolderName.ofThisProcess(), options);
+  }
+
+  /** Waits for a lock, with a value that identifies its holder to others. */
+  public Turn<Lock> lock(String name, KvValue value, LockOptions options) {
+    return new LockAttempt<>(engine, this, name, options, Lock::new).start(value);
   }
 
   /** Waits to be elected, see {@link KvClient#tryElect}. Cancelling the future stops waiting. */

@@ -398,7 +398,8 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Acquires a lock, waiting as long as necessary. Waiters are served in order of arrival.
+   * Acquires a lock, waiting as long as necessary. Waiters are served in order of arrival. The
+   * lock's value is this process's {@link HolderName}.
    *
    * @throws KvException if the request failed
    */
@@ -413,6 +414,24 @@ public final class KvClient implements AutoCloseable {
    */
   public @Nullable Lock tryLock(String name, LockOptions options) {
     return await(blocking.lock(name, options));
+  }
+
+  /**
+   * Like {@link #tryLock(String, LockOptions)}, with a value that identifies the holder to others.
+   *
+   * @throws KvException if the request failed
+   */
+  public @Nullable Lock tryLock(String name, KvValue value, LockOptions options) {
+    return await(blocking.lock(name, value, options));
+  }
+
+  /**
+   * Campaigns until this client is elected, with this process's {@link HolderName} as the value.
+   *
+   * @throws KvException if the request failed
+   */
+  public Election elect(String name) {
+    return elect(name, HolderName.ofThisProcess().toText());
   }
 
   /**

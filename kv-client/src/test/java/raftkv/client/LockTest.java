@@ -57,6 +57,22 @@ class LockTest {
   }
 
   @Test
+  void holdersAreNamedUnlessTheyGiveAValue() {
+    KvClient client = fixture.client();
+    String pattern = "[^ /]+ \\(pid " + ProcessHandle.current().pid() + " on \\S{2,}\\)";
+
+    assertThat(valueOf(client.lock("a").key())).matches(pattern);
+    assertThat(valueOf(client.elect("b").key())).matches(pattern);
+    assertThat(valueOf(client.tryLock("c", KvValue.of("me"), LockOptions.DEFAULT).key()))
+        .isEqualTo("me");
+    assertThat(HolderName.program("/opt/shop.jar --password=a/b")).isEqualTo("shop.jar");
+  }
+
+  private String valueOf(String key) {
+    return fixture.client().get(key).entry().value().toText();
+  }
+
+  @Test
   void lockOfADeadHolderIsFreeWhenItsLeaseEnds() {
     Lock dead = fixture.client().lock("job");
     CompletableFuture<@Nullable Lock> next = waiting(2);
