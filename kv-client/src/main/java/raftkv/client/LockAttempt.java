@@ -93,6 +93,7 @@ final class LockAttempt<T> {
                   if (put == null) {
                     turn.completeExceptionally(failure);
                   } else {
+                    turn.joinedWith(put);
                     Place place = new Place(name, key, put.createIndex(), lease);
                     engine.loop().executeIfOpen(new InLine(place)::start);
                   }

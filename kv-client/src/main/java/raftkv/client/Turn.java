@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class Turn<T> extends CompletableFuture<@Nullable T> {
   private final CompletableFuture<Void> left;
   private final Object monitor = new Object();
+  private volatile @Nullable PutResult joined;
   private @Nullable KvEntry blocker;
   private Consumer<KvEntry> listener = entry -> {};
 
@@ -51,6 +52,18 @@ public final class Turn<T> extends CompletableFuture<@Nullable T> {
         added.accept(blocker);
       }
     }
+  }
+
+  /**
+   * The write that put this client in the line, which names the cluster; null until it is done. Its
+   * create index becomes the fencing token.
+   */
+  public @Nullable PutResult joined() {
+    return joined;
+  }
+
+  void joinedWith(PutResult put) {
+    joined = put;
   }
 
   void blockedBy(KvEntry entry) {

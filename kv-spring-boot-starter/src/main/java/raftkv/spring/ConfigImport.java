@@ -139,8 +139,9 @@ final class ConfigImport
     List<String> prefixes =
         sources.stream().flatMap(each -> each.keys().prefixes().stream()).toList();
     try (KvClient client = properties.newClient()) {
-      long index =
-          client.list(PageRequest.of(prefixes.get(0)).withSize(1), ReadMode.LINEARIZABLE).index();
+      ListPage position = position(client, prefixes.get(0));
+      long index = position.index();
+      ImportedProperties.clusterOf(sources).observe(position.by().clusterId(), index);
       List<ImportedKeys> read =
           sources.stream().map(s -> s.keys().read(prefix -> list(client, prefix, index))).toList();
       ImportedProperties.set(sources, read);
@@ -155,6 +156,12 @@ final class ConfigImport
       }
       log.warn("Starting without the optional configuration. " + explained.problem());
     }
+  }
+
+  /** Reads the cluster's id and current index, with only the permission for a prefix. */
+  static ListPage position(KvClient client, String prefix) {
+    PageRequest oneKey = PageRequest.of(prefix).withSize(1).with(PageRequest.Part.KEYS);
+    return client.list(oneKey, ReadMode.LINEARIZABLE);
   }
 
   /** Reads all keys with a prefix as they were at a committed index. */

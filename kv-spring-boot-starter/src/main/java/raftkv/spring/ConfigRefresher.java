@@ -18,6 +18,8 @@ import raftkv.client.KvCache;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
+import raftkv.spring.internal.KnownCluster;
+import raftkv.client.ListPage;
 import raftkv.client.WatchEvent;
 
 /**
@@ -163,18 +165,16 @@ final class ConfigRefresher implements SmartLifecycle {
         for (ImportedKeys source : applied) {
           source.prefixes().forEach(prefix -> caches.computeIfAbsent(prefix, client::cache));
         }
-        caches.values().forEach(cache -> cache.addListener(this));
-        while (equals(run)) {
-          news.take();
-          refresh(caches);
-        }
+        follow(caches);
         return;
       } catch (RuntimeException failed) {
         if (!equals(run)) {
           return;
         }
+        String earlier = state;
         state = "cannot refresh: " + failed.getMessage();
-        if (pauseMillis == FIRST_PAUSE_MILLIS) {
+        boolean newRefusal = failed instanceof IllegalStateException && !state.equals(earlier);
+        if (pauseMillis == FIRST_PAUSE_MILLIS || newRefusal) {
           LOG.warn("Cannot refresh the configuration, and will keep trying: " + failed);
         }
       } finally {
@@ -182,6 +182,34 @@ final class ConfigRefresher implements SmartLifecycle {
       }
       Thread.sleep(pauseMillis);
       pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
+    }
+
+    private void follow(Map<String, KvCache> caches) throws InterruptedException {
+      KnownCluster known = ImportedProperties.clusterOf(imports);
+      String clusterId = admit(known, caches);
+      caches.values().forEach(cache -> cache.addListener(this));
+      while (equals(run)) {
+        news.take();
+        caches.values().forEach(cache -> known.observe(clusterId, cache.view().index()));
+        refresh(caches);
+      }
+    }
+
+    /** Returns the id of the caches' cluster, or throws if its keys must not replace ours. */
+    private String admit(KnownCluster known, Map<String, KvCache> caches) {
+      ListPage position = ConfigImport.position(client, applied.get(0).prefixes().get(0));
+      String id = position.by().clusterId();
+      if (known.isSuccessor(id, position.index())
+          && caches.values().stream().allMatch(cache -> cache.view().size() == 0)
+          && applied.stream().anyMatch(keys -> keys.names().length > 0)) {
+        throw new IllegalStateException(
+            "the nodes now belong to another cluster (" + id + "), which has no imported key");
+      }
+      String refusal = known.observe(id, position.index());
+      if (refusal != null) {
+        throw new IllegalStateException(refusal);
+      }
+      return id;
     }
 
     /**

@@ -7,6 +7,7 @@ import org.springframework.boot.origin.Origin;
 import org.springframework.boot.origin.OriginLookup;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
+import raftkv.spring.internal.KnownCluster;
 import org.springframework.core.env.PropertySource;
 
 /**
@@ -16,6 +17,7 @@ import org.springframework.core.env.PropertySource;
  */
 final class ImportedProperties {
   private final ConfigImport.Location location;
+  private final KnownCluster cluster = new KnownCluster();
   private volatile ImportedKeys keys = ImportedKeys.UNREAD;
 
   /** What a thread sees instead of the keys while it tries out a change. */
@@ -37,6 +39,11 @@ final class ImportedProperties {
 
   ConfigImport.Location location() {
     return location;
+  }
+
+  /** The cluster from which imports are read. They all share that of the first. */
+  static KnownCluster clusterOf(List<ImportedProperties> imports) {
+    return imports.get(0).cluster;
   }
 
   ImportedKeys keys() {

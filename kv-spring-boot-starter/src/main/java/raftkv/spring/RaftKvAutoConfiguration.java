@@ -13,6 +13,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.ConfigurableEnvironment;
 import raftkv.client.KvClient;
+import raftkv.spring.internal.KnownCluster;
+import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.client.KvException;
 
 /**
@@ -45,7 +47,8 @@ public final class RaftKvAutoConfiguration {
   /** One node may be down for maintenance, so a single bad endpoint gets only a warning. */
   private static void check(KvClient client, RaftKvProperties properties) {
     try {
-      client.cluster().limits().join();
+      ResponseHeader header = client.cluster().limits().join().getHeader();
+      KnownCluster.of(client).observe(header.getClusterId(), header.getAppliedIndex());
     } catch (CompletionException failed) {
       client.close();
       throw failed.getCause() instanceof KvException cause

@@ -15,6 +15,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 import raftkv.client.KvClient;
+import raftkv.spring.internal.KnownCluster;
 import raftkv.proto.kv.v1.ResponseHeader;
 
 /** Provides the health indicator {@code raftkv}, if there is one client or a primary one. */
@@ -46,6 +47,11 @@ public final class RaftKvHealthAutoConfiguration {
       ResponseHeader header =
           client.cluster().limits().get(timeout.toNanos(), TimeUnit.NANOSECONDS).getHeader();
       health.up().withDetail("leader", header.getLeaderId());
+      String refusal =
+          KnownCluster.of(client).observe(header.getClusterId(), header.getAppliedIndex());
+      if (refusal != null) {
+        health.withDetail("cluster", refusal);
+      }
     } catch (TimeoutException late) {
       health.withDetail("error", "no response from a quorum within " + timeout.toMillis() + " ms");
     } catch (ExecutionException failed) {

@@ -38,9 +38,7 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.env.Environment;
-import org.springframework.util.FileSystemUtils;
 import org.springframework.validation.annotation.Validated;
-import raftkv.client.ClientConfig;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.Txn;
@@ -306,7 +304,7 @@ final class ConfigImportTest {
 
   @Test
   @Tag("long")
-  void anOptionalImportIsLoadedWhenTheClusterAppearsOrIsReplaced() {
+  void anOptionalImportIsLoadedWhenTheClusterAppears() {
     try (KvCluster late = PATIENT.build();
         var context =
             start(late, "spring.config.import=optional:raftkv:config/app/", "raftkv.timeout=1s")) {
@@ -315,16 +313,6 @@ final class ConfigImportTest {
       late.restart(1);
       late.client().put("config/app/pool/min-size", "3");
       await().until(() -> pool.get().minSize() == 3);
-
-      // As after a restore: the same address, but another cluster id and lower indexes.
-      late.kill(1);
-      FileSystemUtils.deleteRecursively(late.directory(1).toFile());
-      late.restart(1);
-      try (KvClient fresh =
-          KvClient.connect(ClientConfig.of(late.endpoints()).withTimeout(Duration.ofMinutes(1)))) {
-        fresh.put("config/app/pool/max-size", "5");
-      }
-      await().until(() -> pool.get().equals(new Pool(0, 5, List.of())));
     }
   }
 

@@ -25,6 +25,7 @@ import raftkv.client.KvException;
 import raftkv.client.Lease;
 import raftkv.client.Lock;
 import raftkv.client.LockOptions;
+import raftkv.spring.internal.KnownCluster;
 import raftkv.client.Turn;
 
 /**
@@ -39,6 +40,7 @@ final class ClusterLocks {
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   private final KvClient client;
+  private final KnownCluster known;
   private final Duration ttl;
   private final Executor callbacks = callbackThread();
   private final AtomicReference<String> lastFailure = new AtomicReference<>("");
@@ -61,6 +63,7 @@ final class ClusterLocks {
 
   ClusterLocks(KvClient client, Duration ttl) {
     this.client = client;
+    this.known = KnownCluster.of(client);
     this.ttl = ttl;
   }
 
@@ -116,6 +119,11 @@ final class ClusterLocks {
       wait.until(turn.handle((lock, failure) -> null), patience);
       turn.complete(null);
       requireOpen(name);
+      String refusal = known.observe(turn);
+      if (refusal != null) {
+        warn(name, KvException.CLUSTER_MISMATCH, refusal);
+        throw new CannotAcquireLockException(cannotAcquire(name, refusal));
+      }
       Lock lock = turn.join();
       if (lock != null) {
         fence = hold(turn, lock);
@@ -161,7 +169,10 @@ final class ClusterLocks {
       throw new CannotAcquireLockException(cannotAcquire(name, String.valueOf(failure)), failure);
     }
     warn(name, why.reason(), why.getMessage());
-    boolean retryable = why.isTransient() || why.reason().equals(KvException.LEASE_NOT_FOUND);
+    boolean retryable =
+        why.isTransient()
+            || why.reason().equals(KvException.LEASE_NOT_FOUND)
+            || why.reason().equals(KvException.CLUSTER_MISMATCH);
     if (!retryable || why.reason().equals(KvException.CLOSED)) {
       throw new CannotAcquireLockException(cannotAcquire(name, why.getMessage()), why);
     }
