@@ -52,6 +52,9 @@ final class ConfigRefresher implements SmartLifecycle {
     properties = RaftKvProperties.of(context.getEnvironment());
     imports = ImportedProperties.in(context.getEnvironment());
     applied = imports.stream().map(ImportedProperties::keys).toList();
+    if (properties.enabled() && properties.config().refresh()) {
+      ImportedProperties.requireLive(context.getEnvironment());
+    }
   }
 
   /** Describes the last refresh for the health indicator; null if there is nothing to refresh. */

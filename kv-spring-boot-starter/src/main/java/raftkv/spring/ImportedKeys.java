@@ -38,6 +38,10 @@ final class ImportedKeys {
     this.entries = entries;
   }
 
+  static ImportedKeys of(String name, String value) {
+    return new ImportedKeys(List.of(), Map.of(name, new Key(name, value)));
+  }
+
   /** The prefixes to read; later ones win. */
   List<String> prefixes() {
     return prefixes;

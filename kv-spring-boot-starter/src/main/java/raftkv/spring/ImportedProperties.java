@@ -8,6 +8,8 @@ import org.springframework.boot.origin.OriginLookup;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 import raftkv.spring.internal.KnownCluster;
+import java.util.stream.Stream;
+import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.PropertySource;
 
 /**
@@ -30,11 +32,43 @@ final class ImportedProperties {
 
   /** Finds the imports by their sources' underlying objects, which wrappers pass on. */
   static List<ImportedProperties> in(ConfigurableEnvironment environment) {
-    return environment.getPropertySources().stream()
+    return leaves(environment.getPropertySources().stream())
         .map(PropertySource::getSource)
         .filter(ImportedProperties.class::isInstance)
         .map(ImportedProperties.class::cast)
         .toList();
+  }
+
+  private static Stream<PropertySource<?>> leaves(Stream<PropertySource<?>> sources) {
+    return sources.flatMap(
+        source ->
+            source instanceof CompositePropertySource composite
+                ? leaves(composite.getPropertySources().stream())
+                : Stream.<PropertySource<?>>of(source));
+  }
+
+  /** Throws if a library has replaced an import's source with one that would hide changes. */
+  static void requireLive(ConfigurableEnvironment environment) {
+    for (PropertySource<?> source : leaves(environment.getPropertySources().stream()).toList()) {
+      if (source.getName().matches("(optional:)?raftkv:.*")
+          && !(passesOn(source, "first") && passesOn(source, "second"))) {
+        throw new StartupException(
+            "The property source '%s' was replaced by a %s, which does not pass changes on."
+                .formatted(source.getName(), source.getClass().getName()),
+            "Make that library skip "
+                + Source.class.getName()
+                + ", or set raftkv.config.refresh=false.");
+      }
+    }
+  }
+
+  private static boolean passesOn(PropertySource<?> source, String value) {
+    String name = "raftkv.probe";
+    return source.getSource() instanceof ImportedProperties imported
+        && preview(
+            List.of(imported),
+            List.of(ImportedKeys.of(name, value)),
+            () -> value.equals(source.getProperty(name)));
   }
 
   ConfigImport.Location location() {
