@@ -157,7 +157,7 @@ final class ClusterLocks {
     return fence;
   }
 
-  private void requireOpen(String name) {
+  void requireOpen(String name) {
     if (closed) {
       throw new CannotAcquireLockException(cannotAcquire(name, "the registry is closed"));
     }

@@ -10,6 +10,7 @@ import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.util.CheckedFunction;
+import java.util.concurrent.Semaphore;
 import raftkv.client.LockOptions;
 
 /**
@@ -40,8 +41,13 @@ public final class KvLock implements Lock {
 
   /** The lock's state in this process. It exists while a thread owns or awaits the lock. */
   static final class Local {
-    /** Admits one thread at a time to the cluster's queue, and counts reentries. */
-    final ReentrantLock mutex = new ReentrantLock(true);
+    /** Admits one thread at a time to the cluster's queue, and all once the registry is closed. */
+    final Semaphore entry = new Semaphore(1, true);
+
+    volatile @Nullable Thread owner;
+
+    /** Counts reentries. Only the owner uses it. */
+    int holds;
 
     /** Holds and calls in progress. Guarded by the registry's map. */
     int users;
@@ -51,6 +57,10 @@ public final class KvLock implements Lock {
 
   private interface ClusterStep<E extends Exception> {
     @Nullable Fence acquire() throws E;
+  }
+
+  private interface LocalStep<E extends Exception> {
+    boolean enter(Semaphore entry) throws E;
   }
 
   KvLock(KvLockRegistry registry, String name) {
@@ -84,8 +94,8 @@ public final class KvLock implements Lock {
   @Override
   public void lock() {
     acquire(
-        mutex -> {
-          mutex.lock();
+        entry -> {
+          entry.acquireUninterruptibly();
           return true;
         },
         () -> registry.cluster().acquire(name, LockOptions.FOREVER));
@@ -99,7 +109,7 @@ public final class KvLock implements Lock {
   /** Asks the cluster once. If it is unreachable, that takes the client's timeout. */
   @Override
   public boolean tryLock() {
-    return acquire(ReentrantLock::tryLock, () -> registry.cluster().acquire(name, Duration.ZERO));
+    return acquire(Semaphore::tryAcquire, () -> registry.cluster().acquire(name, Duration.ZERO));
   }
 
   /**
@@ -108,42 +118,63 @@ public final class KvLock implements Lock {
    */
   @Override
   public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
     long start = System.nanoTime();
     Duration patience = Duration.ofNanos(Math.max(0, unit.toNanos(time)));
     return acquire(
-        mutex -> mutex.tryLock(time, unit),
+        entry -> entry.tryAcquire(time, unit),
         () ->
             registry
                 .cluster()
                 .acquireInterruptibly(name, patience.minusNanos(System.nanoTime() - start)));
   }
 
-  private <E extends Exception> boolean acquire(
-      CheckedFunction<ReentrantLock, Boolean, E> inProcess, ClusterStep<E> inCluster) throws E {
+  private <E extends Exception> boolean acquire(LocalStep<E> inProcess, ClusterStep<E> inCluster)
+      throws E {
     Local local = registry.retain(name);
-    boolean entered = false;
     boolean acquired = false;
     try {
-      entered = inProcess.apply(local.mutex);
-      if (entered) {
-        Fence earlier = local.fence;
-        if (earlier == null) {
-          local.fence = inCluster.acquire();
-        } else if (!earlier.isHeld()) {
-          // LockRegistryLeaderInitiator unlocks after an exception, but not after a false result.
-          throw lost();
-        }
-        acquired = local.fence != null;
+      if (Thread.currentThread().equals(local.owner)) {
+        reenter(local);
+        acquired = true;
+      } else {
+        registry.cluster().requireOpen(name);
+        acquired = inProcess.enter(local.entry) && takeOver(local, inCluster);
       }
       return acquired;
     } finally {
-      if (entered && !acquired) {
-        local.mutex.unlock();
-      }
       if (!acquired) {
         registry.release(name);
       }
     }
+  }
+
+  private void reenter(Local local) {
+    if (!Objects.requireNonNull(local.fence).isHeld()) {
+      // LockRegistryLeaderInitiator unlocks after an exception, but not after a false result.
+      throw lost();
+    }
+    local.holds++;
+  }
+
+  /** Runs with the entry's permit, and passes that on unless this thread becomes the owner. */
+  private <E extends Exception> boolean takeOver(Local local, ClusterStep<E> inCluster) throws E {
+    Fence fence = null;
+    try {
+      fence = inCluster.acquire();
+    } finally {
+      if (fence == null) {
+        local.entry.release();
+      }
+    }
+    if (fence != null) {
+      local.fence = fence;
+      local.holds = 1;
+      local.owner = Thread.currentThread();
+    }
+    return fence != null;
   }
 
   /**
@@ -157,7 +188,7 @@ public final class KvLock implements Lock {
   public void unlock() {
     Local local = owned();
     try {
-      if (local.mutex.getHoldCount() == 1) {
+      if (local.holds == 1) {
         Fence fence = Objects.requireNonNull(local.fence);
         local.fence = null;
         if (!registry.cluster().release(name, fence)) {
@@ -165,7 +196,10 @@ public final class KvLock implements Lock {
         }
       }
     } finally {
-      local.mutex.unlock();
+      if (--local.holds == 0) {
+        local.owner = null;
+        local.entry.release();
+      }
       registry.release(name);
     }
   }
@@ -178,7 +212,7 @@ public final class KvLock implements Lock {
 
   private Local owned() {
     Local local = registry.find(name);
-    if (local == null || !local.mutex.isHeldByCurrentThread()) {
+    if (local == null || !Thread.currentThread().equals(local.owner)) {
       throw new IllegalMonitorStateException(
           "the current thread does not own the lock '" + name + "'");
     }

@@ -64,6 +64,8 @@ public final class KvLockRegistry implements LockRegistry<KvLock>, AutoCloseable
   @Override
   public void close() {
     cluster.close();
+    // Wakes a thread that waits for an owner in this process. It fails, and wakes the next.
+    locals.values().forEach(local -> local.entry.release());
   }
 
   ClusterLocks cluster() {

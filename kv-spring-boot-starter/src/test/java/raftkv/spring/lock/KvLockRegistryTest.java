@@ -12,6 +12,7 @@ import static raftkv.spring.lock.Locks.inThread;
 import static raftkv.spring.lock.Locks.keys;
 import static raftkv.spring.lock.Locks.passThrough;
 
+import java.lang.Thread.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.ConcurrentModificationException;
@@ -288,6 +289,19 @@ class KvLockRegistryTest {
     assertThatThrownBy(waiter::result).hasCauseInstanceOf(CannotAcquireLockException.class);
     assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
     assertThatThrownBy(lock::lock).hasMessageContaining("the registry is closed");
+  }
+
+  @Test
+  void closingEndsTheWaitForAnOwnerInTheSameProcess() {
+    lock.lock();
+    List<Call<Long>> waiters =
+        List.of(inThread(() -> passThrough(lock)), inThread(() -> passThrough(lock)));
+    await().until(() -> waiters.stream().allMatch(w -> w.thread().getState() == State.WAITING));
+
+    here.close();
+    for (Call<Long> waiter : waiters) {
+      assertThatThrownBy(waiter::result).hasCauseInstanceOf(CannotAcquireLockException.class);
+    }
   }
 
   @Test
