@@ -132,10 +132,14 @@ final class ConfigImport
         ImportedProperties.in(environment).stream()
             .filter(source -> source.keys() == ImportedKeys.UNREAD)
             .toList();
-    if (sources.isEmpty() || !properties.enabled()) {
+    if (sources.isEmpty() || !properties.enabled() || RaftKvProperties.isBuildTime()) {
       return;
     }
     sources.forEach(each -> each.set(ImportedKeys.under(each.location().prefix(), environment)));
+    if (!properties.isActive(environment)) {
+      log.warn("Starting without raft-kv, because raftkv.endpoints is not set");
+      return;
+    }
     List<String> prefixes =
         sources.stream().flatMap(each -> each.keys().prefixes().stream()).toList();
     try (KvClient client = properties.newClient()) {
@@ -151,7 +155,7 @@ final class ConfigImport
     } catch (KvException failed) {
       StartupException explained = properties.explain("Cannot import " + prefixes, failed);
       if (!RaftKvProperties.isOutage(failed)
-          || sources.stream().anyMatch(source -> source.location().isRequired())) {
+          || !ImportedProperties.areOptional(environment)) {
         throw explained;
       }
       log.warn("Starting without the optional configuration. " + explained.problem());

@@ -39,6 +39,7 @@ final class ConfigRefresher implements SmartLifecycle {
   private final LiveConfig live;
   private final RaftKvProperties properties;
   private final List<ImportedProperties> imports;
+  private final boolean refreshes;
 
   /** What the environment has. Owned by the current run's thread. */
   private volatile List<ImportedKeys> applied;
@@ -52,7 +53,8 @@ final class ConfigRefresher implements SmartLifecycle {
     properties = RaftKvProperties.of(context.getEnvironment());
     imports = ImportedProperties.in(context.getEnvironment());
     applied = imports.stream().map(ImportedProperties::keys).toList();
-    if (properties.enabled() && properties.config().refresh()) {
+    refreshes = properties.isActive(context.getEnvironment()) && properties.config().refresh();
+    if (refreshes) {
       ImportedProperties.requireLive(context.getEnvironment());
     }
   }
@@ -63,7 +65,7 @@ final class ConfigRefresher implements SmartLifecycle {
   }
 
   private boolean isEnabled() {
-    return properties.enabled() && properties.config().refresh() && !applied.isEmpty();
+    return refreshes && !applied.isEmpty();
   }
 
   @Override

@@ -2,15 +2,15 @@ package raftkv.spring;
 
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.origin.Origin;
 import org.springframework.boot.origin.OriginLookup;
+import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
-import raftkv.spring.internal.KnownCluster;
-import java.util.stream.Stream;
-import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.PropertySource;
+import raftkv.spring.internal.KnownCluster;
 
 /**
  * The current keys of one {@code raftkv:} location. Its property source stays in the environment
@@ -37,6 +37,12 @@ final class ImportedProperties {
         .filter(ImportedProperties.class::isInstance)
         .map(ImportedProperties.class::cast)
         .toList();
+  }
+
+  /** Whether there are imports, and all are optional. */
+  static boolean areOptional(ConfigurableEnvironment environment) {
+    List<ImportedProperties> imports = in(environment);
+    return !imports.isEmpty() && imports.stream().noneMatch(each -> each.location.isRequired());
   }
 
   private static Stream<PropertySource<?>> leaves(Stream<PropertySource<?>> sources) {

@@ -6,16 +6,21 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 import raftkv.client.KvClient;
-import raftkv.spring.internal.KnownCluster;
-import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.client.KvException;
+import raftkv.proto.kv.v1.ResponseHeader;
+import raftkv.spring.internal.KnownCluster;
 
 /**
  * Provides a {@link KvClient} unless the application defines its own, and {@link LiveConfig}. The
@@ -27,18 +32,29 @@ public final class RaftKvAutoConfiguration {
 
   RaftKvAutoConfiguration() {}
 
+  /** Spring AOT fixes the set of beans at build time, before the endpoints are known. */
+  static final class UsesCluster extends SpringBootCondition {
+    @Override
+    public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata bean) {
+      ConfigurableEnvironment environment = (ConfigurableEnvironment) context.getEnvironment();
+      return RaftKvProperties.isBuildTime()
+              || !ImportedProperties.areOptional(environment)
+              || RaftKvProperties.of(environment).isActive(environment)
+          ? ConditionOutcome.match()
+          : ConditionOutcome.noMatch("raftkv.endpoints is not set, or raftkv.enabled is false");
+    }
+  }
+
   @Bean
   @Lazy(false)
   @ConditionalOnMissingBean
+  @Conditional(UsesCluster.class)
   @ConditionalOnBooleanProperty(name = "raftkv.enabled", matchIfMissing = true)
   KvClient kvClient(ConfigurableEnvironment environment) {
     RaftKvProperties properties = RaftKvProperties.of(environment);
-    List<ImportedProperties> imports = ImportedProperties.in(environment);
-    boolean optional =
-        !imports.isEmpty() && imports.stream().noneMatch(each -> each.location().isRequired());
     Boolean failFast = properties.failFast();
     KvClient client = properties.newClient();
-    if (failFast == null ? !optional : failFast) {
+    if (failFast == null ? !ImportedProperties.areOptional(environment) : failFast) {
       check(client, properties);
     }
     return client;

@@ -12,6 +12,8 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.context.aot.AbstractAotProcessor;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import raftkv.client.ClientConfig;
@@ -92,6 +94,19 @@ record RaftKvProperties(
               + String.join(", ", NAMES)
               + " and raftkv.lock.*.");
     }
+  }
+
+  /**
+   * Whether the application uses a cluster. Without endpoints, optional imports are skipped, so
+   * that it can run where there is none.
+   */
+  boolean isActive(ConfigurableEnvironment environment) {
+    return enabled && !(endpoints.isEmpty() && ImportedProperties.areOptional(environment));
+  }
+
+  /** Whether Spring AOT is analyzing the application at build time, when there is no cluster. */
+  static boolean isBuildTime() {
+    return Boolean.getBoolean(AbstractAotProcessor.AOT_PROCESSING);
   }
 
   /** Creates a client, which has not contacted the cluster yet. */

@@ -91,13 +91,24 @@ final class StartupTest {
       delimiter = '|',
       textBlock =
           """
-          ''                   | raftkv.endpoints is not set
           127.0.0.1:99999      | 99999
           web:s3cret@127.0.0.1 | must not contain credentials
           """)
   void aMalformedEndpointIsNamed(String endpoints, String expected, CapturedOutput output) {
     assertThat(report(output, "--raftkv.endpoints=" + endpoints, "--" + OPTIONAL))
         .contains("raftkv.endpoints", expected);
+  }
+
+  @Test
+  void withoutEndpointsOnlyAnOptionalImportStarts(CapturedOutput output) {
+    assertThat(report(output)).contains("raftkv.endpoints is not set");
+    assertThat(report(output, "--" + IMPORT)).contains("raftkv.endpoints is not set");
+    try (var context = application().run("--" + OPTIONAL, "--pool.min-size=2")) {
+      assertThat(context.getBeanNamesForType(KvClient.class)).isEmpty();
+      assertThat(context.getBean(LiveConfig.class).bind(ConfigImportTest.Pool.class).get())
+          .hasFieldOrPropertyWithValue("minSize", 2);
+      assertThat(output.getOut()).contains("Starting without raft-kv");
+    }
   }
 
   @Test
