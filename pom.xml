@@ -52,6 +52,8 @@
     <xchart.version>4.0.3</xchart.version>
     <!-- Of kv-spring-boot-starter and examples alone. Spring Integration is the version that Boot manages. -->
     <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-boot3.version>3.5.16</spring-boot3.version>
+    <micrometer.version>1.18.0</micrometer.version>
     <spring-integration.version>7.2.0</spring-integration.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>
     <slf4j.version>2.0.20</slf4j.version>

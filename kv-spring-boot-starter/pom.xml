@@ -47,6 +47,19 @@
       <version>${spring-boot.version}</version>
       <optional>true</optional>
     </dependency>
+    <!-- Only for javac: Spring Boot 3 has its health types in this library. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-actuator</artifactId>
+      <version>${spring-boot3.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <!-- Only for javac, which warns about the annotations of Spring Boot's Health without it. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>

@@ -22,6 +22,10 @@ import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
+import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
+import org.springframework.boot.context.logging.LoggingApplicationListener;
+import org.springframework.boot.logging.DeferredLog;
+import org.springframework.context.ApplicationListener;
 import raftkv.client.ReadMode;
 
 /**
@@ -35,11 +39,9 @@ import raftkv.client.ReadMode;
 final class ConfigImport
     implements ConfigDataLocationResolver<ConfigImport.Location>,
         ConfigDataLoader<ConfigImport.Location>,
-        EnvironmentPostProcessor,
+        ApplicationListener<ApplicationEnvironmentPreparedEvent>,
         Ordered {
   private static final String SCHEME = "raftkv:";
-
-  private final Log log;
 
   /** One item of {@code spring.config.import}. */
   static final class Location extends ConfigDataResource {
@@ -77,8 +79,29 @@ final class ConfigImport
     }
   }
 
-  ConfigImport(DeferredLogFactory logs) {
-    log = logs.getLog(ConfigImport.class);
+  /**
+   * Lets later post-processors see the keys. Spring Boot 3 has no such interface, and leaves it all
+   * to the listener.
+   */
+  static final class Early implements EnvironmentPostProcessor, Ordered {
+    private final Log log;
+
+    Early(DeferredLogFactory logs) {
+      log = logs.getLog(ConfigImport.class);
+    }
+
+    @Override
+    public int getOrder() {
+      return ConfigDataEnvironmentPostProcessor.ORDER + 1;
+    }
+
+    @Override
+    public void postProcessEnvironment(
+        ConfigurableEnvironment environment, SpringApplication application) {
+      if (hasEndpoints(environment)) {
+        fill(environment, log);
+      }
+    }
   }
 
   @Override
@@ -106,33 +129,44 @@ final class ConfigImport
     return new ConfigData(List.of(new ImportedProperties(location).newSource()));
   }
 
+  /** Runs after the post-processors, and before logging is set up. */
   @Override
   public int getOrder() {
-    return ConfigDataEnvironmentPostProcessor.ORDER + 1;
+    return LoggingApplicationListener.DEFAULT_ORDER - 1;
   }
 
   @Override
-  public void postProcessEnvironment(
-      ConfigurableEnvironment environment, SpringApplication application) {
-    if (ImportedProperties.in(environment).isEmpty()) {
-      return;
+  public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
+    DeferredLog log = new DeferredLog();
+    if (hasEndpoints(event.getEnvironment())) {
+      fill(event.getEnvironment(), log);
     }
-    if (RaftKvProperties.of(environment).endpoints().isEmpty()) {
-      // A test's @DynamicPropertySource is added by an earlier initializer.
-      application.addInitializers(context -> fill(context.getEnvironment(), log));
-    } else {
-      fill(environment, log);
-    }
+    event
+        .getSpringApplication()
+        .addInitializers(
+            context -> {
+              log.switchTo(ConfigImport.class);
+              fill(context.getEnvironment(), log);
+            });
+  }
+
+  /** Whether there are imports, and their endpoints are known. An initializer may add them. */
+  private static boolean hasEndpoints(ConfigurableEnvironment environment) {
+    return !ImportedProperties.in(environment).isEmpty()
+        && !RaftKvProperties.of(environment).endpoints().isEmpty();
   }
 
   /** Reads the imports, unless that was already tried. The client lives for this call only. */
   static void fill(ConfigurableEnvironment environment, Log log) {
-    RaftKvProperties properties = RaftKvProperties.of(environment);
     List<ImportedProperties> sources =
         ImportedProperties.in(environment).stream()
             .filter(source -> source.keys() == ImportedKeys.UNREAD)
             .toList();
-    if (sources.isEmpty() || !properties.enabled() || RaftKvProperties.isBuildTime()) {
+    if (sources.isEmpty() || RaftKvProperties.isBuildTime()) {
+      return;
+    }
+    RaftKvProperties properties = RaftKvProperties.of(environment);
+    if (!properties.enabled()) {
       return;
     }
     sources.forEach(each -> each.set(ImportedKeys.under(each.location().prefix(), environment)));
@@ -140,6 +174,11 @@ final class ConfigImport
       log.warn("Starting without raft-kv, because raftkv.endpoints is not set");
       return;
     }
+    read(sources, properties, ImportedProperties.areOptional(environment), log);
+  }
+
+  private static void read(
+      List<ImportedProperties> sources, RaftKvProperties properties, boolean optional, Log log) {
     List<String> prefixes =
         sources.stream().flatMap(each -> each.keys().prefixes().stream()).toList();
     try (KvClient client = properties.newClient()) {
@@ -155,7 +194,7 @@ final class ConfigImport
     } catch (KvException failed) {
       StartupException explained = properties.explain("Cannot import " + prefixes, failed);
       if (!RaftKvProperties.isOutage(failed)
-          || !ImportedProperties.areOptional(environment)) {
+          || !optional) {
         throw explained;
       }
       log.warn("Starting without the optional configuration. " + explained.problem());

@@ -16,7 +16,7 @@ import org.springframework.util.FileSystemUtils;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.spring.lock.KvLock;
-import raftkv.spring.lock.KvLockRegistry;
+import raftkv.spring.lock.KvLocks;
 import raftkv.testing.KvCluster;
 
 /** Another cluster appears at the address of a running application's cluster. */
@@ -36,7 +36,7 @@ final class ReplacedClusterTest {
   void aLowerIndexIsRefusedUntilARestoreOrARestart() {
     write(WRITES, "old");
     try (var context = start(cluster, IMPORT);
-        var locks = new KvLockRegistry(context.getBean(KvClient.class), "", Duration.ofHours(1))) {
+        var locks = new KvLocks(context.getBean(KvClient.class), "", Duration.ofHours(1))) {
       KvLock lock = locks.obtain("job");
       wipe();
       awaitDetail(context, "config", "Restore a backup, or restart the application");
@@ -102,7 +102,8 @@ final class ReplacedClusterTest {
     return context.getEnvironment().getProperty("a");
   }
 
-  private static void awaitDetail(ConfigurableApplicationContext context, String name, String text) {
+  private static void awaitDetail(
+      ConfigurableApplicationContext context, String name, String text) {
     await().until(() -> String.valueOf(health(context).getDetails().get(name)).contains(text));
   }
 }

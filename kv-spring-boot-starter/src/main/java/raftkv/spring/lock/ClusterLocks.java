@@ -26,6 +26,7 @@ import raftkv.client.Lease;
 import raftkv.client.Lock;
 import raftkv.client.LockOptions;
 import raftkv.spring.internal.KnownCluster;
+import raftkv.client.KvValue;
 import raftkv.client.Turn;
 
 /**
@@ -33,7 +34,7 @@ import raftkv.client.Turn;
  * through outages, and tracks each key until it is gone, so that closing leaves none. Thread-safe.
  */
 final class ClusterLocks {
-  private static final Log LOG = LogFactory.getLog(KvLockRegistry.class);
+  private static final Log LOG = LogFactory.getLog("raftkv.spring.lock.KvLockRegistry");
   private static final Duration RETRY_PAUSE = Duration.ofMillis(100);
 
   /** The time that the cluster gets to respond, even if the caller has none left. */
@@ -42,6 +43,7 @@ final class ClusterLocks {
   private final KvClient client;
   private final KnownCluster known;
   private final Duration ttl;
+  private final KvValue holder;
   private final Executor callbacks = callbackThread();
   private final AtomicReference<String> lastFailure = new AtomicReference<>("");
 
@@ -61,7 +63,8 @@ final class ClusterLocks {
     void until(CompletableFuture<?> done, Duration patience) throws E;
   }
 
-  ClusterLocks(KvClient client, Duration ttl) {
+  ClusterLocks(KvClient client, Duration ttl, KvValue holder) {
+    this.holder = holder;
     this.client = client;
     this.known = KnownCluster.of(client);
     this.ttl = ttl;
@@ -145,7 +148,7 @@ final class ClusterLocks {
 
   private synchronized Turn<Lock> join(String name, Duration patience) {
     requireOpen(name);
-    Turn<Lock> turn = client.async().lock(name, new LockOptions(ttl, patience));
+    Turn<Lock> turn = client.async().lock(name, holder, new LockOptions(ttl, patience));
     turns.add(turn);
     return turn;
   }

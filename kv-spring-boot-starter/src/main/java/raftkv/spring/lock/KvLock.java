@@ -4,13 +4,11 @@ import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
-import org.springframework.integration.util.CheckedFunction;
-import java.util.concurrent.Semaphore;
 import raftkv.client.LockOptions;
 
 /**
@@ -36,7 +34,7 @@ import raftkv.client.LockOptions;
  * permanently, or the registry is closed.
  */
 public final class KvLock implements Lock {
-  private final KvLockRegistry registry;
+  private final KvLocks registry;
   private final String name;
 
   /** The lock's state in this process. It exists while a thread owns or awaits the lock. */
@@ -63,7 +61,7 @@ public final class KvLock implements Lock {
     boolean enter(Semaphore entry) throws E;
   }
 
-  KvLock(KvLockRegistry registry, String name) {
+  KvLock(KvLocks registry, String name) {
     this.registry = registry;
     this.name = name;
   }

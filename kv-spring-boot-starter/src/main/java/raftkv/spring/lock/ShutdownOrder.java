@@ -25,11 +25,11 @@ final class ShutdownOrder implements ApplicationListener<ContextClosedEvent> {
   @Override
   public void onApplicationEvent(ContextClosedEvent event) {
     if (event.getApplicationContext().equals(context)) {
-      beans(KvLockRegistry.class).forEach(this::closeLast);
+      beans(KvLocks.class).forEach(this::closeLast);
     }
   }
 
-  private void closeLast(String name, KvLockRegistry registry) {
+  private void closeLast(String name, KvLocks registry) {
     for (LockRegistryLeaderInitiator each : beans(LockRegistryLeaderInitiator.class).values()) {
       String role = each.getContext().getRole();
       if (role != null && !role.isEmpty()) {

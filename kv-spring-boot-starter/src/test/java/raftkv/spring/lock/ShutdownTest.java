@@ -18,6 +18,7 @@ import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.leader.event.OnRevokedEvent;
 import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
+import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import raftkv.client.Txn;
 import raftkv.spring.RaftKvAutoConfiguration;
@@ -31,7 +32,8 @@ class ShutdownTest {
     final CompletableFuture<Void> revoked = new CompletableFuture<>();
 
     @Bean
-    LockRegistryLeaderInitiator initiator(KvLockRegistry locks) {
+    @SuppressWarnings("rawtypes") // As in Spring Integration 6.
+    LockRegistryLeaderInitiator initiator(LockRegistry locks) {
       return new LockRegistryLeaderInitiator(locks, new DefaultCandidate("id", "job"));
     }
 
@@ -57,7 +59,7 @@ class ShutdownTest {
         .withUserConfiguration(Application.class)
         .run(
             context -> {
-              KvLock lock = context.getBean(KvLockRegistry.class).obtain("job");
+              KvLock lock = context.getBean(KvLocks.class).obtain("job");
               await().until(() -> lock.fenceIfHeld().isPresent());
               Fence fence = lock.fenceIfHeld().orElseThrow();
               Runnable removed = () -> events.add("removed callback");
