@@ -21,12 +21,6 @@
       <groupId>raftkv</groupId>
       <artifactId>kv-spring-boot-starter</artifactId>
     </dependency>
-    <!-- Only needed for locks and leader election. -->
-    <dependency>
-      <groupId>org.springframework.integration</groupId>
-      <artifactId>spring-integration-core</artifactId>
-      <version>${spring-integration.version}</version>
-    </dependency>
 
     <dependency>
       <groupId>raftkv</groupId>

@@ -1,13 +1,13 @@
 package raftkv.example;
 
-import java.util.UUID;
+import java.time.Duration;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
-import org.springframework.integration.leader.DefaultCandidate;
-import org.springframework.integration.support.leader.LockRegistryLeaderInitiator;
 import org.springframework.scheduling.annotation.EnableScheduling;
-import raftkv.spring.lock.KvLockRegistry;
+import raftkv.client.KvClient;
+import raftkv.spring.lock.KvLeader;
 
 /** Start several instances: all follow the configuration, and one runs {@link GreetingJob}. */
 @SpringBootApplication(proxyBeanMethods = false)
@@ -18,10 +18,9 @@ public class ExampleApplication {
     SpringApplication.run(ExampleApplication.class, args);
   }
 
-  /** Competes for the job's lock in the background, and keeps it until this instance stops. */
+  /** Campaigns in the background, and resigns when the job has finished at shutdown. */
   @Bean
-  LockRegistryLeaderInitiator leaderInitiator(KvLockRegistry locks) {
-    return new LockRegistryLeaderInitiator(
-        locks, new DefaultCandidate(UUID.randomUUID().toString(), GreetingJob.LOCK));
+  KvLeader leader(KvClient client, @Value("${raftkv.lock.ttl:10s}") Duration ttl) {
+    return new KvLeader(client, "locks/greeter", ttl);
   }
 }

@@ -1,10 +1,11 @@
 package raftkv.example;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.context.event.EventListener;
-import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 import raftkv.client.KvClient;
@@ -13,43 +14,46 @@ import raftkv.client.TxnOperation;
 import raftkv.spring.ConfigChangedEvent;
 import raftkv.spring.LiveConfig;
 import raftkv.spring.lock.Fence;
-import raftkv.spring.lock.KvLock;
-import raftkv.spring.lock.KvLockRegistry;
+import raftkv.spring.lock.KvLeader;
 
-/** Writes the current greeting to the store once a second, on the instance that has the lock. */
+/** Writes the current greeting to the store once a second, on the instance that leads. */
 @Component
 class GreetingJob {
-  static final String LOCK = "greeter";
   static final String OUTPUT = "example/last-greeting";
 
   private static final Log LOG = LogFactory.getLog(GreetingJob.class);
 
   private final KvClient client;
-  private final KvLock lock;
+  private final KvLeader leader;
   private final Supplier<Greeting> greeting;
 
-  GreetingJob(KvClient client, KvLockRegistry locks, LiveConfig config) {
+  GreetingJob(KvClient client, KvLeader leader, LiveConfig config) {
     this.client = client;
-    this.lock = locks.obtain(LOCK);
+    this.leader = leader;
     this.greeting = config.bind(Greeting.class);
+    leader.onElected(GreetingJob::onElected);
   }
 
   @Scheduled(fixedDelay = 1000)
   void run() {
-    lock.fenceIfHeld().ifPresent(this::greet);
+    leader.runIfLeader(this::greet);
   }
 
   private void greet(Fence fence) {
+    LOG.info("Working with token " + fence.token());
+    // This stands for work, which ends early if the leadership is lost.
+    CompletableFuture<Boolean> work = new CompletableFuture<>();
+    fence.onLost(() -> work.complete(false));
+    work.completeOnTimeout(true, greeting.get().duration().toMillis(), TimeUnit.MILLISECONDS)
+        .join();
+
     String text = greeting.get().text() + " from token " + fence.token();
-    // This process could be paused here, and lose the lock. The guard then rejects the write.
+    // This process could be paused here, and lose the leadership. The guard then rejects the write.
     Txn write = Txn.when(fence.guard()).then(TxnOperation.put(OUTPUT, text));
     LOG.info((client.txn(write).succeeded() ? "Wrote: " : "Too late to write: ") + text);
   }
 
-  /** Runs on the thread that has just acquired the lock. */
-  @EventListener(OnGrantedEvent.class)
-  void onElected() {
-    Fence fence = lock.fence();
+  private static void onElected(Fence fence) {
     LOG.info("Leading with token " + fence.token());
     fence.onLost(() -> LOG.info("No longer leading with token " + fence.token()));
   }

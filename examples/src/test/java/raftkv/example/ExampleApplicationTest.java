@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import raftkv.client.KvEntry;
-import raftkv.spring.lock.Fence;
-import raftkv.spring.lock.KvLock;
-import raftkv.spring.lock.KvLockRegistry;
+import raftkv.spring.lock.KvLeader;
 import raftkv.testing.KvClusterExtension;
 
 class ExampleApplicationTest {
@@ -30,7 +29,8 @@ class ExampleApplicationTest {
     try (ConfigurableApplicationContext second = start()) {
       KV.client().put("config/example/greeting.text", "Howdy");
       awaitOutput("Howdy from token " + firstToken);
-      assertThat(lockOf(second).fenceIfHeld()).isEmpty();
+      assertThat(second.getBean(KvLeader.class).isLeader()).isFalse();
+      assertThat(KV.client().leaderOf("locks/greeter").value().toText()).startsWith("example (pid");
 
       first.close();
       long secondToken = awaitToken(second);
@@ -50,13 +50,11 @@ class ExampleApplicationTest {
         "--raftkv.lock.ttl=1h");
   }
 
-  private static KvLock lockOf(ConfigurableApplicationContext instance) {
-    return instance.getBean(KvLockRegistry.class).obtain(GreetingJob.LOCK);
-  }
-
   private static long awaitToken(ConfigurableApplicationContext instance) {
-    await().atMost(LIMIT).until(() -> lockOf(instance).fenceIfHeld().isPresent());
-    return lockOf(instance).fenceIfHeld().map(Fence::token).orElseThrow();
+    AtomicLong token = new AtomicLong();
+    KvLeader leader = instance.getBean(KvLeader.class);
+    await().atMost(LIMIT).until(() -> leader.runIfLeader(fence -> token.set(fence.token())));
+    return token.get();
   }
 
   private static void awaitOutput(String expected) {

@@ -5,29 +5,27 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.CannotAcquireLockException;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
+import raftkv.client.KvValue;
 import raftkv.client.Lease;
 import raftkv.client.Lock;
 import raftkv.client.LockOptions;
-import raftkv.spring.internal.KnownCluster;
-import raftkv.client.KvValue;
 import raftkv.client.Turn;
+import raftkv.spring.internal.KnownCluster;
 
 /**
  * The keys that one registry has in the cluster's lock queues, as a holder or a waiter. Retries
@@ -44,14 +42,14 @@ final class ClusterLocks {
   private final KnownCluster known;
   private final Duration ttl;
   private final KvValue holder;
-  private final Executor callbacks = callbackThread();
+  private final Executor callbacks = Fence.callbackThread();
   private final AtomicReference<String> lastFailure = new AtomicReference<>("");
 
   /** The attempts that may have a key. Guarded by this. */
   private final Set<Turn<Lock>> turns = new HashSet<>();
 
   /** The acquisitions among the attempts. Guarded by this. */
-  private final Map<Turn<Lock>, Fence> fences = new HashMap<>();
+  private final Map<Fence, Turn<Lock>> fences = new HashMap<>();
 
   /** The names that stay locked until {@link #close}, even if their owners unlock them. */
   private final Set<String> kept = ConcurrentHashMap.newKeySet();
@@ -68,13 +66,6 @@ final class ClusterLocks {
     this.client = client;
     this.known = KnownCluster.of(client);
     this.ttl = ttl;
-  }
-
-  /** The thread ends when idle rather than on closing, which itself causes callbacks. */
-  private static Executor callbackThread() {
-    CustomizableThreadFactory threads = new CustomizableThreadFactory("kv-lock-callbacks-");
-    threads.setDaemon(true);
-    return new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
   }
 
   /** Acquires a lock, ignoring interrupts. Returns null if the patience ran out. */
@@ -155,8 +146,8 @@ final class ClusterLocks {
 
   private synchronized Fence hold(Turn<Lock> turn, Lock lock) {
     requireOpen(lock.name());
-    Fence fence = Fence.of(turn, lock, callbacks);
-    fences.put(turn, fence);
+    Fence fence = Fence.of(lock, callbacks);
+    fences.put(fence, turn);
     return fence;
   }
 
@@ -201,11 +192,15 @@ final class ClusterLocks {
       return true;
     }
     boolean held = fence.finish(client);
-    CompletableFuture<Void> gone = leave(fence.turn());
+    CompletableFuture<Void> gone = leave(turnOf(fence));
     if (held) {
       gone.join();
     }
     return held;
+  }
+
+  private synchronized Turn<Lock> turnOf(Fence released) {
+    return Objects.requireNonNull(fences.remove(released));
   }
 
   /** Stops waiting or holding. Completes when the key is deleted, or left to expire. */
@@ -217,7 +212,6 @@ final class ClusterLocks {
 
   private synchronized void forget(Turn<Lock> turn) {
     turns.remove(turn);
-    fences.remove(turn);
   }
 
   void keepUntilClosed(String name) {
@@ -235,7 +229,7 @@ final class ClusterLocks {
     synchronized (this) {
       closed = true;
       all = List.copyOf(turns);
-      held = List.copyOf(fences.values());
+      held = List.copyOf(fences.keySet());
     }
     held.forEach(fence -> fence.lose(Lease.End.CLOSED));
     limited(CompletableFuture.runAsync(() -> {}, callbacks), ttl).join();

@@ -11,12 +11,19 @@ import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.Lease;
 import raftkv.client.Lock;
-import raftkv.client.Turn;
 import raftkv.client.Txn;
+import org.jspecify.annotations.Nullable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import raftkv.client.Election;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import raftkv.client.WriteOptions;
 
 /**
- * One acquisition of a {@link KvLock}, with its fencing token. Thread-safe, so the owner can pass
+ * One acquisition of a {@link KvLock} or one term of a {@link KvLeader}, with its fencing token. Thread-safe, so the owner can pass
  * it to the threads that do the work.
  *
  * <p>A process can be paused, and lose the lock, right after {@link #isHeld} has returned true.
@@ -25,9 +32,17 @@ import raftkv.client.WriteOptions;
 public final class Fence {
   private static final Log LOG = LogFactory.getLog(Fence.class);
 
-  private final Turn<Lock> turn;
-  private final Lock lock;
+  private final Hold hold;
   private final Executor callbacks;
+  private final @Nullable Fence lender;
+
+  /** What a lock and a leadership have in common. */
+  record Hold(
+      String name,
+      String key,
+      long token,
+      BooleanSupplier isAlive,
+      CompletableFuture<Lease.End> end) {}
 
   /** Completes with true if the lock is lost, and with false if it is unlocked before that. */
   private final CompletableFuture<Boolean> lost = new CompletableFuture<>();
@@ -35,16 +50,44 @@ public final class Fence {
   /** The callbacks that wait for a loss. Guards itself, and the completion of {@link #lost}. */
   private final List<Runnable> waiting = new ArrayList<>();
 
-  private Fence(Turn<Lock> turn, Lock lock, Executor callbacks) {
-    this.turn = turn;
-    this.lock = lock;
+  private Fence(Hold hold, Executor callbacks, @Nullable Fence lender) {
+    this.lender = lender;
+    this.hold = hold;
     this.callbacks = callbacks;
   }
 
-  static Fence of(Turn<Lock> turn, Lock lock, Executor callbacks) {
-    Fence fence = new Fence(turn, lock, callbacks);
-    var unused = lock.end().thenAccept(fence::lose);
+  static Fence of(Lock lock, Executor callbacks) {
+    return of(new Hold(lock.name(), lock.key(), lock.token(), lock::isHeld, lock.end()), callbacks);
+  }
+
+  static Fence of(Election won, Executor callbacks) {
+    return of(new Hold(won.name(), won.key(), won.token(), won::isLeader, won.end()), callbacks);
+  }
+
+  private static Fence of(Hold hold, Executor callbacks) {
+    Fence fence = new Fence(hold, callbacks, null);
+    var unused = hold.end().thenAccept(fence::lose);
     return fence;
+  }
+
+  /** The thread ends when idle rather than on closing, which itself causes callbacks. */
+  static Executor callbackThread() {
+    CustomizableThreadFactory threads = new CustomizableThreadFactory("kv-lock-callbacks-");
+    threads.setDaemon(true);
+    return new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
+  }
+
+  /** Gives work a view of this fence whose callbacks are dropped when the work ends. */
+  void lendTo(Consumer<Fence> work) {
+    Fence view = new Fence(hold, callbacks, this);
+    Runnable forward = () -> view.end(true);
+    onLost(forward);
+    try {
+      work.accept(view);
+    } finally {
+      removeOnLost(forward);
+      view.end(!isHeld());
+    }
   }
 
   /**
@@ -52,7 +95,7 @@ public final class Fence {
    * outside the store should reject tokens below the highest that it has seen.
    */
   public long token() {
-    return lock.token();
+    return hold.token();
   }
 
   /**
@@ -64,7 +107,7 @@ public final class Fence {
    */
   public Compare guard() {
     return Compare.number(
-        KeyRange.key(lock.key()), Compare.Property.CREATE_INDEX, Compare.Relation.EQUAL, token());
+        KeyRange.key(hold.key()), Compare.Property.CREATE_INDEX, Compare.Relation.EQUAL, token());
   }
 
   /**
@@ -73,15 +116,17 @@ public final class Fence {
    */
   public boolean isHeld() {
     // After a pause, this thread may run before the client's thread has noticed the expiry.
-    if (!lock.isHeld()) {
-      lose(lock.end().getNow(Lease.End.UNCONFIRMED));
+    if (!hold.isAlive().getAsBoolean()) {
+      // A view leaves the report to the fence that it was lent from.
+      (lender == null ? this : lender).lose(hold.end().getNow(Lease.End.UNCONFIRMED));
+      end(true);
     }
     return !lost.isDone();
   }
 
   /**
    * Runs a callback once if the lock is lost, or has been lost already. Closing the registry counts
-   * as a loss; unlocking does not. All callbacks of a registry share one thread, so a slow one
+   * as a loss; unlocking does not. All callbacks of a registry or leader share one thread, so a slow one
    * delays the others.
    */
   public void onLost(Runnable callback) {
@@ -105,12 +150,8 @@ public final class Fence {
     try {
       callback.run();
     } catch (RuntimeException e) {
-      LOG.error("A callback for the loss of the lock '" + lock.name() + "' failed", e);
+      LOG.error("A callback for the loss of the lock '" + hold.name() + "' failed", e);
     }
-  }
-
-  Turn<Lock> turn() {
-    return turn;
   }
 
   /**
@@ -148,7 +189,7 @@ public final class Fence {
           why == Lease.End.GONE
               ? "its key was deleted or its lease expired"
               : "its lease was not renewed in time";
-      callbacks.execute(() -> LOG.warn("Lost the lock '" + lock.name() + "': " + cause));
+      callbacks.execute(() -> LOG.warn("Lost the lock '" + hold.name() + "': " + cause));
     }
   }
 }

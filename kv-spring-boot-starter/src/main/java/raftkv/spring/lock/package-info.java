@@ -1,6 +1,6 @@
 /**
- * Spring Integration's {@code LockRegistry} on the locks of {@code kv-client}. No other package of
- * the starter uses Spring Integration, which is an optional dependency.
+ * A leader bean, and locks for Spring Integration's {@code LockRegistry}. Only the locks need
+ * Spring Integration, which is an optional dependency.
  */
 @NullMarked
 package raftkv.spring.lock;
