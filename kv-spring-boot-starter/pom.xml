@@ -73,16 +73,17 @@
       <version>${spring-integration.version}</version>
       <optional>true</optional>
     </dependency>
+    <!-- For the test annotation. Its users have these two in test scope. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-test</artifactId>
       <version>${spring-boot.version}</version>
-      <scope>test</scope>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>raftkv</groupId>
       <artifactId>kv-testing</artifactId>
-      <scope>test</scope>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

@@ -14,7 +14,11 @@ import org.springframework.boot.context.config.ConfigDataLocation;
 import org.springframework.boot.context.config.ConfigDataLocationResolver;
 import org.springframework.boot.context.config.ConfigDataLocationResolverContext;
 import org.springframework.boot.context.config.ConfigDataResource;
+import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
+import org.springframework.boot.context.logging.LoggingApplicationListener;
+import org.springframework.boot.logging.DeferredLog;
 import org.springframework.boot.logging.DeferredLogFactory;
+import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
 import org.springframework.core.env.ConfigurableEnvironment;
 import raftkv.client.KvClient;
@@ -22,10 +26,6 @@ import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
-import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
-import org.springframework.boot.context.logging.LoggingApplicationListener;
-import org.springframework.boot.logging.DeferredLog;
-import org.springframework.context.ApplicationListener;
 import raftkv.client.ReadMode;
 
 /**
@@ -42,6 +42,7 @@ final class ConfigImport
         ApplicationListener<ApplicationEnvironmentPreparedEvent>,
         Ordered {
   private static final String SCHEME = "raftkv:";
+  private static final String SOURCE_OF_EVERY_TEST = "Inlined Test Properties";
 
   /** One item of {@code spring.config.import}. */
   static final class Location extends ConfigDataResource {
@@ -150,9 +151,13 @@ final class ConfigImport
             });
   }
 
-  /** Whether there are imports, and their endpoints are known. An initializer may add them. */
+  /**
+   * Whether there are imports, and their endpoints are known. An initializer may add them, and in a
+   * Spring test it may replace those of the developer's real cluster.
+   */
   private static boolean hasEndpoints(ConfigurableEnvironment environment) {
     return !ImportedProperties.in(environment).isEmpty()
+        && !environment.getPropertySources().contains(SOURCE_OF_EVERY_TEST)
         && !RaftKvProperties.of(environment).endpoints().isEmpty();
   }
 
@@ -193,8 +198,7 @@ final class ConfigImport
       }
     } catch (KvException failed) {
       StartupException explained = properties.explain("Cannot import " + prefixes, failed);
-      if (!RaftKvProperties.isOutage(failed)
-          || !optional) {
+      if (!RaftKvProperties.isOutage(failed) || !optional) {
         throw explained;
       }
       log.warn("Starting without the optional configuration. " + explained.problem());

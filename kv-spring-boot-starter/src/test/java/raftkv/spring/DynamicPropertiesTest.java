@@ -11,7 +11,6 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.event.EventListener;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.DynamicPropertyRegistry;
@@ -19,10 +18,14 @@ import org.springframework.test.context.DynamicPropertySource;
 import raftkv.client.KvClient;
 import raftkv.testing.KvClusterExtension;
 
-/** The test setup that the manual recommends. */
+/** The setup with the JUnit extension. The configured endpoints fail the start if they are used. */
 @SpringBootTest(
     classes = DynamicPropertiesTest.Application.class,
-    properties = {"spring.config.import=raftkv:config/app/", "raftkv.timeout=60s"})
+    properties = {
+      "spring.config.import=raftkv:config/app/",
+      "raftkv.timeout=60s",
+      "raftkv.endpoints=not an address"
+    })
 @DirtiesContext
 final class DynamicPropertiesTest {
   @RegisterExtension static final KvClusterExtension KV = new KvClusterExtension();
@@ -47,12 +50,11 @@ final class DynamicPropertiesTest {
   }
 
   @Test
-  void theImportUsesDynamicEndpoints(
-      @Autowired Application application, @Autowired ApplicationContext context)
+  void theImportUsesDynamicEndpoints(@Autowired Application application, @Autowired KvClient client)
       throws InterruptedException {
     assertThat(application.atStartup).isEqualTo("hello");
 
-    long index = context.getBean(KvClient.class).put("config/app/greeting", "hi").modIndex();
+    long index = client.put("config/app/greeting", "hi").modIndex();
 
     ConfigChangedEvent event = application.events.poll(60, TimeUnit.SECONDS);
     assertThat(event.keys()).containsExactly("greeting");
