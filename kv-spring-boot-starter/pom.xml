@@ -73,6 +73,12 @@
       <version>${spring-integration.version}</version>
       <optional>true</optional>
     </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-core</artifactId>
+      <version>${micrometer.version}</version>
+      <optional>true</optional>
+    </dependency>
     <!-- For the test annotation. Its users have these two in test scope. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>

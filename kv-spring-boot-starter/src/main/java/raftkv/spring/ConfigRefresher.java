@@ -7,9 +7,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.NestedExceptionUtils;
@@ -18,16 +20,16 @@ import raftkv.client.KvCache;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
-import raftkv.spring.internal.KnownCluster;
 import raftkv.client.ListPage;
 import raftkv.client.WatchEvent;
+import raftkv.spring.internal.KnownCluster;
 
 /**
  * Follows the imported prefixes with one {@link KvCache} each, and applies their changes. It starts
  * after the application's beans are created, so they all see the same revision. It has its own
  * client, because the application's bean may belong to another cluster or user.
  */
-final class ConfigRefresher implements SmartLifecycle {
+final class ConfigRefresher implements SmartLifecycle, DisposableBean {
   private static final Log LOG = LogFactory.getLog(ConfigRefresher.class);
   private static final long FIRST_PAUSE_MILLIS = 100;
   private static final long MAX_PAUSE_MILLIS = 5_000;
@@ -44,6 +46,8 @@ final class ConfigRefresher implements SmartLifecycle {
   /** What the environment has. Owned by the current run's thread. */
   private volatile List<ImportedKeys> applied;
 
+  private final Staleness staleness = new Staleness();
+  private final AtomicLong rejections = new AtomicLong();
   private volatile @Nullable Run run;
   private volatile String state = "loaded at startup";
 
@@ -64,7 +68,15 @@ final class ConfigRefresher implements SmartLifecycle {
     return isEnabled() ? state : null;
   }
 
-  private boolean isEnabled() {
+  long stalenessNanos() {
+    return staleness.nanos();
+  }
+
+  long rejections() {
+    return rejections.get();
+  }
+
+  boolean isEnabled() {
     return refreshes && !applied.isEmpty();
   }
 
@@ -100,7 +112,14 @@ final class ConfigRefresher implements SmartLifecycle {
     }
   }
 
-  private void apply(List<ImportedKeys> next, long index) {
+  /** Spring Boot 3 does not stop its beans if the start fails late. */
+  @Override
+  public void destroy() {
+    stop();
+  }
+
+  /** Returns false if the change is rejected. */
+  private boolean apply(List<ImportedKeys> next, long index) {
     Set<String> changed = new HashSet<>();
     for (int i = 0; i < next.size(); i++) {
       changed.addAll(next.get(i).changesSince(applied.get(i)));
@@ -108,16 +127,17 @@ final class ConfigRefresher implements SmartLifecycle {
     ConfigChangedEvent event = new ConfigChangedEvent(changed, index);
     if (changed.isEmpty()) {
       state = "applied index " + index;
-      return;
+      return true;
     }
     try {
       live.apply(imports, next);
     } catch (RuntimeException invalid) {
+      rejections.incrementAndGet();
       state = "rejected the changes of " + event.keys() + " at index " + index;
       Throwable root = NestedExceptionUtils.getRootCause(invalid);
       String why = invalid.getMessage() + (root == null ? "" : ": " + root.getMessage());
       LOG.error("Kept the last valid configuration, and " + state + ": " + why);
-      return;
+      return false;
     }
     applied = next;
     state = "applied index " + index;
@@ -127,6 +147,7 @@ final class ConfigRefresher implements SmartLifecycle {
     } catch (Throwable thrown) {
       LOG.error("A listener of ConfigChangedEvent failed", thrown);
     }
+    return true;
   }
 
   /** The client and the thread, from one start to the next stop. */
@@ -144,7 +165,8 @@ final class ConfigRefresher implements SmartLifecycle {
     }
 
     @Override
-    public void changed(CacheView view, List<WatchEvent> changes) {
+    public synchronized void changed(CacheView view, List<WatchEvent> changes) {
+      staleness.fallBehind();
       news.offer(true);
     }
 
@@ -183,6 +205,7 @@ final class ConfigRefresher implements SmartLifecycle {
           LOG.warn("Cannot refresh the configuration, and will keep trying: " + failed);
         }
       } finally {
+        staleness.fallBehind();
         caches.values().forEach(KvCache::close);
       }
       Thread.sleep(pauseMillis);
@@ -232,10 +255,20 @@ final class ConfigRefresher implements SmartLifecycle {
             views.put(prefix, cache.view());
           });
       long index = views.values().stream().mapToLong(CacheView::index).max().orElseThrow();
-      apply(applied.stream().map(s -> s.read(prefix -> at(index, prefix, views))).toList(), index);
+      List<ImportedKeys> next =
+          applied.stream().map(s -> s.read(prefix -> at(index, prefix, views))).toList();
+      if (apply(next, index)) {
+        caughtUp(caches);
+      }
       if (pauseMillis != FIRST_PAUSE_MILLIS) {
         pauseMillis = FIRST_PAUSE_MILLIS;
         LOG.info("The configuration is being refreshed again");
+      }
+    }
+
+    private synchronized void caughtUp(Map<String, KvCache> caches) {
+      if (news.isEmpty()) {
+        staleness.match(caches.values());
       }
     }
 

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.springframework.boot.logging.LogLevel;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.PropertyResolver;
 
@@ -28,14 +29,21 @@ import org.springframework.core.env.PropertyResolver;
  */
 public final class LiveConfig {
   private final ConfigurableApplicationContext context;
+  private final LogLevels logLevels;
 
   /** Guards all changes of the values, and of the environment. */
   private final Object lock = new Object();
 
   private volatile Map<Class<?>, Object> values = Map.of();
 
+  private record Bound(Map<Class<?>, Object> objects, Map<String, LogLevel> levels) {}
+
   LiveConfig(ConfigurableApplicationContext context) {
     this.context = context;
+    logLevels = new LogLevels(context);
+    if (!ImportedProperties.in(context.getEnvironment()).isEmpty()) {
+      logLevels.apply(logLevels.read(context.getEnvironment()));
+    }
   }
 
   /**
@@ -66,10 +74,10 @@ public final class LiveConfig {
               .flatMap(keys -> Stream.of(keys.names()))
               .filter(name -> resolves(context.getEnvironment(), name))
               .toList();
-      Map<Class<?>, Object> rebound =
-          ImportedProperties.preview(imports, next, () -> rebind(resolving));
+      Bound bound = ImportedProperties.preview(imports, next, () -> rebind(resolving));
       ImportedProperties.set(imports, next);
-      values = rebound;
+      values = bound.objects();
+      logLevels.apply(bound.levels());
     }
   }
 
@@ -78,7 +86,7 @@ public final class LiveConfig {
    *
    * @param resolving properties for which {@code Environment.getProperty} must not start to fail
    */
-  private Map<Class<?>, Object> rebind(List<String> resolving) {
+  private Bound rebind(List<String> resolving) {
     BindingContext binding = new BindingContext(context);
     RaftKvProperties.of(binding.getEnvironment());
     for (String name : resolving) {
@@ -88,7 +96,7 @@ public final class LiveConfig {
     }
     Map<Class<?>, Object> rebound = new HashMap<>();
     values.keySet().forEach(type -> rebound.put(type, binding.bind(type)));
-    return rebound;
+    return new Bound(rebound, logLevels.read(binding.getEnvironment()));
   }
 
   private static boolean resolves(PropertyResolver resolver, String name) {

@@ -18,7 +18,11 @@ import raftkv.testing.KvCluster;
 
 /** Starts Spring Boot applications that have only the starter's beans. */
 final class Applications {
-  @ImportAutoConfiguration({RaftKvAutoConfiguration.class, RaftKvHealthAutoConfiguration.class})
+  @ImportAutoConfiguration({
+    RaftKvAutoConfiguration.class,
+    RaftKvHealthAutoConfiguration.class,
+    RaftKvMetricsAutoConfiguration.class
+  })
   static final class Empty {}
 
   private Applications() {}

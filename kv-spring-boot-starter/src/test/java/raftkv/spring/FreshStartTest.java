@@ -36,6 +36,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBinding;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -93,6 +94,7 @@ final class FreshStartTest {
           "shop.percent=13",
           "shop.delay=soon",
           "shop.hosts[1]=second",
+          "logging.level.shop=loud",
           "raftkv.typo=1");
 
   private static final List<String> NAMES =
@@ -288,7 +290,7 @@ final class FreshStartTest {
       List<String> needed = importedNames(fresh).stream().filter(resolving::contains).toList();
       boolean resolves = resolving(fresh.getEnvironment(), needed).containsAll(needed);
       return resolves ? describe(fresh::getBean) : null;
-    } catch (BeansException | StartupException failed) {
+    } catch (BeansException | BindException | StartupException failed) {
       return null;
     }
   }

@@ -4,27 +4,28 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
+import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import raftkv.client.Compare;
+import raftkv.client.Election;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.Lease;
 import raftkv.client.Lock;
 import raftkv.client.Txn;
-import org.jspecify.annotations.Nullable;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import raftkv.client.Election;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import raftkv.client.WriteOptions;
+import raftkv.spring.internal.LostLocks;
 
 /**
- * One acquisition of a {@link KvLock} or one term of a {@link KvLeader}, with its fencing token. Thread-safe, so the owner can pass
- * it to the threads that do the work.
+ * One acquisition of a {@link KvLock} or one term of a {@link KvLeader}, with its fencing token.
+ * Thread-safe, so the owner can pass it to the threads that do the work.
  *
  * <p>A process can be paused, and lose the lock, right after {@link #isHeld} has returned true.
  * Only {@link #guard} and {@link #token} protect a write against that.
@@ -126,8 +127,8 @@ public final class Fence {
 
   /**
    * Runs a callback once if the lock is lost, or has been lost already. Closing the registry counts
-   * as a loss; unlocking does not. All callbacks of a registry or leader share one thread, so a slow one
-   * delays the others.
+   * as a loss; unlocking does not. All callbacks of a registry or leader share one thread, so a
+   * slow one delays the others.
    */
   public void onLost(Runnable callback) {
     synchronized (waiting) {
@@ -185,6 +186,7 @@ public final class Fence {
 
   void lose(Lease.End why) {
     if (end(true) && why != Lease.End.CLOSED) {
+      LostLocks.COUNT.increment();
       String cause =
           why == Lease.End.GONE
               ? "its key was deleted or its lease expired"
