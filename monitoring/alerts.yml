@@ -63,6 +63,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The archiver is down, or more than a minute behind"
+      - alert: RaftkvArchiveIncomplete
+        expr: max without (instance, problem) (raftkv_cluster_problem{problem="archive_incomplete"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive has a gap or a damaged file, or records no times"
 
       # The remaining rules use each node's own metrics.
       - alert: RaftkvNoLeader

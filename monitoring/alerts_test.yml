@@ -315,7 +315,13 @@ tests:
       - {series: 'raftkv_cluster_problem{problem="backup_overdue",instance="kv1:9101",job="raftkv"}', values: '1x20'}
       - {series: 'raftkv_cluster_problem{problem="backup_overdue",instance="kv2:9101",job="raftkv"}', values: '1x20'}
       - {series: 'raftkv_cluster_problem{problem="archive_behind",instance="kv1:9101",job="raftkv"}', values: '1x2 stale _x6 1x10'}
+      - {series: 'raftkv_cluster_problem{problem="archive_incomplete",instance="kv1:9101",job="raftkv"}', values: '1x20'}
     alert_rule_test:
+      - eval_time: 8m
+        alertname: RaftkvArchiveIncomplete
+        exp_alerts:
+          - exp_labels: {job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "The archive has a gap or a damaged file, or records no times"}
       - eval_time: 8m
         alertname: RaftkvBackupOverdue
         exp_alerts:

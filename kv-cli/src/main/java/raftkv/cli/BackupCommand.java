@@ -19,7 +19,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.archive.ArchiveWriter;
 import raftkv.cli.backup.Archiver;
-import raftkv.cli.backup.ArchiverLog;
+import raftkv.cli.backup.ArchiverClock;
+import raftkv.cli.backup.Members;
 import raftkv.cli.common.AtExit;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FileError;
@@ -123,12 +124,15 @@ final class BackupCommand implements Callable<Integer> {
         new Archiver.Settings(
             bases,
             Objects.requireNonNullElse(baseEvery, DEFAULT_BASE_EVERY),
-            shared.timeoutOr(DEFAULT_TIMEOUT));
+            shared.timeoutOr(DEFAULT_TIMEOUT),
+            ArchiveWriter.MERGE_FILES);
     ClusterCalls configured = shared.client().cluster();
-    Supplier<ClusterCalls> clusters = shared.discovers() ? shared::cluster : () -> configured;
-    ArchiverLog log = new ArchiverLog(shared.terminal().err());
+    Supplier<Members> clusters =
+        () -> new Members.Remote(shared.discovers() ? shared.cluster() : configured);
     try (ArchiveWriter writer = ArchiveWriter.open(path)) {
-      return runUntilStopped(new Archiver(writer, settings, clusters, log), shared);
+      return runUntilStopped(
+          new Archiver(writer, settings, clusters, ArchiverClock.SYSTEM, shared.terminal().err()),
+          shared);
     } catch (IOException unusable) {
       return notWritten(shared, unusable);
     }

@@ -2,12 +2,14 @@ package raftkv.cli;
 
 import java.io.PrintStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Json;
 import raftkv.cli.member.MemberText;
+import raftkv.proto.kv.v1.ArchiveRange;
 import raftkv.proto.kv.v1.HealthMember;
 import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;
@@ -86,6 +88,11 @@ record HealthReport(HealthResponse health, boolean hasFailed) {
             + " (durable up to index "
             + health.getBackups().getArchiveIndex()
             + ")";
+    ArchiveRange range = health.getBackups().getArchiveRange();
+    if (range.getFirstIndex() != 0) {
+      Instant since = Instant.ofEpochSecond(range.getFirstMs() / 1_000 + 1);
+      archive += "; restorable since " + since + " (index " + range.getFirstIndex() + ")";
+    }
     return "Last backup: " + backup + (health.hasArchiveLagMs() ? archive : "");
   }
 
@@ -120,6 +127,10 @@ record HealthReport(HealthResponse health, boolean hasFailed) {
       json.with("archive_lag_ms", health.getArchiveLagMs())
           .with("archive_index", health.getBackups().getArchiveIndex())
           .with("archive_reported_ms", health.getBackups().getArchiveReportedMs());
+    }
+    if (health.getBackups().hasArchiveRange()) {
+      json.with("archive_first_index", health.getBackups().getArchiveRange().getFirstIndex())
+          .with("archive_first_ms", health.getBackups().getArchiveRange().getFirstMs());
     }
     List<Json> problems = health.getProblemsList().stream().map(HealthReport::json).toList();
     List<Json> members = health.getMembersList().stream().map(HealthReport::json).toList();

@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import raftkv.proto.kv.v1.ArchiveFault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -39,9 +40,6 @@ import raftkv.archive.Archive;
 import raftkv.archive.ArchiveWriter;
 import raftkv.archive.Problem;
 import raftkv.cli.CallFixture.Call;
-import raftkv.cli.backup.ArchiveUpkeep;
-import raftkv.cli.backup.Archiver;
-import raftkv.cli.backup.ArchiverLog;
 import raftkv.client.fake.Refusal;
 import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
@@ -67,6 +65,7 @@ class ArchiverTest {
     volatile long history = 1;
     volatile long compactedIndex;
     volatile long index;
+    volatile boolean knowsOldHashes = true;
     volatile boolean hangs;
     volatile boolean refusesOnce;
     final List<ReportBackupRequest> reports = new CopyOnWriteArrayList<>();
@@ -85,7 +84,7 @@ class ArchiverTest {
     private FollowLogResponse.Builder mark(long at) {
       return FollowLogResponse.newBuilder()
           .setIndex(at)
-          .setStateHash("%016x%016x".formatted(history, at));
+          .setStateHash(knowsOldHashes || at == index ? "%016x%016x".formatted(history, at) : "");
     }
 
     @Override
@@ -113,7 +112,7 @@ class ArchiverTest {
       }
       ByteBuffer entries = ByteBuffer.allocate(25 * (int) (last - after));
       for (int i = 0; i < last - after; i++) {
-        entries.putLong(25 * i, after + 1 + i);
+        entries.putLong(25 * i, after + 1 + i).putLong(25 * i + 8, history);
       }
       client.onNext(mark(last).setEntries(ByteString.copyFrom(entries)).setTimeMs(last).build());
       client.onError(Refusal.of(Status.Code.UNAVAILABLE, "NOT_READY").exception());
@@ -200,7 +199,8 @@ class ArchiverTest {
     followUntil(() -> !member.reports.isEmpty());
 
     assertThat(member.reports)
-        .containsOnly(ReportBackupRequest.newBuilder().setArchiveIndex(7).build());
+        .allMatch(report -> report.getArchiveIndex() == 7)
+        .allMatch(report -> report.getArchiveRange().getFirstIndex() == 7);
   }
 
   private Archive archive() throws IOException {
@@ -254,32 +254,6 @@ class ArchiverTest {
   }
 
   @Test
-  void aDirectoryThatCannotBeReadDoesNotCountAsRestorable(@TempDir Path other) throws Exception {
-    archivedFrom10To20();
-    Duration day = Duration.ofDays(1);
-    try (ArchiveWriter writer = ArchiveWriter.open(directory)) {
-      ArchiveUpkeep upkeep =
-          new ArchiveUpkeep(
-              writer,
-              new Archiver.Settings(1, day, day),
-              new ArchiverLog(new PrintStream(OutputStream.nullOutputStream())),
-              () -> 20,
-              Assertions::fail);
-      upkeep.check();
-      assertThat(upkeep.restorableIndex()).isEqualTo(20);
-
-      Path away = Files.move(directory, other.resolve("away"));
-      upkeep.check();
-      long meanwhile = upkeep.restorableIndex();
-      Files.move(away, directory);
-      upkeep.check();
-
-      assertThat(meanwhile).isZero();
-      assertThat(upkeep.restorableIndex()).isEqualTo(20);
-    }
-  }
-
-  @Test
   @Tag("long")
   void leavesAMemberThatHangs() throws Exception {
     archivedFrom10To20().hangs = true;
@@ -304,6 +278,52 @@ class ArchiverTest {
     assertThat(rewritten.err()).contains("history differs from the archive's at index 20");
     assertThat(foreign.err()).contains("belongs to cluster " + member.cluster);
     assertThat(ranges()).isEqualTo("10-20");
+  }
+
+  @Test
+  void comparesEntriesWithAMemberThatNoLongerKnowsTheHash() throws Exception {
+    Member member = archivedFrom10To20();
+    member.knowsOldHashes = false;
+    member.index = 30;
+    followUntil("10-30");
+    assertThat(archive().chains()).hasSize(1);
+
+    member.index = 40;
+    member.history = 2;
+    Call twin = follow();
+
+    assertThat(twin.code()).isEqualTo(5);
+    assertThat(twin.err()).contains("history differs from the archive's at index 30");
+    assertThat(ranges()).isEqualTo("10-30");
+  }
+
+  @Test
+  void leavesAGapIfNeitherAHashNorAnEntryCanBeCompared() throws Exception {
+    Member member = new Member(10);
+    followUntil("10-10");
+    member.knowsOldHashes = false;
+    member.index = 20;
+
+    followUntil("10-10 20-20");
+  }
+
+  @Test
+  void findsAFlippedBitTakesABaseAndReportsIt() throws Exception {
+    Member member = archivedFrom10To20();
+    member.index = 30;
+    followUntil("10-30");
+    Path segment = archive().log().get(0).path();
+    byte[] bytes = Files.readAllBytes(segment);
+    bytes[100] ^= 1;
+    Files.write(segment, bytes);
+    member.reports.clear();
+
+    followUntil(() -> member.reports.stream().anyMatch(r -> r.getArchiveRange().getFirstIndex() == 30));
+
+    assertThat(ranges()).isEqualTo("10-10 30-30");
+    assertThat(Path.of(segment + ".damaged")).exists();
+    assertThat(member.reports.get(member.reports.size() - 1).getArchiveRange().getFault())
+        .isEqualTo(ArchiveFault.ARCHIVE_FAULT_DAMAGE);
   }
 
   @Test

@@ -11,6 +11,7 @@ import raftkv.cli.common.ExitCode;
 import raftkv.cli.member.MemberText;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
+import raftkv.proto.kv.v1.ArchiveRange;
 import raftkv.proto.kv.v1.BackupStatus;
 import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;
@@ -101,6 +102,21 @@ class HealthReportTest {
         .endsWith("Last backup: 2 h ago; archive lag: 1 s (durable up to index 42)");
     assertThat(fixture.call("status", "-o", "json").out())
         .contains("\"backup_age_ms\":7200000,\"archive_lag_ms\":1500,\"archive_index\":42,");
+  }
+
+  @Test
+  void saysSinceWhenTheArchiveCanBeRestored() {
+    ArchiveRange.Builder range = ArchiveRange.newBuilder().setFirstIndex(7).setFirstMs(59_500);
+    report(
+        HEALTHY.toBuilder()
+            .setBackups(BackupStatus.newBuilder().setArchiveIndex(42).setArchiveRange(range))
+            .setArchiveLagMs(0)
+            .build());
+
+    assertThat(fixture.call("status").err())
+        .contains("index 42); restorable since 1970-01-01T00:01:00Z (index 7)");
+    assertThat(fixture.call("status", "-o", "json").out())
+        .contains("\"archive_first_index\":7,\"archive_first_ms\":59500,");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package raftkv.archive;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -11,7 +12,9 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Adds files to an archive, merges small ones and prunes old ones. A file gets its name when it is
@@ -19,12 +22,14 @@ import java.util.function.Predicate;
  */
 public final class ArchiveWriter implements AutoCloseable {
   /** Segments are merged once there are this many in a row, or they reach {@link #MERGE_BYTES}. */
-  static final int MERGE_FILES = 300;
+  public static final int MERGE_FILES = 300;
 
   static final long MERGE_BYTES = 64 << 20;
 
   /** One large fsync at the end would stall the WAL of a node on the same device. */
   private static final long SYNC_BYTES = 8 << 20;
+
+  private static final String DAMAGED = ".damaged";
 
   private final Path directory;
   private final FileChannel lock;
@@ -111,16 +116,72 @@ public final class ArchiveWriter implements AutoCloseable {
         });
   }
 
+  /** Reads a whole segment, and returns its last entries with the last mark. */
+  public Block lastEntries(Segment segment) throws IOException {
+    ByteString[] entries = {ByteString.EMPTY};
+    Mark mark =
+        segment.read(each -> entries[0] = each.entries().isEmpty() ? entries[0] : each.entries());
+    return new Block(entries[0], mark);
+  }
+
   /**
-   * Copies each full run of small segments into one. The small ones stay until {@link #prune}.
+   * Checks every byte of a base or segment.
    *
+   * @throws ArchiveException if it is damaged
+   */
+  public void verify(String name) throws IOException {
+    Path file = directory.resolve(name);
+    if (Objects.requireNonNull(FileName.parse(file)).isBase()) {
+      Base.open(file).verify(bytes -> {});
+    } else {
+      Segment.open(file).lastMark();
+    }
+  }
+
+  /** Takes a damaged file out of the archive, and returns its new path. It is pruned as before. */
+  public Path setAside(String name) throws IOException {
+    Path renamed = directory.resolve(name + DAMAGED);
+    Files.move(directory.resolve(name), renamed, StandardCopyOption.ATOMIC_MOVE);
+    sync(directory);
+    return renamed;
+  }
+
+  /** Whether the directory has a file that was {@linkplain #setAside set aside}. */
+  public boolean hasSetAside() throws IOException {
+    return !namesSetAside().isEmpty();
+  }
+
+  private List<FileName> namesSetAside() throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .map(Path::toString)
+          .filter(file -> file.endsWith(DAMAGED))
+          .map(file -> FileName.parse(Path.of(file.substring(0, file.length() - DAMAGED.length()))))
+          .filter(Objects::nonNull)
+          .toList();
+    }
+  }
+
+  /** Merges runs of {@link #MERGE_FILES}. */
+  public void merge(Archive archive) throws IOException {
+    merge(archive, MERGE_FILES);
+  }
+
+  /**
+   * Copies each run of small segments into one, once it is full or ends at a gap. The small ones
+   * stay until {@link #prune}.
+   *
+   * @param files the length of a full run
    * @throws ArchiveException if one of them is damaged
    */
-  public void merge(Archive archive) throws IOException {
+  public void merge(Archive archive, int files) throws IOException {
     List<Segment> run = new ArrayList<>();
     long bytes = 0;
     for (Segment segment : archive.log()) {
       if (!run.isEmpty() && run.get(run.size() - 1).lastIndex() + 1 != segment.firstIndex()) {
+        if (run.size() > 1 && segment.startsLog()) {
+          mergeRun(run, bytes);
+        }
         run.clear();
       }
       if (segment.merged() || segment.sizeBytes() >= MERGE_BYTES) {
@@ -129,14 +190,15 @@ public final class ArchiveWriter implements AutoCloseable {
       }
       bytes = (run.isEmpty() ? 0 : bytes) + segment.sizeBytes();
       run.add(segment);
-      if (run.size() >= MERGE_FILES || bytes >= MERGE_BYTES) {
-        merge(run, bytes - (run.size() - 1L) * Segment.HEADER_BYTES);
+      if (run.size() >= files || bytes >= MERGE_BYTES) {
+        mergeRun(run, bytes);
         run.clear();
       }
     }
   }
 
-  private void merge(List<Segment> run, long size) throws IOException {
+  private void mergeRun(List<Segment> run, long bytes) throws IOException {
+    long size = bytes - (run.size() - 1L) * Segment.HEADER_BYTES;
     Segment head = run.get(0);
     long last = run.get(run.size() - 1).lastIndex();
     Path path = FileName.ofSegment(head.firstIndex(), last).in(directory);
@@ -209,6 +271,11 @@ public final class ArchiveWriter implements AutoCloseable {
     for (FileName name : names) {
       if (name.lastIndex() < baseIndex) {
         Files.deleteIfExists(name.in(directory));
+      }
+    }
+    for (FileName name : namesSetAside()) {
+      if (name.lastIndex() < baseIndex) {
+        Files.deleteIfExists(directory.resolve(name + DAMAGED));
       }
     }
   }

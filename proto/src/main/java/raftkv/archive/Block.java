@@ -27,7 +27,7 @@ public record Block(ByteString entries, Mark mark) {
   }
 
   /** The index before the first entry. */
-  long previousIndex() {
+  public long previousIndex() {
     return entries.size() < Long.BYTES
         ? mark.index()
         : entries.substring(0, Long.BYTES).asReadOnlyByteBuffer().getLong() - 1;

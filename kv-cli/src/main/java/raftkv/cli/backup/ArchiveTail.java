@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import raftkv.archive.ArchiveWriter;
 import raftkv.archive.Block;
 import raftkv.archive.Mark;
@@ -19,28 +20,41 @@ final class ArchiveTail {
   private static final long FLUSH_BYTES = 8 << 20;
 
   private final ArchiveWriter writer;
+  private final ArchiverClock clock;
   private final List<Block> blocks = new ArrayList<>();
   private long bytes;
-  private long flushedNanos = System.nanoTime() - FLUSH_NANOS;
+  private long flushedNanos;
   private boolean startsLog;
   private Mark received = new Mark(0, "", 0);
   private volatile Mark durable = received;
+  private @Nullable Block lastEntries;
 
-  ArchiveTail(ArchiveWriter writer) {
+  ArchiveTail(ArchiveWriter writer, ArchiverClock clock) {
     this.writer = writer;
+    this.clock = clock;
+    this.flushedNanos = clock.nanos() - FLUSH_NANOS;
   }
 
-  /**
-   * Continues after a mark. What was not flushed is dropped.
-   *
-   * @param afterGap whether the archive's log does not reach the mark
-   */
-  void continueAt(Mark mark, boolean afterGap) {
+  /** Continues the archive's log after its last entries. */
+  void continueAfter(Block last) {
+    startAt(last.mark());
+    startsLog = false;
+    lastEntries = last;
+  }
+
+  /** Continues at a mark that the archive's log does not reach. What was not flushed is dropped. */
+  void startAt(Mark mark) {
     blocks.clear();
     bytes = 0;
-    startsLog = afterGap;
+    startsLog = true;
+    lastEntries = null;
     received = mark;
     durable = new Mark(mark.index(), mark.stateHash(), 0);
+  }
+
+  /** The entries that end at {@link #received}; null if there are none since a gap. */
+  @Nullable Block lastEntries() {
+    return lastEntries;
   }
 
   Mark received() {
@@ -53,6 +67,11 @@ final class ArchiveTail {
   }
 
   void add(Block block) {
+    if (!block.entries().isEmpty()) {
+      lastEntries = block;
+    } else if (!block.mark().hasTime() && !received.stateHash().isEmpty()) {
+      return;
+    }
     int size = blocks.size();
     if (block.entries().isEmpty() && size >= 2 && blocks.get(size - 1).entries().isEmpty()) {
       blocks.remove(size - 1);
@@ -66,13 +85,13 @@ final class ArchiveTail {
   }
 
   boolean isDue() {
-    return bytes >= FLUSH_BYTES || (bytes > 0 && System.nanoTime() - flushedNanos >= FLUSH_NANOS);
+    return bytes >= FLUSH_BYTES || (bytes > 0 && clock.nanos() - flushedNanos >= FLUSH_NANOS);
   }
 
   /** Writes the entries, if there are any. After a failure, they stay for another attempt. */
   void flush(String clusterId) throws IOException {
     if (bytes > 0) {
-      flushedNanos = System.nanoTime();
+      flushedNanos = clock.nanos();
       writer.append(clusterId, startsLog, blocks);
       blocks.clear();
       bytes = 0;

@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -11,12 +12,11 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.archive.Archive;
 import raftkv.archive.ArchiveException;
 import raftkv.archive.ArchiveWriter;
@@ -24,15 +24,13 @@ import raftkv.archive.Base;
 import raftkv.archive.Chain;
 import raftkv.archive.Problem;
 import raftkv.cli.common.FileError;
-import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
-import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
 
 /**
- * Takes base backups, merges and prunes, on a thread of its own so that the log never waits for it.
- * Each pass decides from the directory alone, so it also repairs what a kill or a deleted file has
- * left.
+ * Takes base backups, rechecks, merges and prunes, on a thread of its own so that the log never
+ * waits for it. Each pass decides from the directory alone, so it also repairs what a kill or a
+ * deleted file has left.
  */
 public final class ArchiveUpkeep implements Runnable {
   private static final Duration INTERVAL = Duration.ofSeconds(30);
@@ -49,6 +47,8 @@ public final class ArchiveUpkeep implements Runnable {
   /** After this, the next base may be smaller than the one that did not fit. */
   private static final Duration MAX_SPACE_WAIT = Duration.ofHours(1);
 
+  private static final Duration POLL = Duration.ofMillis(50);
+
   private static final String BASE = "base";
   private static final String FILES = "files";
 
@@ -57,36 +57,48 @@ public final class ArchiveUpkeep implements Runnable {
   private final ArchiverLog log;
   private final LongSupplier durableIndex;
   private final Supplier<Archiver.Source> source;
-  private final Semaphore wakeups = new Semaphore(0);
-  private final Set<String> damagedFiles = ConcurrentHashMap.newKeySet();
+  private final ArchiverClock clock;
+  private final Retention retention;
+  private final Recheck recheck;
+
+  /** Files that every scan reads whole, and so leaves out while that fails. */
+  private final Set<String> suspects = ConcurrentHashMap.newKeySet();
+
   private List<Problem> reported = List.of();
   private Duration basePause = Duration.ZERO;
-  private long baseDueNanos = System.nanoTime();
-  private volatile String clusterId = "";
+  private long baseDueNanos;
+  private @Nullable Long passDueNanos;
+  private volatile boolean woken;
   private volatile long baseBytes;
-  private volatile long restorableIndex;
+  private volatile Coverage coverage = Coverage.NONE;
   private volatile boolean needsSpace;
 
-  public ArchiveUpkeep(
+  ArchiveUpkeep(
       ArchiveWriter writer,
       Archiver.Settings settings,
       ArchiverLog log,
+      ArchiverClock clock,
       LongSupplier durableIndex,
       Supplier<Archiver.Source> source) {
     this.writer = writer;
     this.settings = settings;
     this.log = log;
+    this.clock = clock;
     this.durableIndex = durableIndex;
     this.source = source;
+    this.retention = new Retention(settings.keep(), settings.baseEvery(), clock::modifiedMillis);
+    this.recheck = new Recheck(clock);
+    this.baseDueNanos = clock.nanos();
   }
 
-  /** The end of the newest chain at the last pass; 0 if it did not reach the end of the log. */
-  public long restorableIndex() {
-    return restorableIndex;
+  /** What the last pass found. */
+  Coverage coverage() {
+    return coverage;
   }
 
+  /** The first pass waits for this. */
   void wake() {
-    wakeups.release();
+    woken = true;
   }
 
   /** Has the next pass delete replaced files without the usual delay. */
@@ -97,81 +109,140 @@ public final class ArchiveUpkeep implements Runnable {
     }
   }
 
-  /** Has later scans check this file whole, and so leave it out. */
+  /**
+   * Renames a damaged file. Then a restart does not forget the damage, and a copy tool does not
+   * replace a good file with it.
+   */
   void onDamaged(ArchiveException damage) {
-    damagedFiles.add(damage.fileName());
+    suspects.add(damage.fileName());
+    try {
+      if (damage.problem().kind() == Problem.Kind.DAMAGED) {
+        Path renamed = writer.setAside(damage.fileName());
+        log.warn(damage.getMessage() + "; renamed it to " + renamed.getFileName());
+      }
+    } catch (IOException failed) {
+      log.warn(FILES, damage.getMessage() + "; cannot rename it in " + describe(failed));
+    }
   }
 
-  /** Of several clusters, takes the one with the highest index, which the members must confirm. */
-  Archive scan() throws IOException {
-    Archive archive = Archive.scan(writer.directory(), damagedFiles);
-    List<String> ids = archive.clusterIds();
-    if (clusterId.isEmpty() && !ids.isEmpty()) {
-      clusterId = ids.get(ids.size() - 1);
+  /** Reads the headers of a cluster's files. Without an id, takes the one with the last index. */
+  Archive scan(String clusterId) throws IOException {
+    Archive all = Archive.scan(writer.directory(), suspects);
+    List<String> ids = all.clusterIds();
+    if (ids.isEmpty() || (ids.size() == 1 && ids.contains(clusterId))) {
+      return all;
     }
-    return ids.size() < 2 ? archive : archive.of(clusterId);
+    return all.of(clusterId.isEmpty() ? ids.get(ids.size() - 1) : clusterId);
+  }
+
+  private Archive scan() throws IOException {
+    return scan(source.get().clusterId());
   }
 
   @Override
   public void run() {
     try {
-      wakeups.acquire();
       while (true) {
-        wakeups.drainPermits();
-        long pauseNanos = INTERVAL.toNanos();
-        check();
-        if (!basePause.isZero()) {
-          long left = baseDueNanos - System.nanoTime();
-          pauseNanos = Math.min(pauseNanos, left > 0 ? left : SPACE_INTERVAL.toNanos());
+        if (isDue()) {
+          check();
+        } else {
+          clock.sleep(POLL);
         }
-        var unused = wakeups.tryAcquire(pauseNanos, TimeUnit.NANOSECONDS);
       }
     } catch (InterruptedException stopped) {
       // The archiver ends.
     }
   }
 
+  public boolean isDue() {
+    return woken || (passDueNanos != null && clock.nanos() - passDueNanos >= 0);
+  }
+
   /** One pass. */
   public void check() throws InterruptedException {
+    woken = false;
     try {
-      if (needsBase() && mayTryBase()) {
-        takeBase();
-        var unused = needsBase();
+      Archive archive = survey();
+      if (recheck(archive)) {
+        archive = survey();
       }
-      tidy();
+      if (needsBase(archive) && mayTryBase()) {
+        takeBase();
+        archive = survey();
+      }
+      tidy(archive);
       log.clear(FILES);
     } catch (ArchiveException damage) {
-      if (damagedFiles.add(damage.fileName())) {
+      if (!suspects.contains(damage.fileName())) {
         wake();
       }
-      log.warn(FILES, String.valueOf(damage.getMessage()));
+      onDamaged(damage);
     } catch (IOException | UncheckedIOException failed) {
       throwIfStopped();
       needsSpace = true;
       log.warn(FILES, "cannot merge or prune in " + describe(failed));
     }
+    long pauseNanos = INTERVAL.toNanos();
+    if (!basePause.isZero()) {
+      long left = baseDueNanos - clock.nanos();
+      pauseNanos = Math.min(pauseNanos, left > 0 ? left : SPACE_INTERVAL.toNanos());
+    }
+    passDueNanos = clock.nanos() + pauseNanos;
   }
 
-  private boolean needsBase() throws IOException {
+  /** Scans the directory, and publishes what can be restored. */
+  private Archive survey() throws IOException {
     long index = durableIndex.getAsLong();
-    Archive archive;
     try {
-      archive = scan();
+      Archive archive = scan();
+      boolean hasBadFile = archive.problems().stream().anyMatch(ArchiveUpkeep::isBadFile);
+      if (!hasBadFile) {
+        suspects.clear();
+      }
+      coverage = Coverage.of(archive, index, hasBadFile || writer.hasSetAside(), clock);
+      if (!archive.chains().isEmpty()) {
+        report(archive.problems());
+      }
+      return archive;
     } catch (IOException | UncheckedIOException unreadable) {
       // On an idle cluster, no failed write would show that the directory is gone.
-      restorableIndex = 0;
+      coverage = Coverage.NONE;
       throw unreadable;
     }
+  }
+
+  private static boolean isBadFile(Problem problem) {
+    return problem.kind() == Problem.Kind.DAMAGED || problem.kind() == Problem.Kind.UNREADABLE;
+  }
+
+  /** Reads the files that are due, and returns whether any has failed. */
+  private boolean recheck(Archive archive) throws InterruptedException {
+    boolean failed = false;
+    for (String name : recheck.next(archive)) {
+      try {
+        writer.verify(name);
+      } catch (NoSuchFileException pruned) {
+        // It was deleted since the round began.
+      } catch (ArchiveException damage) {
+        onDamaged(damage);
+        failed = true;
+      } catch (IOException unreadable) {
+        throwIfStopped();
+        suspects.add(name);
+        failed = true;
+      }
+    }
+    return failed;
+  }
+
+  private boolean needsBase(Archive archive) {
     List<Chain> chains = archive.chains();
-    restorableIndex = archive.endIndex() < index ? 0 : archive.endIndex();
-    if (chains.isEmpty()) {
+    if (!coverage.reachesLog()) {
       return true;
     }
-    report(archive.problems());
     Base newest = chains.get(chains.size() - 1).base();
     boolean needed =
-        restorableIndex == 0
-            || (index > newest.index() && isOlder(newest.path(), settings.baseEvery()));
+        durableIndex.getAsLong() > newest.index() && isOlder(newest.path(), settings.baseEvery());
     if (!needed) {
       basePause = Duration.ZERO;
     }
@@ -180,7 +251,7 @@ public final class ArchiveUpkeep implements Runnable {
 
   /** While the last attempt's base would still not fit, no node is asked for a snapshot. */
   private boolean mayTryBase() {
-    long overdueNanos = System.nanoTime() - baseDueNanos;
+    long overdueNanos = clock.nanos() - baseDueNanos;
     return overdueNanos >= 0
         && (writer.directory().toFile().getUsableSpace() >= baseBytes
             || overdueNanos >= MAX_SPACE_WAIT.toNanos());
@@ -193,33 +264,33 @@ public final class ArchiveUpkeep implements Runnable {
     reported = problems;
   }
 
-  private void tidy() throws IOException {
+  private void tidy(Archive before) throws IOException {
     boolean urgent = needsSpace;
     needsSpace = false;
     Predicate<Path> isSettled = file -> urgent || isOlder(file, GRACE);
-    Retention retention =
-        new Retention(settings.keep(), settings.baseEvery(), file -> file.toFile().lastModified());
-    Archive archive = scan();
-    int keep = retention.chainsToKeep(settled(archive, isSettled));
-    for (Base base : writer.prune(archive, keep, isSettled)) {
+    List<Chain> settled =
+        before.chains().stream().filter(chain -> isSettled.test(chain.base().path())).toList();
+    for (Base base : writer.prune(before, retention.chainsToKeep(settled), isSettled)) {
       log.info("deleted the chain of " + base.path().getFileName());
     }
-    archive = scan();
-    for (Chain chain; (chain = retention.surplus(archive.chains())) != null; ) {
+    // A base that the log has not reached yet would look as if it followed a gap.
+    long index = durableIndex.getAsLong();
+    Archive archive = survey();
+    for (Chain chain; (chain = retention.surplus(upTo(index, archive))) != null; ) {
       writer.delete(archive, chain);
       log.warn("deleted the chain of " + chain.base().path().getFileName() + ", between two gaps");
-      archive = scan();
+      archive = survey();
     }
-    writer.merge(archive);
+    writer.merge(archive, settings.mergeFiles());
   }
 
-  private static List<Chain> settled(Archive archive, Predicate<Path> isSettled) {
-    return archive.chains().stream().filter(chain -> isSettled.test(chain.base().path())).toList();
+  private static List<Chain> upTo(long index, Archive archive) {
+    return archive.chains().stream().filter(chain -> chain.base().index() <= index).toList();
   }
 
   /** A file from the future counts too, or a clock that was set back would stop all upkeep. */
-  private static boolean isOlder(Path file, Duration age) {
-    return Math.abs(System.currentTimeMillis() - file.toFile().lastModified()) >= age.toMillis();
+  private boolean isOlder(Path file, Duration age) {
+    return Math.abs(clock.wallMillis() - clock.modifiedMillis(file)) >= age.toMillis();
   }
 
   /** Starts with the member that the log comes from, which is known to be current. */
@@ -249,20 +320,18 @@ public final class ArchiveUpkeep implements Runnable {
     }
     basePause = basePause.isZero() ? MIN_BASE_PAUSE : basePause.multipliedBy(2);
     basePause = basePause.compareTo(MAX_BASE_PAUSE) > 0 ? MAX_BASE_PAUSE : basePause;
-    baseDueNanos = System.nanoTime() + basePause.toNanos();
+    baseDueNanos = clock.nanos() + basePause.toNanos();
     log.warn(BASE, "cannot take a base backup, will retry: " + failure);
   }
 
-  private void receiveBase(ClusterCalls cluster, int endpoint, String clusterId)
+  private void receiveBase(Members cluster, int endpoint, String clusterId)
       throws IOException, InterruptedException {
     AtomicReference<BackupResponse> first = new AtomicReference<>();
     try (BackupFile file = BackupFile.beside(writer.basePath(0))) {
       BackupResponse last =
           cluster
-              .backup(
+              .base(
                   endpoint,
-                  // A base alone must not count as the cluster's last backup.
-                  BackupRequest.newBuilder().setClientReports(true).build(),
                   settings.baseTimeout(),
                   message ->
                       onMessage(message, first.compareAndSet(null, message), file, clusterId))

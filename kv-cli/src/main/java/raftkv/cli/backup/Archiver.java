@@ -1,7 +1,9 @@
 // One thing: which member the log comes from, and where it continues after a failure.
 package raftkv.cli.backup;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,10 +22,10 @@ import raftkv.archive.Problem;
 import raftkv.archive.Segment;
 import raftkv.cli.common.BackupReports;
 import raftkv.cli.common.Futures;
-import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
-import raftkv.client.LogStream;
 import raftkv.client.session.CopyFailure;
+import raftkv.proto.kv.v1.ArchiveFault;
+import raftkv.proto.kv.v1.ArchiveRange;
 import raftkv.proto.kv.v1.FollowLogResponse;
 import raftkv.proto.kv.v1.ReportBackupRequest;
 import raftkv.proto.kv.v1.ResponseHeader;
@@ -50,6 +52,9 @@ public final class Archiver {
   /** A gap is permanent, so a member that may still have the log gets this long to respond. */
   private static final long GAP_DELAY_NANOS = Duration.ofSeconds(5).toNanos();
 
+  /** If every member's clock differs, the archiver's own is wrong, and switching cannot help. */
+  private static final long CLOCK_SWITCH_NANOS = Duration.ofMinutes(1).toNanos();
+
   private static final long REPORT_NANOS = Duration.ofSeconds(1).toNanos();
   private static final Set<String> DENIALS =
       Set.of(
@@ -60,16 +65,25 @@ public final class Archiver {
   private static final String MEMBERS = "members";
   private static final String DISK = "disk";
   private static final String REPORTS = "reports";
+  private static final String CLOCK = "clock";
 
   private final ArchiveWriter writer;
-  private final Supplier<ClusterCalls> clusters;
+  private final Supplier<Members> clusters;
   private final ArchiverLog log;
+  private final ArchiverClock clock;
   private final ArchiveTail tail;
   private final ArchiveUpkeep upkeep;
   private volatile @Nullable Source source;
   private volatile @Nullable Long stopNanos;
   private volatile @Nullable Throwable upkeepFault;
   private String clusterId = "";
+  private @Nullable Follower follower;
+
+  /** The members that are being tried. Looking them up can take seconds. */
+  private @Nullable Members round;
+
+  /** Why each member has failed since one last served, or since all were tried. */
+  private final List<Failure> failures = new ArrayList<>();
 
   /** The index from which this run's log is contiguous. */
   private long startIndex;
@@ -88,18 +102,20 @@ public final class Archiver {
   private boolean restorable;
   private int nextEndpoint;
   private long silenceNanos = MIN_SILENCE_NANOS;
-  private long reportedNanos = System.nanoTime() - REPORT_NANOS;
+  private long reportedNanos;
+  private long clockSwitchNanos;
 
   /**
    * The options.
    *
    * @param keep the number of bases
    * @param baseTimeout for the transfer of one base
+   * @param mergeFiles how many small segments make a merged one
    */
-  public record Settings(int keep, Duration baseEvery, Duration baseTimeout) {}
+  public record Settings(int keep, Duration baseEvery, Duration baseTimeout, int mergeFiles) {}
 
   /** The member that the log comes from. */
-  public record Source(ClusterCalls cluster, int endpoint, String clusterId) {}
+  record Source(Members cluster, int endpoint, String clusterId) {}
 
   /** A member cannot continue this archive, now or later. */
   public static final class WrongCluster extends RuntimeException {
@@ -110,10 +126,23 @@ public final class Archiver {
     }
   }
 
+  /** A member cannot show that its log continues the archive. That counts as not having it. */
+  private static final class Unconfirmed extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    Unconfirmed(long index) {
+      super("it no longer knows the state hash at index " + index);
+    }
+  }
+
   /** Why a member did not serve. The cause is null if it was silent, or sent nonsense. */
   private record Failure(String endpoint, String text, @Nullable RuntimeException cause) {
     boolean is(String reason) {
       return cause instanceof KvException refused && refused.reason().equals(reason);
+    }
+
+    boolean lacksLog() {
+      return is(KvException.COMPACTED) || cause instanceof Unconfirmed;
     }
 
     boolean isDenial() {
@@ -121,19 +150,33 @@ public final class Archiver {
     }
   }
 
+  /** Prepares an archiver that logs to {@code err}. */
   public Archiver(
-      ArchiveWriter writer, Settings settings, Supplier<ClusterCalls> clusters, ArchiverLog log) {
+      ArchiveWriter writer,
+      Settings settings,
+      Supplier<Members> clusters,
+      ArchiverClock clock,
+      PrintStream err) {
     this.writer = writer;
     this.clusters = clusters;
-    this.log = log;
-    this.tail = new ArchiveTail(writer);
+    this.clock = clock;
+    this.log = new ArchiverLog(err, clock);
+    this.tail = new ArchiveTail(writer, clock);
     this.upkeep =
         new ArchiveUpkeep(
             writer,
             settings,
             log,
+            clock,
             () -> tail.durable().index(),
             () -> Objects.requireNonNull(source));
+    this.reportedNanos = clock.nanos() - REPORT_NANOS;
+    this.clockSwitchNanos = clock.nanos() - CLOCK_SWITCH_NANOS;
+  }
+
+  /** For a caller that runs {@link #step} and the upkeep's passes itself. */
+  public ArchiveUpkeep upkeep() {
+    return upkeep;
   }
 
   /**
@@ -150,12 +193,13 @@ public final class Archiver {
     thread.setUncaughtExceptionHandler((ended, fault) -> upkeepFault = fault);
     thread.start();
     try {
-      while (stopNanos == null) {
-        tryEachMember();
+      while (!isDrained()) {
+        step();
       }
     } catch (InterruptedException interrupted) {
       // The same as a stop.
     } finally {
+      closeStream();
       thread.interrupt();
       awaitEnd(thread);
     }
@@ -165,28 +209,46 @@ public final class Archiver {
 
   /** Can be called from any thread. */
   public void stop() {
-    stopNanos = System.nanoTime() + DRAIN_NANOS;
+    stopNanos = clock.nanos() + DRAIN_NANOS;
   }
 
-  /**
-   * Called about once a second while the archive can be restored up to an index.
-   *
-   * @param timeMillis when that index was the cluster's newest; 0 while catching up
-   */
-  private void onRestorable(long index, long timeMillis) {
-    if (!restorable) {
+  private boolean isDrained() {
+    if (upkeepFault != null) {
+      throw new IllegalStateException("the archive's upkeep has failed", upkeepFault);
+    }
+    Long at = stopNanos;
+    return at != null && (follower == null || clock.nanos() - at >= 0);
+  }
+
+  /** Tells the cluster what can be restored, once a second and without holding up the log. */
+  private void report(boolean clocksDiffer) {
+    Coverage range = upkeep.coverage();
+    boolean continues = range.reachesLog() && range.lastIndex() >= startIndex;
+    Mark durable = tail.durable();
+    long index = continues ? Math.max(range.lastIndex(), durable.index()) : range.lastIndex();
+    if (continues && !restorable) {
       log.info(
-          "the archive is restorable up to index "
-              + index
-              + (timeMillis == 0 ? ", and catching up" : ""));
+          ("the archive is restorable up to index " + index)
+              + (durable.hasTime() || clocksDiffer ? "" : ", and catching up"));
     }
-    if (report.isDone()) {
-      sendReport(Objects.requireNonNull(source), index);
+    restorable = continues;
+    if (index == 0 || clock.nanos() - reportedNanos < REPORT_NANOS || !report.isDone()) {
+      return;
     }
+    reportedNanos = clock.nanos();
+    ArchiveRange.Builder details =
+        ArchiveRange.newBuilder()
+            .setFirstIndex(range.firstIndex())
+            .setFirstMs(range.firstMillis())
+            .setFault(range.fault());
+    if (range.fault() != ArchiveFault.ARCHIVE_FAULT_DAMAGE && (clocksDiffer || !continues)) {
+      details.setFault(
+          continues ? ArchiveFault.ARCHIVE_FAULT_CLOCK : ArchiveFault.ARCHIVE_FAULT_GAP);
+    }
+    send(ReportBackupRequest.newBuilder().setArchiveIndex(index).setArchiveRange(details).build());
   }
 
-  /** Tells the cluster's health monitoring, without holding up the log. */
-  private void sendReport(Source member, long index) {
+  private void send(ReportBackupRequest progress) {
     try {
       Futures.on(report);
       failedReports = 0;
@@ -196,8 +258,8 @@ public final class Archiver {
         log.warn(REPORTS, "cannot report the archive's progress: " + failed.getMessage());
       }
     }
-    ReportBackupRequest progress = ReportBackupRequest.newBuilder().setArchiveIndex(index).build();
-    report = member.cluster().reportBackup(member.endpoint(), progress, BackupReports.TIMEOUT);
+    Source member = Objects.requireNonNull(source);
+    report = member.cluster().report(member.endpoint(), progress);
   }
 
   private static void awaitEnd(Thread thread) {
@@ -208,9 +270,9 @@ public final class Archiver {
     }
   }
 
-  /** Continues after the last intact segment. */
-  private void resume() throws IOException {
-    Archive archive = upkeep.scan();
+  /** Reads the directory, to continue after the last intact segment. Precedes the first step. */
+  public void resume() throws IOException {
+    Archive archive = upkeep.scan("");
     for (Problem problem : archive.problems()) {
       if (problem.kind() == Problem.Kind.NEWER_FORMAT
           || problem.kind() == Problem.Kind.UNREADABLE) {
@@ -221,7 +283,8 @@ public final class Archiver {
     List<Segment> segments = archive.log();
     try {
       if (!segments.isEmpty()) {
-        continueAt(segments.get(segments.size() - 1).lastMark(), false);
+        tail.continueAfter(writer.lastEntries(segments.get(segments.size() - 1)));
+        startIndex = tail.received().index();
       } else {
         skipGap(archive);
       }
@@ -231,8 +294,8 @@ public final class Archiver {
     }
   }
 
-  private void continueAt(Mark mark, boolean afterGap) {
-    tail.continueAt(mark, afterGap);
+  private void startAt(Mark mark) {
+    tail.startAt(mark);
     startIndex = mark.index();
     skipsAhead = false;
   }
@@ -242,47 +305,73 @@ public final class Archiver {
     int chains = archive.chains().size();
     Base newest = chains == 0 ? null : archive.chains().get(chains - 1).base();
     if (newest != null && newest.index() > tail.received().index()) {
-      continueAt(new Mark(newest.index(), newest.stateHash(), 0), true);
+      startAt(new Mark(newest.index(), newest.stateHash(), 0));
     } else {
       skipsAhead = true;
     }
   }
 
-  private void tryEachMember() throws InterruptedException {
-    ClusterCalls cluster = clusters.get();
-    List<Failure> failures = new ArrayList<>();
-    int endpoints = cluster.endpoints().size();
-    while (failures.size() < endpoints && stopNanos == null) {
-      int endpoint = nextEndpoint % endpoints;
-      nextEndpoint = endpoint + 1;
-      Follower follower = new Follower(cluster, endpoint);
-      Failure failure = follower.follow();
-      flushPatiently();
-      if (follower.served) {
-        if (failure != null) {
-          log.warn("lost " + failure.endpoint() + ": " + failure.text());
-        }
-        Thread.sleep(endpoints == 1 ? PAUSE.toMillis() : 0);
-        return;
-      }
-      if (failure != null) {
-        failures.add(failure);
-      }
+  /** Waits briefly for one message, or else makes one attempt to write or to connect. */
+  public void step() throws InterruptedException {
+    Follower current = follower;
+    if (current == null) {
+      connect();
+      return;
     }
-    if (stopNanos == null) {
-      onNoMember(failures);
+    Failure failure = current.receive();
+    if (failure != null) {
+      closeStream();
+      onEnd(current, failure);
+    } else if (tail.isDue() && !tryFlush()) {
+      closeStream();
     }
   }
 
-  private void onNoMember(List<Failure> failures) throws InterruptedException {
-    if (isLogGone(failures)) {
+  /** No stream is open until the tail is written, so a full disk costs the cluster nothing. */
+  private void connect() throws InterruptedException {
+    if (!tryFlush()) {
+      clock.sleep(DISK_PAUSE);
+      return;
+    }
+    Members cluster = round == null || failures.isEmpty() ? clusters.get() : round;
+    round = cluster;
+    if (failures.size() >= cluster.endpoints().size()) {
+      onNoMember();
+      failures.clear();
+    } else {
+      int endpoint = nextEndpoint % cluster.endpoints().size();
+      nextEndpoint = endpoint + 1;
+      follower = new Follower(cluster, endpoint);
+    }
+  }
+
+  private void closeStream() {
+    if (follower != null) {
+      follower.stream.close();
+      follower = null;
+    }
+  }
+
+  private void onEnd(Follower ended, Failure failure) throws InterruptedException {
+    if (!ended.served) {
+      failures.add(failure);
+      return;
+    }
+    log.warn("lost " + failure.endpoint() + ": " + failure.text());
+    if (ended.cluster.endpoints().size() == 1) {
+      clock.sleep(PAUSE);
+    }
+  }
+
+  private void onNoMember() throws InterruptedException {
+    if (isLogGone()) {
       compactedNanos = null;
       log.warn(
           "no reachable member still has the log after index "
               + tail.received().index()
               + ": the archive will have a gap, and continue from a new base backup");
       try {
-        skipGap(upkeep.scan());
+        skipGap(upkeep.scan(clusterId));
       } catch (IOException unreadable) {
         skipsAhead = true;
       }
@@ -298,15 +387,15 @@ public final class Archiver {
     }
     List<String> reasons = failures.stream().map(f -> f.endpoint() + ": " + f.text()).toList();
     log.warn(MEMBERS, "no member serves the log, will retry: " + String.join("; ", reasons));
-    Thread.sleep(PAUSE.toMillis());
+    clock.sleep(PAUSE);
   }
 
-  private boolean isLogGone(List<Failure> failures) {
-    long compacted = failures.stream().filter(f -> f.is(KvException.COMPACTED)).count();
+  private boolean isLogGone() {
+    long compacted = failures.stream().filter(Failure::lacksLog).count();
     if (compacted == 0) {
       return false;
     }
-    long now = System.nanoTime();
+    long now = clock.nanos();
     long since = Objects.requireNonNullElse(compactedNanos, now);
     compactedNanos = since;
     return compacted == failures.size() || now - since >= GAP_DELAY_NANOS;
@@ -319,13 +408,6 @@ public final class Archiver {
         || (failure.cause() instanceof KvException refused
             && BackupReports.isUnsupported(refused)
             && !wasServed);
-  }
-
-  /** No stream is open meanwhile, so a full disk costs the cluster nothing. */
-  private void flushPatiently() throws InterruptedException {
-    while (!tryFlush() && stopNanos == null) {
-      Thread.sleep(DISK_PAUSE.toMillis());
-    }
   }
 
   private boolean tryFlush() throws InterruptedException {
@@ -353,7 +435,8 @@ public final class Archiver {
     if (!clusterId.isEmpty() && !clusterId.equals(header.getClusterId())) {
       throw new WrongCluster(
           ("it belongs to cluster " + header.getClusterId() + ", and the archive to " + clusterId)
-              + ". A new or restored cluster needs a new directory; otherwise check --endpoints");
+              + ". A new or restored cluster needs a new directory: move this one away. Otherwise,"
+              + " check --endpoints");
     }
   }
 
@@ -365,24 +448,34 @@ public final class Archiver {
 
   /** One stream from one member. */
   private final class Follower {
-    private final ClusterCalls cluster;
+    final Members cluster;
+    final Members.Log stream;
     private final int endpoint;
     private final String address;
+    private final MarkCheck marks;
+    private long heardNanos = clock.nanos();
     private boolean begun;
     boolean served;
 
-    Follower(ClusterCalls cluster, int endpoint) {
+    Follower(Members cluster, int endpoint) {
       this.cluster = cluster;
       this.endpoint = endpoint;
       this.address = cluster.endpoints().get(endpoint);
+      this.marks = new MarkCheck(clock, () -> Futures.orNull(cluster.wallMillis(endpoint)));
+      this.stream = cluster.followLog(endpoint, skipsAhead ? 0 : tail.received().index());
     }
 
-    /** Returns null if the archiver stops, or cannot write. */
-    @Nullable Failure follow() throws InterruptedException {
-      try (LogStream stream =
-          cluster.followLog(endpoint, skipsAhead ? 0 : tail.received().index())) {
-        return receive(stream);
-      } catch (WrongCluster wrong) {
+    /** Waits briefly for a message. Returns null if the stream goes on. */
+    @Nullable Failure receive() throws InterruptedException {
+      try {
+        FollowLogResponse message = stream.next(POLL);
+        if (message == null) {
+          return clock.nanos() - heardNanos < silenceNanos ? null : silent();
+        }
+        Failure failure = begun ? accept(message) : begin(message);
+        heardNanos = clock.nanos();
+        return failure;
+      } catch (WrongCluster | Unconfirmed wrong) {
         return new Failure(address, String.valueOf(wrong.getMessage()), wrong);
       } catch (KvException ended) {
         if (ended.reason().equals("FUTURE_INDEX")) {
@@ -397,88 +490,97 @@ public final class Archiver {
       }
     }
 
-    private @Nullable Failure receive(LogStream stream) throws InterruptedException {
-      long heardNanos = System.nanoTime();
-      while (!isDrained()) {
-        FollowLogResponse message = stream.next(POLL);
-        if (message != null && !accept(message)) {
-          return new Failure(address, "it sent entries out of order", null);
-        }
-        if (message == null && System.nanoTime() - heardNanos >= silenceNanos) {
-          silenceNanos = Math.min(2 * silenceNanos, MAX_SILENCE_NANOS);
-          return new Failure(address, "it does not respond", null);
-        }
-        if (tail.isDue() && !tryFlush()) {
-          return null;
-        }
-        if (message != null) {
-          heardNanos = System.nanoTime();
-          report();
-        }
+    private Failure silent() {
+      silenceNanos = Math.min(2 * silenceNanos, MAX_SILENCE_NANOS);
+      return new Failure(address, "it does not respond", null);
+    }
+
+    private @Nullable Failure begin(FollowLogResponse first) throws InterruptedException {
+      begun = true;
+      requireCluster(clusterId, first.getHeader());
+      clusterId = first.getHeader().getClusterId();
+      Mark own = tail.received();
+      if (first.getIndex() < own.index()) {
+        throw otherHistory(own.index());
+      } else if (skipsAhead) {
+        startAt(new Mark(first.getIndex(), first.getStateHash(), 0));
+      } else if (own.stateHash().isEmpty() || first.getStateHash().isEmpty()) {
+        return compareLastEntries();
+      } else if (!own.stateHash().equals(first.getStateHash())) {
+        throw otherHistory(own.index());
       }
       return null;
     }
 
-    private boolean isDrained() {
-      if (upkeepFault != null) {
-        throw new IllegalStateException("the archive's upkeep has failed", upkeepFault);
+    /**
+     * An unknown hash is no match: two clusters that were restored alike have the same id. A member
+     * knows only recent hashes, so after an outage it must send the archive's last entries again.
+     */
+    private @Nullable Failure compareLastEntries() throws InterruptedException {
+      Block last = tail.lastEntries();
+      if (last == null) {
+        throw new Unconfirmed(tail.received().index());
       }
-      Long at = stopNanos;
-      return at != null && System.nanoTime() - at >= 0;
+      ByteString sent = ByteString.EMPTY;
+      try (Members.Log again = cluster.followLog(endpoint, last.previousIndex())) {
+        for (long index = 0; index < last.mark().index(); ) {
+          FollowLogResponse message = again.next(Duration.ofNanos(silenceNanos));
+          if (message == null) {
+            return silent();
+          }
+          sent = sent.concat(message.getEntries());
+          index = message.getIndex();
+        }
+      }
+      if (!sent.startsWith(last.entries())) {
+        throw otherHistory(last.mark().index());
+      }
+      return null;
     }
 
-    private boolean accept(FollowLogResponse message) {
+    private @Nullable Failure accept(FollowLogResponse message) {
       Mark mark = new Mark(message.getIndex(), message.getStateHash(), message.getTimeMs());
-      if (!begun) {
-        begun = true;
-        begin(message.getHeader(), mark);
-        return true;
-      }
-      Block block = new Block(message.getEntries(), mark);
+      Block block = new Block(message.getEntries(), marks.confirm(mark));
       if (!block.follows(tail.received().index())) {
-        return false;
+        return new Failure(address, "it sent entries out of order", null);
       }
       if (!served) {
-        served = true;
-        wasServed = true;
-        compactedNanos = null;
-        source = new Source(cluster, endpoint, clusterId);
-        log.clear(MEMBERS);
-        log.info("following " + address + " after index " + tail.received().index());
-        upkeep.wake();
+        onServed();
       }
       if (mark.hasTime()) {
         silenceNanos = MIN_SILENCE_NANOS;
       }
       tail.add(block);
-      return true;
+      report(marks.skewMillis() != 0);
+      return mark.hasTime() && !block.mark().hasTime() ? onTimeLost() : null;
     }
 
-    private void begin(ResponseHeader header, Mark mark) {
-      requireCluster(clusterId, header);
-      clusterId = header.getClusterId();
-      Mark own = tail.received();
-      if (mark.index() < own.index()) {
-        throw otherHistory(own.index());
-      } else if (skipsAhead) {
-        continueAt(mark, true);
-      } else if (!own.stateHash().isEmpty()
-          && !mark.stateHash().isEmpty()
-          && !own.stateHash().equals(mark.stateHash())) {
-        throw otherHistory(own.index());
-      }
+    private void onServed() {
+      served = true;
+      wasServed = true;
+      compactedNanos = null;
+      failures.clear();
+      source = new Source(cluster, endpoint, clusterId);
+      log.clear(MEMBERS);
+      log.info("following " + address + " after index " + tail.received().index());
+      upkeep.wake();
     }
 
-    private void report() {
-      long chainEnd = upkeep.restorableIndex();
-      boolean isRestorable = chainEnd > 0 && chainEnd >= startIndex;
-      if (served && isRestorable && System.nanoTime() - reportedNanos >= REPORT_NANOS) {
-        reportedNanos = System.nanoTime();
-        Mark durable = tail.durable();
-        onRestorable(Math.max(chainEnd, durable.index()), durable.timeMillis());
-        restorable = true;
+    /** Another member's clock may be right. */
+    private @Nullable Failure onTimeLost() {
+      long skew = marks.skewMillis();
+      if (skew != 0) {
+        log.warn(
+            CLOCK,
+            ("the clock of " + address + " is " + Math.abs(skew) + " ms ")
+                + (skew > 0 ? "ahead of" : "behind")
+                + " this machine's: until they agree, its writes can be restored only by index");
       }
-      restorable &= isRestorable;
+      if (skew == 0 || clock.nanos() - clockSwitchNanos < CLOCK_SWITCH_NANOS) {
+        return null;
+      }
+      clockSwitchNanos = clock.nanos();
+      return new Failure(address, "its clock differs from this machine's", null);
     }
   }
 }

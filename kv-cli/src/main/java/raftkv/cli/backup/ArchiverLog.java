@@ -8,14 +8,16 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** The archiver's log: timestamped lines, with a lasting fault once a minute. Thread-safe. */
-public final class ArchiverLog {
+final class ArchiverLog {
   private static final long REPEAT_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final PrintStream err;
+  private final ArchiverClock clock;
   private final Map<String, Long> lastWarningNanos = new HashMap<>();
 
-  public ArchiverLog(PrintStream err) {
+  ArchiverLog(PrintStream err, ArchiverClock clock) {
     this.err = err;
+    this.clock = clock;
   }
 
   void info(String message) {
@@ -29,8 +31,8 @@ public final class ArchiverLog {
   /** Warns, unless there was a warning about this subject within the last minute. */
   synchronized void warn(String subject, String message) {
     Long last = lastWarningNanos.get(subject);
-    if (last == null || System.nanoTime() - last >= REPEAT_NANOS) {
-      lastWarningNanos.put(subject, System.nanoTime());
+    if (last == null || clock.nanos() - last >= REPEAT_NANOS) {
+      lastWarningNanos.put(subject, clock.nanos());
       warn(message);
     }
   }
@@ -41,7 +43,12 @@ public final class ArchiverLog {
   }
 
   private synchronized void write(String level, String message) {
-    err.println(Instant.now().truncatedTo(ChronoUnit.SECONDS) + " " + level + " " + message);
+    err.println(
+        Instant.ofEpochMilli(clock.wallMillis()).truncatedTo(ChronoUnit.SECONDS)
+            + " "
+            + level
+            + " "
+            + message);
     err.flush();
   }
 }

@@ -1,4 +1,16 @@
-/** The archiver behind {@code backup --follow}, and the files that backups are written to. */
+/**
+ * The archiver behind {@code backup --follow}, and the files that backups are written to.
+ *
+ * <pre>
+ *   Members --log--> Archiver --MarkCheck--> ArchiveTail --segments--> directory
+ *      |                ^                                                  ^
+ *      |                | Coverage, which it reports to the cluster        |
+ *      +----bases--> ArchiveUpkeep: Recheck, Retention, merges ------------+
+ * </pre>
+ *
+ * <p>The archiver reaches the cluster only through {@code Members} and the time only through {@code
+ * ArchiverClock}, so that a test can run it for weeks of virtual time.
+ */
 @NullMarked
 package raftkv.cli.backup;
 

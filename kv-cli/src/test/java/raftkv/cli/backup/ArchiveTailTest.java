@@ -28,8 +28,8 @@ class ArchiveTailTest {
   @Test
   void anIdlePeriodMakesNoFileAndLeavesTwoMarks() throws IOException {
     try (ArchiveWriter writer = ArchiveWriter.open(directory)) {
-      ArchiveTail tail = new ArchiveTail(writer);
-      tail.continueAt(new Mark(5, "", 0), true);
+      ArchiveTail tail = new ArchiveTail(writer, ArchiverClock.SYSTEM);
+      tail.startAt(new Mark(5, "", 0));
       for (long time = 1_000; time <= 900_000; time += 200) {
         tail.add(new Block(ByteString.EMPTY, new Mark(5, "", time)));
         tail.flush(CLUSTER);
@@ -49,8 +49,8 @@ class ArchiveTailTest {
   void entriesThatCouldNotBeWrittenStayForTheNextAttempt() throws IOException {
     Path archive = directory.resolve("archive");
     try (ArchiveWriter writer = ArchiveWriter.open(archive)) {
-      ArchiveTail tail = new ArchiveTail(writer);
-      tail.continueAt(new Mark(5, "", 0), true);
+      ArchiveTail tail = new ArchiveTail(writer, ArchiverClock.SYSTEM);
+      tail.startAt(new Mark(5, "", 0));
       tail.add(entry(6, 0, 1));
       Path away = Files.move(archive, directory.resolve("away"));
 

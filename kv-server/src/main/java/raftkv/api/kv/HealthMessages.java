@@ -9,6 +9,8 @@ import raftkv.monitoring.health.MemberHealth;
 import raftkv.monitoring.health.NodeReport;
 import raftkv.monitoring.health.Problem;
 import raftkv.node.contract.Condition;
+import raftkv.proto.kv.v1.ArchiveFault;
+import raftkv.proto.kv.v1.ArchiveRange;
 import raftkv.proto.kv.v1.HealthMember;
 import raftkv.proto.kv.v1.HealthProblem;
 import raftkv.proto.kv.v1.HealthResponse;
@@ -48,11 +50,40 @@ final class HealthMessages {
         status.getLastBackupMs(),
         new BackupStatus.MaxAge(known.getMaxAgeMs(), known.getMaxAgeSetMs()),
         new BackupStatus.Archive(
-            known.getArchiveIndex(), known.getArchiveReportedMs(), known.getArchiveCompleteMs()));
+            known.getArchiveIndex(),
+            known.getArchiveReportedMs(),
+            known.getArchiveCompleteMs(),
+            range(known.getArchiveRange())));
+  }
+
+  private static BackupStatus.Range range(ArchiveRange range) {
+    BackupStatus.Fault fault =
+        switch (range.getFault()) {
+          case ARCHIVE_FAULT_UNSPECIFIED, UNRECOGNIZED -> BackupStatus.Fault.NONE;
+          case ARCHIVE_FAULT_GAP -> BackupStatus.Fault.GAP;
+          case ARCHIVE_FAULT_DAMAGE -> BackupStatus.Fault.DAMAGE;
+          case ARCHIVE_FAULT_CLOCK -> BackupStatus.Fault.CLOCK;
+        };
+    return new BackupStatus.Range(range.getFirstIndex(), range.getFirstMs(), fault);
+  }
+
+  private static ArchiveRange message(BackupStatus.Range range) {
+    return ArchiveRange.newBuilder()
+        .setFirstIndex(range.firstIndex())
+        .setFirstMs(range.firstMillis())
+        .setFault(
+            range.fault() == BackupStatus.Fault.NONE
+                ? ArchiveFault.ARCHIVE_FAULT_UNSPECIFIED
+                : ArchiveFault.valueOf("ARCHIVE_FAULT_" + range.fault()))
+        .build();
   }
 
   static raftkv.proto.kv.v1.BackupStatus message(BackupStatus backups) {
-    return raftkv.proto.kv.v1.BackupStatus.newBuilder()
+    var message = raftkv.proto.kv.v1.BackupStatus.newBuilder();
+    if (backups.archive().range().firstIndex() != 0) {
+      message.setArchiveRange(message(backups.archive().range()));
+    }
+    return message
         .setMaxAgeMs(backups.maxAge().millis())
         .setMaxAgeSetMs(backups.maxAge().setMillis())
         .setArchiveIndex(backups.archive().index())
@@ -66,7 +97,7 @@ final class HealthMessages {
       backups.backupCompleted();
     } else if (report.hasArchiveIndex()) {
       InvalidRequest.unlessNumber(report.getArchiveIndex(), "archive_index");
-      backups.archived(report.getArchiveIndex());
+      backups.archived(report.getArchiveIndex(), range(report.getArchiveRange()));
     } else if (!report.hasMaxAgeMs()) {
       throw new InvalidRequest("REPORT_INVALID", "report", "the report is empty");
     } else if (Long.compareUnsigned(report.getMaxAgeMs(), MAX_AGE_MILLIS) > 0) {

@@ -33,7 +33,29 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
    * @param index the archive's last durable index; 0 if there is no archiver, or it was retired
    * @param completeMillis the archive has every entry that was committed before this time
    */
-  public record Archive(long index, long reportedMillis, long completeMillis) {}
+  public record Archive(long index, long reportedMillis, long completeMillis, Range range) {
+    public Archive(long index, long reportedMillis, long completeMillis) {
+      this(index, reportedMillis, completeMillis, Range.UNKNOWN);
+    }
+  }
+
+  /**
+   * Where the archive's newest unbroken range begins. It is not saved, since the archiver repeats
+   * it every second.
+   *
+   * @param firstIndex 0 if unknown
+   */
+  public record Range(long firstIndex, long firstMillis, Fault fault) {
+    public static final Range UNKNOWN = new Range(0, 0, Fault.NONE);
+  }
+
+  /** Why an archive restores less than it should. */
+  public enum Fault {
+    NONE,
+    GAP,
+    DAMAGE,
+    CLOCK
+  }
 
   /** The age of the last backup; null if none is known. */
   public @Nullable Duration backupAge(long nowMillis) {

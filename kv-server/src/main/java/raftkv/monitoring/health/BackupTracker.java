@@ -5,7 +5,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import raftkv.monitoring.health.BackupStatus.Archive;
+import raftkv.monitoring.health.BackupStatus.Fault;
 import raftkv.monitoring.health.BackupStatus.MaxAge;
+import raftkv.monitoring.health.BackupStatus.Range;
 
 /**
  * Keeps this node's {@link BackupStatus} up to date, from the reports of clients and from the other
@@ -50,7 +52,8 @@ public final class BackupTracker {
             new Archive(
                 archive.index(),
                 plausible(archive.reportedMillis(), now),
-                plausible(archive.completeMillis(), now)));
+                plausible(archive.completeMillis(), now),
+                archive.range()));
     return status;
   }
 
@@ -72,16 +75,21 @@ public final class BackupTracker {
     status = new BackupStatus(old.lastBackupMillis(), maxAge, old.archive());
   }
 
-  /** Records the archive's last durable index; 0 retires the archiver. */
-  public synchronized void archived(long index) {
+  /** Records the archive's last restorable index; 0 retires the archiver. */
+  public synchronized void archived(long index, Range range) {
     BackupStatus old = status();
     long reported = after(old.archive().reportedMillis());
     Map.Entry<Long, Long> covered = samples.floorEntry(index);
-    long complete =
-        Math.max(old.archive().completeMillis(), covered == null ? 0 : covered.getValue());
+    long complete = covered == null ? 0 : covered.getValue();
+    // An archive can lose its end. Otherwise, a lower index comes from a second archiver.
+    if (complete == 0 || index >= old.archive().index() || range.fault() == Fault.NONE) {
+      complete = Math.max(old.archive().completeMillis(), complete);
+    }
     // Without any sample, a new archiver's lag counts from its first report.
     Archive archive =
-        new Archive(index, reported, index == 0 ? 0 : complete == 0 ? reported : complete);
+        index == 0
+            ? new Archive(0, reported, 0)
+            : new Archive(index, reported, complete == 0 ? reported : complete, range);
     status = new BackupStatus(old.lastBackupMillis(), old.maxAge(), archive);
   }
 

@@ -251,6 +251,16 @@ public final class HealthRules {
       problems.add(
           new Problem(Kind.ARCHIVE_BEHIND, null, "the archive is " + Ages.format(lag) + " behind"));
     }
+    String fault =
+        switch (context.backups().archive().range().fault()) {
+          case NONE -> null;
+          case GAP -> "the archive has a gap: some recent writes cannot be restored";
+          case DAMAGE -> "the archive has a damaged file";
+          case CLOCK -> "the archive records no times: the archiver's clock and a member's differ";
+        };
+    if (fault != null) {
+      problems.add(new Problem(Kind.ARCHIVE_INCOMPLETE, null, fault));
+    }
   }
 
   private void add(Kind kind, MemberStatus member, String predicate) {

@@ -30,6 +30,8 @@ public record Problem(Kind kind, @Nullable NodeId member, String description) {
     CERTIFICATE_EXPIRING(HealthState.HEALTHY),
     /** The archiver does not report, or does not keep up. */
     ARCHIVE_BEHIND(HealthState.HEALTHY),
+    /** The archive has a recent gap or a damaged file, or records no times. */
+    ARCHIVE_INCOMPLETE(HealthState.HEALTHY),
     BACKUP_OVERDUE(HealthState.HEALTHY),
     AUTH_WITHOUT_TLS(HealthState.HEALTHY);
 

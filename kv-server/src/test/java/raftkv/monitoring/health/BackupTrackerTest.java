@@ -1,5 +1,7 @@
 package raftkv.monitoring.health;
 
+import raftkv.monitoring.health.BackupStatus.Fault;
+import raftkv.monitoring.health.BackupStatus.Range;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -68,11 +70,28 @@ class BackupTrackerTest {
   }
 
   @Test
+  void anArchiveThatLosesItsEndIsBehindAgainAndWarnsUntilItIsWhole() throws InterruptedException {
+    long last = write();
+    warningsAfter(2 * MINUTE);
+    backups.archived(last, new Range(1, 1, Fault.NONE));
+    assertThat(warningsAfter(0)).isEmpty();
+
+    backups.archived(last - 1, new Range(1, 1, Fault.DAMAGE));
+    assertThat(warningsAfter(0))
+        .containsExactly("the archive is 2 min behind", "the archive has a damaged file");
+
+    backups.archived(last, new Range(last, now, Fault.GAP));
+    assertThat(warningsAfter(0)).singleElement().asString().contains("has a gap");
+    backups.archived(0, new Range(last, now, Fault.GAP));
+    assertThat(warningsAfter(0)).isEmpty();
+  }
+
+  @Test
   void archiveSatisfiesOnlyTheDefaultLimit() throws InterruptedException {
     backups.backupCompleted();
     assertThat(warningsAfter(72 * HOUR)).hasSize(1);
 
-    backups.archived(ObservationFixture.COMMITTED);
+    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
     assertThat(warningsAfter(0)).isEmpty();
 
     backups.setMaxAge(26 * HOUR);
@@ -82,13 +101,13 @@ class BackupTrackerTest {
   @Test
   void idleClusterHasNoLagButItsDeadArchiverWarnsUntilRetired() throws InterruptedException {
     for (int i = 0; i < 5; i++) {
-      backups.archived(ObservationFixture.COMMITTED);
+      backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
       assertThat(warningsAfter(MINUTE)).isEmpty();
     }
     assertThat(warningsAfter(MINUTE)).containsExactly("the archiver has not reported for 2 min");
     assertThat(monitor.get().archiveLag()).isZero();
 
-    backups.archived(0);
+    backups.archived(0, Range.UNKNOWN);
     assertThat(warningsAfter(100 * HOUR)).isEmpty();
     assertThat(monitor.get().archiveLag()).isNull();
   }
@@ -101,11 +120,11 @@ class BackupTrackerTest {
     assertThat(warningsAfter(MINUTE)).isEmpty();
     write();
 
-    backups.archived(first);
+    backups.archived(first, Range.UNKNOWN);
     assertThat(warningsAfter(0)).isEmpty();
     assertThat(warningsAfter(1_000)).containsExactly("the archive is 61 s behind");
 
-    backups.archived(second);
+    backups.archived(second, Range.UNKNOWN);
     assertThat(warningsAfter(0)).isEmpty();
     assertThat(monitor.get().archiveLag()).hasSeconds(1);
   }
@@ -119,7 +138,7 @@ class BackupTrackerTest {
       assertThat(backups.sampleCount()).isLessThanOrEqualTo(BackupTracker.MAX_SAMPLES);
     }
 
-    backups.archived(ObservationFixture.COMMITTED + 5_000);
+    backups.archived(ObservationFixture.COMMITTED + 5_000, Range.UNKNOWN);
 
     assertThat(backups.status().archive().completeMillis())
         .isBetween(start + 4_000_000, start + 5_000_000);
@@ -128,11 +147,11 @@ class BackupTrackerTest {
   @Test
   void retirementWinsOverAReportFromAFasterClock() {
     BackupTracker peer = new BackupTracker(() -> now + 30_000);
-    peer.archived(7);
+    peer.archived(7, Range.UNKNOWN);
     peer.setMaxAge(HOUR);
     backups.merge(peer.status());
 
-    backups.archived(0);
+    backups.archived(0, Range.UNKNOWN);
     backups.setMaxAge(0);
     backups.merge(peer.status());
     peer.merge(backups.status());
