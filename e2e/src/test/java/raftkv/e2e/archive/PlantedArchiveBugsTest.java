@@ -1,0 +1,111 @@
+package raftkv.e2e.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.File;
+import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import raftkv.e2e.cluster.Installation;
+
+/** Compiles the product with one mistake at a time, and requires that {@link Weeks} finds it. */
+@Tag("long")
+class PlantedArchiveBugsTest {
+  private static final int MAX_SEEDS = 20;
+  private static final String BACKUP = "kv-cli/src/main/java/raftkv/cli/backup/";
+  private static final String CLASS_PATH = System.getProperty("java.class.path");
+
+  @TempDir(factory = ArchiveWeeksTest.InMemory.class)
+  Path directory;
+
+  enum Bug {
+    RETENTION_COUNTS_BASES(
+        BACKUP + "Retention.java",
+        "Math.min(interval, lifeMillis(chains, i))",
+        "interval",
+        "promise: lost"),
+    TRUSTS_A_MEMBERS_CLOCK(
+        BACKUP + "MarkCheck.java",
+        "return new Mark(mark.index(), mark.stateHash(), 0);",
+        "return mark;",
+        "state: got index"),
+    GUESSES_THE_CLUSTER(
+        "kv-server/src/main/java/raftkv/admin/ArchiveReader.java",
+        "List<String> ids = archive.clusterIds();",
+        "List<String> ids = archive.clusterIds(); if (cluster == null && ids.size() > 1) {"
+            + " archive = Archive.survey(directory, ids.get(0), suspects); return; }",
+        "state: got an earlier cluster"),
+    NEVER_READS_FILES_AGAIN(
+        BACKUP + "ArchiveUpkeep.java",
+        "writer.verify(name);",
+        "if (name.isEmpty()) writer.verify(name);",
+        "status:"),
+    AN_UNKNOWN_HASH_MATCHES(
+        BACKUP + "Archiver.java",
+        "return compareLastEntries();",
+        "return null;",
+        "status: the archive continues");
+
+    final String file;
+    final String before;
+    final String after;
+    final String failure;
+
+    Bug(String file, String before, String after, String failure) {
+      this.file = file;
+      this.before = before;
+      this.after = after;
+      this.failure = failure;
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void isFound(Bug bug) throws Exception {
+    List<String> failures = new ArrayList<>();
+    try (URLClassLoader product = productWith(bug)) {
+      Method run =
+          product.loadClass(Weeks.class.getName()).getMethod("run", long.class, Path.class);
+      for (long seed = 1; seed <= MAX_SEEDS; seed++) {
+        try {
+          run.invoke(null, seed, Files.createDirectory(directory.resolve("seed" + seed)));
+        } catch (InvocationTargetException failed) {
+          failures.add(String.valueOf(failed.getCause().getMessage()));
+        }
+        if (failures.stream().anyMatch(failure -> failure.startsWith(bug.failure))) {
+          break;
+        }
+      }
+    }
+    assertThat(failures).anyMatch(failure -> failure.startsWith(bug.failure));
+  }
+
+  private URLClassLoader productWith(Bug bug) throws IOException {
+    Path original = Installation.home().resolve(bug.file);
+    String source = Files.readString(original);
+    assertThat(source).containsOnlyOnce(bug.before);
+    Path changed = directory.resolve(original.getFileName());
+    Files.writeString(changed, source.replace(bug.before, bug.after));
+    Path classes = Files.createDirectory(directory.resolve("classes"));
+    String[] options = {
+      "-proc:none", "-cp", CLASS_PATH, "-d", classes.toString(), changed.toString()
+    };
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, options)).isZero();
+    List<URL> places = new ArrayList<>(List.of(classes.toUri().toURL()));
+    for (String entry : CLASS_PATH.split(File.pathSeparator, -1)) {
+      places.add(Path.of(entry).toUri().toURL());
+    }
+    return new URLClassLoader(places.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+  }
+}

@@ -1,0 +1,246 @@
+package raftkv.e2e.archive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static raftkv.e2e.archive.Site.DAY;
+import static raftkv.e2e.archive.Site.HOUR;
+import static raftkv.e2e.archive.Site.MINUTE;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.Random;
+import raftkv.cli.backup.Archiver;
+import raftkv.proto.kv.v1.ArchiveFault;
+
+/** One seed: three weeks of incidents, with the {@link Oracle}'s checks after each. */
+public final class Weeks {
+  private static final long LENGTH = 21 * DAY;
+  private static final long SECOND = 1_000;
+  private static final long[] SKEWS = {HOUR, -HOUR, 30 * SECOND, -30 * SECOND, 9 * DAY, -9 * DAY};
+
+  private final Path directory;
+  private final Random random;
+  private final Site site;
+  private final Oracle oracle;
+  private final ModelCopier copier;
+  private final int keep;
+  private final StringBuilder incidents = new StringBuilder();
+
+  private enum Incident {
+    WRITES,
+    FLOOD,
+    ARCHIVER_DOWN,
+    MEMBER_DOWN,
+    MEMBER_CLOCK,
+    ARCHIVER_CLOCK,
+    DAMAGE,
+    DIRECTORY_GONE,
+    TWIN,
+    RESTORED
+  }
+
+  private Weeks(long seed, Path directory) throws IOException {
+    this.directory = directory;
+    this.random = new Random(new Random(seed).nextLong());
+    this.keep = 2 + random.nextInt(6);
+    this.site = new Site(directory.resolve("archive"), keep, 3 + random.nextInt(6));
+    this.oracle = new Oracle(site, random, keep);
+    this.copier = new ModelCopier(site, directory.resolve("copy"));
+  }
+
+  /**
+   * Runs a seed in an empty directory.
+   *
+   * @throws AssertionError whose message starts with the rule that was broken
+   */
+  public static void run(long seed, Path directory) throws IOException {
+    Weeks weeks = new Weeks(seed, directory);
+    try (Site site = weeks.site) {
+      site.startArchiver();
+      weeks.run();
+    } catch (AssertionError | RuntimeException failure) {
+      List<String> log = weeks.site.log.toString(UTF_8).lines().toList();
+      throw new AssertionError(
+          (failure.getMessage() + "\nseed " + seed + ":" + weeks.incidents + "\n")
+              + String.join("\n", log.subList(Math.max(0, log.size() - 15), log.size())),
+          failure);
+    }
+  }
+
+  private void run() throws IOException {
+    long end = site.now + LENGTH;
+    site.run(5 * SECOND, 0);
+    while (site.now < end) {
+      Incident incident = Incident.values()[random.nextInt(Incident.values().length)];
+      incidents.append(' ').append(incident);
+      site.run(3 * SECOND, 1);
+      long from = site.now;
+      happen(incident);
+      site.run(3 * SECOND, 1);
+      long time = from + random.nextLong(site.now - from - SECOND);
+      settle();
+      oracle.checkTime(time, incident == Incident.WRITES || incident == Incident.MEMBER_DOWN);
+      oracle.checkStatus();
+      copy();
+      site.run(random.nextLong(HOUR, 3 * DAY), 0);
+      site.run(2 * SECOND, 0);
+      oracle.checkPromises();
+    }
+    oracle.checkRestore(directory.resolve("node"));
+  }
+
+  /** Long enough to catch up, to take a base, and to read the files again. */
+  private void settle() {
+    site.run(SECOND, 0);
+    site.run(MINUTE, 0);
+    site.run(HOUR, 0);
+    site.run(SECOND, 0);
+    site.run(SECOND, 0);
+  }
+
+  private void happen(Incident incident) throws IOException {
+    switch (incident) {
+      case WRITES -> site.run(seconds(12), 1 + random.nextInt(4));
+      case FLOOD -> flood();
+      case ARCHIVER_DOWN -> {
+        site.close();
+        site.run(seconds(20), random.nextInt(5));
+        site.run(random.nextBoolean() ? 0 : random.nextLong(DAY), 0);
+        site.startArchiver();
+      }
+      case MEMBER_DOWN -> {
+        site.members.down = site.members.followed;
+        site.run(seconds(8), 2);
+        site.members.down = -1;
+      }
+      case MEMBER_CLOCK -> memberClock();
+      case ARCHIVER_CLOCK -> archiverClock();
+      case DAMAGE -> damage();
+      case DIRECTORY_GONE -> directoryGone();
+      case TWIN -> twin();
+      case RESTORED -> restored();
+    }
+  }
+
+  private long seconds(int max) {
+    return (1 + random.nextInt(max)) * SECOND;
+  }
+
+  /** A runaway job, which the link cannot follow. */
+  private void flood() throws IOException {
+    site.run(seconds(40), 25);
+    settle();
+    long bases =
+        ModelCopier.filesOf(site.archive).stream()
+            .filter(file -> file.toString().endsWith(".snap"))
+            .count();
+    Oracle.require(bases <= 3L * keep + 2, "promise: " + bases + " bases fill the disk");
+  }
+
+  /** A member's clock is wrong, perhaps since before the archiver connects to it. */
+  private void memberClock() throws IOException {
+    boolean fromStart = random.nextBoolean();
+    int member = fromStart ? 0 : site.members.followed;
+    long skew = SKEWS[random.nextInt(SKEWS.length)];
+    site.members.setClock(member, skew);
+    if (fromStart) {
+      site.close();
+      site.run(MINUTE, 0);
+      site.startArchiver();
+    }
+    long from = site.now;
+    site.run(seconds(14), 1);
+    site.members.setClock(member, 0);
+    site.run(2 * SECOND, 1);
+    oracle.checkTime(from + skew + SECOND, false);
+  }
+
+  private void archiverClock() {
+    site.skewMillis = SKEWS[random.nextInt(SKEWS.length)];
+    oracle.onClockJump(site.skewMillis);
+    site.run(15 * SECOND, 1);
+    Oracle.require(
+        fault() != ArchiveFault.ARCHIVE_FAULT_UNSPECIFIED, "status: no warning of the clock");
+    site.skewMillis = 0;
+  }
+
+  private void damage() throws IOException {
+    copier.copy();
+    List<Path> files = ModelCopier.filesOf(site.archive);
+    Path file = files.get(random.nextInt(files.size()));
+    FileTime modified = Files.getLastModifiedTime(file);
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[random.nextInt(bytes.length)] ^= 1;
+    Files.delete(file);
+    Files.setLastModifiedTime(Files.write(file, bytes), modified);
+    oracle.onDamage(ModelCopier.firstIndex(file));
+  }
+
+  /** On an idle cluster, no failed write shows that the disk was unmounted. */
+  private void directoryGone() throws IOException {
+    settle();
+    Path away = Files.move(site.archive, directory.resolve("away"));
+    site.run(MINUTE, 0);
+    site.members.lastReport = site.members.lastReport.getDefaultInstanceForType();
+    site.run(MINUTE, 0);
+    Oracle.require(
+        site.members.lastReport.getArchiveIndex() == 0, "status: it reports without a directory");
+    Files.move(away, site.archive);
+  }
+
+  /** The endpoints lead to a cluster with the same id and other writes, for a while. */
+  private void twin() throws IOException {
+    ModelCluster own = site.cluster;
+    site.close();
+    site.cluster = own.twinUntil(own.lastIndex() - 3);
+    for (int i = 0; i < 10; i++) {
+      site.write();
+    }
+    requireRefusal();
+    site.cluster = own;
+    site.startArchiver();
+  }
+
+  /** The operator moves the old archive away, and leaves the copier as it is. */
+  private void restored() throws IOException {
+    site.close();
+    copier.copy();
+    site.cluster = site.cluster.restored();
+    requireRefusal();
+    Files.move(site.archive, directory.resolve("archive-" + site.now));
+    oracle.onNewArchive();
+    site.startArchiver();
+    site.run(5 * SECOND, 0);
+    copier.copy();
+  }
+
+  private void requireRefusal() throws IOException {
+    site.startArchiver();
+    try {
+      site.run(5 * SECOND, 0);
+    } catch (Archiver.WrongCluster refused) {
+      site.close();
+      return;
+    }
+    throw new AssertionError("status: the archive continues with another cluster's log");
+  }
+
+  /** The copier keeps up, is killed, or does not get to run. */
+  private void copy() throws IOException {
+    int luck = random.nextInt(4);
+    if (luck == 0) {
+      copier.copyUntilKilled(random.nextInt(4));
+      oracle.checkCopy(copier.directory, false);
+    } else if (luck > 1) {
+      copier.deleteByAge();
+      copier.copy();
+      oracle.checkCopy(copier.directory, true);
+    }
+  }
+
+  private ArchiveFault fault() {
+    return site.members.lastReport.getArchiveRange().getFault();
+  }
+}
