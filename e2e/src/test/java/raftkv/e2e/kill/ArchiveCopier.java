@@ -59,10 +59,8 @@ final class ArchiveCopier implements AutoCloseable {
         List.of(
             "rclone",
             "copy",
-            "--immutable",
             "--order-by=modtime",
-            "--exclude=*.part",
-            "--exclude=lock",
+            "--include=/*.{seg,snap}",
             archive.toString(),
             copy.toString());
     Program rclone =
