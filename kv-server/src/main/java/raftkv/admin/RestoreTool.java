@@ -9,6 +9,8 @@ import java.util.function.Function;
 import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
+import raftkv.monitoring.health.BackupStatus;
+import raftkv.monitoring.health.BackupStatusFile;
 import raftkv.ports.Disk;
 import raftkv.ports.StateHash;
 import raftkv.raft.Membership;
@@ -45,10 +47,13 @@ final class RestoreTool {
   /** Runs the tool; an error is one sentence. */
   ExitCode run(List<String> arguments, long nowMillis) {
     return Tools.reporting(
-        this::note, RestoreRequest.USAGE, () -> run(RestoreRequest.parse(arguments, nowMillis)));
+        this::note,
+        RestoreRequest.USAGE,
+        () -> run(RestoreRequest.parse(arguments, nowMillis), nowMillis));
   }
 
-  private ExitCode run(RestoreRequest request) throws IOException, ToolArguments.Wrong {
+  private ExitCode run(RestoreRequest request, long nowMillis)
+      throws IOException, ToolArguments.Wrong {
     RestoreTarget.check(request);
     try (RestoreSource source = RestoreSource.read(request, progress, this::note)) {
       progress.begin("checking values", 0);
@@ -58,6 +63,10 @@ final class RestoreTool {
       try (RestoreTarget target = RestoreTarget.create(request, members.clusterId(), disks)) {
         atExit.accept(target::cancel);
         target.write(source, selection, progress);
+      }
+      if (source instanceof ArchiveSource) {
+        new BackupStatusFile(request.directory(), this::note)
+            .write(BackupStatus.restored(source.endIndex(), nowMillis));
       }
       KvStateMachine machine = source.machine();
       source.report().forEach(this::note);

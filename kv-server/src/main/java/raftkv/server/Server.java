@@ -13,6 +13,7 @@ import raftkv.boot.Node;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.monitoring.NodeSource;
+import raftkv.monitoring.health.BackupStatusFile;
 import raftkv.net.NettyLoop;
 import raftkv.net.NodeMemory;
 import raftkv.node.contract.NodeFailure;

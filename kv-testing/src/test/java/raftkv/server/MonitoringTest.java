@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.monitoring.health.BackupStatus;
+import raftkv.monitoring.health.BackupStatusFile;
 import raftkv.monitoring.health.Problem;
 import raftkv.testing.Internals;
 import raftkv.testing.KvCluster;

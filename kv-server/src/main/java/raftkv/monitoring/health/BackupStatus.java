@@ -31,7 +31,8 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
    * The archiver's last report.
    *
    * @param index the archive's last durable index; 0 if there is no archiver, or it was retired
-   * @param completeMillis the archive has every entry that was committed before this time
+   * @param completeMillis the archive has every entry that was committed before this time; 0 while
+   *     a restored cluster waits for its first report
    */
   public record Archive(long index, long reportedMillis, long completeMillis, Range range) {
     public Archive(long index, long reportedMillis, long completeMillis) {
@@ -57,6 +58,11 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
     CLOCK
   }
 
+  /** The status of a cluster that was just restored from an archive, and so expects an archiver. */
+  public static BackupStatus restored(long archiveIndex, long nowMillis) {
+    return new BackupStatus(0, NONE.maxAge, new Archive(archiveIndex, nowMillis, 0));
+  }
+
   /** The age of the last backup; null if none is known. */
   public @Nullable Duration backupAge(long nowMillis) {
     return lastBackupMillis == 0 ? null : between(lastBackupMillis, nowMillis);
@@ -68,7 +74,7 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
    * @param commitIndex the leader's; null if unknown
    */
   public @Nullable Duration archiveLag(long nowMillis, @Nullable Long commitIndex) {
-    if (archive.index == 0) {
+    if (archive.index == 0 || archive.completeMillis == 0) {
       return null;
     }
     boolean hasEverything = commitIndex != null && archive.index >= commitIndex;

@@ -242,11 +242,11 @@ public final class HealthRules {
     Duration silence = context.backups().archiverSilence(context.wallMillis());
     Duration lag = context.backups().archiveLag(context.wallMillis(), commitIndex);
     if (silence.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
-      problems.add(
-          new Problem(
-              Kind.ARCHIVE_BEHIND,
-              null,
-              "the archiver has not reported for " + Ages.format(silence)));
+      String text =
+          lag == null
+              ? "the cluster was restored from an archive, and is not archived again yet"
+              : "the archiver has not reported for " + Ages.format(silence);
+      problems.add(new Problem(Kind.ARCHIVE_BEHIND, null, text));
     } else if (lag != null && lag.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
       problems.add(
           new Problem(Kind.ARCHIVE_BEHIND, null, "the archive is " + Ages.format(lag) + " behind"));

@@ -1,7 +1,5 @@
 package raftkv.monitoring.health;
 
-import raftkv.monitoring.health.BackupStatus.Fault;
-import raftkv.monitoring.health.BackupStatus.Range;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -10,6 +8,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import raftkv.monitoring.health.BackupStatus.Fault;
+import raftkv.monitoring.health.BackupStatus.Range;
 
 /** Reports about backups, and the warnings that the health check derives from them. */
 class BackupTrackerTest {
@@ -83,6 +83,17 @@ class BackupTrackerTest {
     backups.archived(last, new Range(last, now, Fault.GAP));
     assertThat(warningsAfter(0)).singleElement().asString().contains("has a gap");
     backups.archived(0, new Range(last, now, Fault.GAP));
+    assertThat(warningsAfter(0)).isEmpty();
+  }
+
+  @Test
+  void aClusterThatWasRestoredFromAnArchiveWarnsUntilItIsArchived() throws InterruptedException {
+    backups.resume(BackupStatus.restored(1, now), unsaved -> {});
+    assertThat(warningsAfter(MINUTE + 1))
+        .containsExactly("the cluster was restored from an archive, and is not archived again yet");
+    assertThat(monitor.get().archiveLag()).isNull();
+
+    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
     assertThat(warningsAfter(0)).isEmpty();
   }
 

@@ -1,4 +1,4 @@
-package raftkv.server;
+package raftkv.monitoring.health;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
-import raftkv.monitoring.health.BackupStatus;
 
 /**
  * Keeps the {@link BackupStatus} across restarts: six numbers of 8 bytes and their checksum.
@@ -17,7 +16,7 @@ import raftkv.monitoring.health.BackupStatus;
  * <p>The file is overwritten in place, which works on a full disk, and is never forced, which would
  * delay the health check. If it is lost or damaged, the other members supply its content again.
  */
-final class BackupStatusFile {
+public final class BackupStatusFile {
   static final String NAME = "backup-status";
 
   private static final int FIELD_BYTES = 6 * Long.BYTES;
@@ -28,13 +27,13 @@ final class BackupStatusFile {
   private BackupStatus written = BackupStatus.NONE;
   private boolean failing;
 
-  BackupStatusFile(Path directory, Consumer<String> warnings) {
+  public BackupStatusFile(Path directory, Consumer<String> warnings) {
     this.file = directory.resolve(NAME);
     this.warnings = warnings;
   }
 
   /** The saved status; {@link BackupStatus#NONE} if there is no usable file. */
-  BackupStatus read() {
+  public BackupStatus read() {
     try (InputStream in = Files.newInputStream(file)) {
       ByteBuffer bytes = ByteBuffer.wrap(in.readNBytes(BYTES));
       if (bytes.limit() < BYTES || bytes.getInt(FIELD_BYTES) != checksum(bytes)) {
@@ -55,7 +54,7 @@ final class BackupStatusFile {
   }
 
   /** Saves the status if it has changed, or if the last attempt failed. */
-  void write(BackupStatus status) {
+  public void write(BackupStatus status) {
     if (status.equals(written) && !failing) {
       return;
     }

@@ -1,4 +1,4 @@
-package raftkv.server;
+package raftkv.monitoring.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,6 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import raftkv.monitoring.health.BackupStatus;
 
 class BackupStatusFileTest {
   private static final BackupStatus STATUS =
