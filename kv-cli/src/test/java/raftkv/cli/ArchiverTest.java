@@ -1,159 +1,43 @@
 package raftkv.cli;
 
-import raftkv.proto.kv.v1.ArchiveFault;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.grpc.Server;
-import io.grpc.Status;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
-import java.util.zip.CRC32C;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.archive.Archive;
-import raftkv.archive.ArchiveWriter;
+import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.cli.CallFixture.Call;
-import raftkv.client.fake.Refusal;
-import raftkv.proto.kv.v1.BackupRequest;
-import raftkv.proto.kv.v1.BackupResponse;
-import raftkv.proto.kv.v1.ClusterServiceGrpc;
-import raftkv.proto.kv.v1.FollowLogRequest;
-import raftkv.proto.kv.v1.FollowLogResponse;
-import raftkv.proto.kv.v1.ReportBackupRequest;
-import raftkv.proto.kv.v1.ReportBackupResponse;
-import raftkv.proto.kv.v1.ResponseHeader;
+import raftkv.proto.kv.v1.ArchiveFault;
 
 /** {@code backup --follow} against members whose logs the test sets. */
 @Timeout(120)
 class ArchiverTest {
   private final CallFixture fixture = new CallFixture();
-  private final List<Member> members = new ArrayList<>();
+  private final List<ScriptedMember> members = new ArrayList<>();
   @TempDir Path directory;
 
-  /** Sends its log, and then ends the stream as a node that stops does. */
-  private final class Member extends ClusterServiceGrpc.ClusterServiceImplBase {
-    final Server server;
-    final int port;
-    volatile String cluster = "a1".repeat(16);
-    volatile long history = 1;
-    volatile long compactedIndex;
-    volatile long index;
-    volatile boolean knowsOldHashes = true;
-    volatile boolean hangs;
-    volatile boolean refusesOnce;
-    final List<ReportBackupRequest> reports = new CopyOnWriteArrayList<>();
-
-    Member(long index) throws IOException {
-      this.index = index;
-      server =
-          NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-              .addService(this)
-              .build()
-              .start();
-      port = server.getPort();
-      members.add(this);
-    }
-
-    private FollowLogResponse.Builder mark(long at) {
-      return FollowLogResponse.newBuilder()
-          .setIndex(at)
-          .setStateHash(knowsOldHashes || at == index ? "%016x%016x".formatted(history, at) : "");
-    }
-
-    @Override
-    public void followLog(FollowLogRequest request, StreamObserver<FollowLogResponse> client) {
-      ((ServerCallStreamObserver<FollowLogResponse>) client).setOnCancelHandler(() -> {});
-      long last = index;
-      long after = request.getAfterIndex() == 0 ? last : request.getAfterIndex();
-      if (hangs) {
-        return;
-      }
-      if (refusesOnce) {
-        refusesOnce = false;
-        client.onError(Refusal.of(Status.Code.UNAVAILABLE, "NOT_READY").exception());
-        return;
-      }
-      if (after > last) {
-        client.onError(Refusal.of(Status.Code.OUT_OF_RANGE, "FUTURE_INDEX").exception());
-        return;
-      }
-      client.onNext(
-          mark(after).setHeader(ResponseHeader.newBuilder().setClusterId(cluster)).build());
-      if (after < compactedIndex) {
-        client.onError(Refusal.of(Status.Code.OUT_OF_RANGE, "COMPACTED").exception());
-        return;
-      }
-      ByteBuffer entries = ByteBuffer.allocate(25 * (int) (last - after));
-      for (int i = 0; i < last - after; i++) {
-        entries.putLong(25 * i, after + 1 + i).putLong(25 * i + 8, history);
-      }
-      client.onNext(mark(last).setEntries(ByteString.copyFrom(entries)).setTimeMs(last).build());
-      client.onError(Refusal.of(Status.Code.UNAVAILABLE, "NOT_READY").exception());
-    }
-
-    @Override
-    public void reportBackup(
-        ReportBackupRequest report, StreamObserver<ReportBackupResponse> client) {
-      reports.add(report);
-      client.onNext(ReportBackupResponse.getDefaultInstance());
-      client.onCompleted();
-    }
-
-    /** Only the header and the footer are those of a backup. */
-    @Override
-    public void backup(BackupRequest request, StreamObserver<BackupResponse> client) {
-      long at = index;
-      ByteBuffer file = ByteBuffer.allocate(200).putInt(0, 0x524b564e).putLong(8, at);
-      file.put(24, HexFormat.of().parseHex(cluster)).putInt(60, checksum(file, 0, 60));
-      file.putInt(160, checksum(file, 0, 152)).putLong(172, history).putLong(180, at);
-      file.putLong(188, 152).putInt(196, checksum(file, 152, 44));
-      ResponseHeader.Builder header = ResponseHeader.newBuilder().setClusterId(cluster);
-      client.onNext(BackupResponse.newBuilder().setHeader(header).setIndex(at).build());
-      client.onNext(BackupResponse.newBuilder().setData(ByteString.copyFrom(file.array())).build());
-      client.onNext(BackupResponse.newBuilder().setSha256(sha256(file.array())).build());
-      client.onCompleted();
-    }
-  }
-
-  private static int checksum(ByteBuffer bytes, int offset, int length) {
-    CRC32C crc = new CRC32C();
-    crc.update(bytes.slice(offset, length));
-    return (int) crc.getValue();
-  }
-
-  private static String sha256(byte[] bytes) {
-    try {
-      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-    } catch (NoSuchAlgorithmException impossible) {
-      throw new AssertionError(impossible);
-    }
+  private ScriptedMember add(long index) throws IOException {
+    ScriptedMember member = new ScriptedMember(index);
+    members.add(member);
+    return member;
   }
 
   @AfterEach
@@ -194,7 +78,7 @@ class ArchiverTest {
 
   @Test
   void reportsItsDurableIndexButNotItsBaseAsABackup() throws Exception {
-    Member member = new Member(7);
+    ScriptedMember member = add(7);
 
     followUntil(() -> !member.reports.isEmpty());
 
@@ -212,8 +96,8 @@ class ArchiverTest {
         " ", archive().ranges().stream().map(r -> r.firstIndex() + "-" + r.lastIndex()).toList());
   }
 
-  private Member archivedFrom10To20() throws Exception {
-    Member member = new Member(10);
+  private ScriptedMember archivedFrom10To20() throws Exception {
+    ScriptedMember member = add(10);
     followUntil("10-10");
     member.index = 20;
     followUntil("10-20");
@@ -222,15 +106,15 @@ class ArchiverTest {
 
   @Test
   void triesTheOtherMembersBeforeItLeavesAGap() throws Exception {
-    Member first = archivedFrom10To20();
-    Member second = new Member(30);
+    ScriptedMember first = archivedFrom10To20();
+    ScriptedMember second = add(30);
     first.index = 30;
     first.compactedIndex = 25;
     second.refusesOnce = true;
     assertThat(followUntil("10-30")).doesNotContain("gap");
     assertThat(archive().chains()).hasSize(1);
 
-    for (Member member : List.of(first, second)) {
+    for (ScriptedMember member : List.of(first, second)) {
       member.index = 50;
       member.compactedIndex = 40;
     }
@@ -245,10 +129,10 @@ class ArchiverTest {
   @Test
   @Tag("long")
   void leavesAGapIfTheOnlyMemberThatMayHaveTheLogStaysDown() throws Exception {
-    Member first = archivedFrom10To20();
+    ScriptedMember first = archivedFrom10To20();
     first.index = 30;
     first.compactedIndex = 25;
-    new Member(30).server.shutdownNow().awaitTermination();
+    add(30).server.shutdownNow().awaitTermination();
 
     followUntil("10-20 30-30");
   }
@@ -257,14 +141,14 @@ class ArchiverTest {
   @Tag("long")
   void leavesAMemberThatHangs() throws Exception {
     archivedFrom10To20().hangs = true;
-    new Member(20).index = 30;
+    add(20).index = 30;
 
     followUntil("10-30");
   }
 
   @Test
   void refusesAnotherClusterAndAnotherHistory() throws Exception {
-    Member member = archivedFrom10To20();
+    ScriptedMember member = archivedFrom10To20();
     member.history = 2;
     Call rewritten = follow();
     member.index = 15;
@@ -281,8 +165,30 @@ class ArchiverTest {
   }
 
   @Test
+  void continuesTheArchiveOfARelease() throws Exception {
+    Path sample = Path.of("../kv-server/src/test/resources/released/archive-format-1.zip");
+    try (FileSystem zip = FileSystems.newFileSystem(sample);
+        Stream<Path> files = Files.walk(zip.getPath("/"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        Files.copy(file, directory.resolve(file.getFileName().toString()));
+      }
+    }
+    Archive old = archive();
+    Mark end = old.log().get(old.log().size() - 1).lastMark();
+    ScriptedMember member = add(end.index() + 5);
+    member.cluster = old.clusterId();
+    member.hashes = Map.of(end.index(), end.stateHash());
+
+    followUntil(() -> !member.reports.isEmpty() && archive().endIndex() == member.index);
+
+    assertThat(archive().chains()).hasSameSizeAs(old.chains());
+    assertThat(archive().log()).containsAll(old.log());
+    assertThat(archive().problems()).isEqualTo(old.problems());
+  }
+
+  @Test
   void comparesEntriesWithAMemberThatNoLongerKnowsTheHash() throws Exception {
-    Member member = archivedFrom10To20();
+    ScriptedMember member = archivedFrom10To20();
     member.knowsOldHashes = false;
     member.index = 30;
     followUntil("10-30");
@@ -299,7 +205,7 @@ class ArchiverTest {
 
   @Test
   void leavesAGapIfNeitherAHashNorAnEntryCanBeCompared() throws Exception {
-    Member member = new Member(10);
+    ScriptedMember member = add(10);
     followUntil("10-10");
     member.knowsOldHashes = false;
     member.index = 20;
@@ -309,7 +215,7 @@ class ArchiverTest {
 
   @Test
   void findsAFlippedBitTakesABaseAndReportsIt() throws Exception {
-    Member member = archivedFrom10To20();
+    ScriptedMember member = archivedFrom10To20();
     member.index = 30;
     followUntil("10-30");
     Path segment = archive().log().get(0).path();
@@ -318,7 +224,8 @@ class ArchiverTest {
     Files.write(segment, bytes);
     member.reports.clear();
 
-    followUntil(() -> member.reports.stream().anyMatch(r -> r.getArchiveRange().getFirstIndex() == 30));
+    followUntil(
+        () -> member.reports.stream().anyMatch(r -> r.getArchiveRange().getFirstIndex() == 30));
 
     assertThat(ranges()).isEqualTo("10-10 30-30");
     assertThat(Path.of(segment + ".damaged")).exists();
@@ -328,7 +235,7 @@ class ArchiverTest {
 
   @Test
   void fetchesADamagedLastSegmentAgainAndTakesABaseAfterAHole() throws Exception {
-    Member member = archivedFrom10To20();
+    ScriptedMember member = archivedFrom10To20();
     Path segment = archive().log().get(0).path();
     byte[] bytes = Files.readAllBytes(segment);
     bytes[100] ^= 1;
@@ -357,7 +264,7 @@ class ArchiverTest {
 
   @Test
   void basesAfterGapsAreThinnedAndLeaveTheStateFromBeforeThem() throws Exception {
-    Member member = archivedFrom10To20();
+    ScriptedMember member = archivedFrom10To20();
     for (long index = 30; index <= 70; index += 10) {
       long base = index;
       member.index = base;
