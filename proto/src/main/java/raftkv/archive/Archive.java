@@ -261,6 +261,13 @@ public final class Archive {
         previous = segment.path();
       }
     }
+    Base newest = chains.get(chains.size() - 1).base();
+    if (newest.index() > end) {
+      report(
+          Problem.Kind.NOTE,
+          ("no file has entries " + (end + 1) + " to " + newest.index() + ", before ")
+              + (newest.path() + ": they are not archived, or this copy is incomplete"));
+    }
   }
 
   private void reportGap(long firstIndex, Path previous, Segment next) {

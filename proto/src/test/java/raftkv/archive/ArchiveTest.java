@@ -58,6 +58,16 @@ class ArchiveTest {
   }
 
   @Test
+  void namesTheLogThatIsAbsentBeforeTheLastBase() throws IOException {
+    chainFrom10To40();
+    base(writer, CLUSTER, 60);
+
+    assertThat(verify(directory).problems())
+        .singleElement()
+        .matches(problem -> problem.message().startsWith("no file has entries 41 to 60"));
+  }
+
+  @Test
   void replaysFromTheNewestBaseThatReachesAnIndex() throws IOException {
     chainFrom10To40();
     base(writer, CLUSTER, 25);
