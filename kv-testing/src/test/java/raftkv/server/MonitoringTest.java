@@ -96,7 +96,7 @@ class MonitoringTest {
           .hasSizeGreaterThan(15)
           .allMatch(name -> metrics.contains("# TYPE " + name.replace("_bucket", "") + " "));
       assertThat(matches("(?<=alert: )\\w+", alerts))
-          .hasSize(26)
+          .hasSize(27)
           .allMatch(alert -> manual.contains("| " + alert + " |"));
     }
   }
