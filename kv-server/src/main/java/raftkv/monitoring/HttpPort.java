@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -76,11 +77,18 @@ public final class HttpPort implements AutoCloseable {
   }
 
   private HttpPort(
-      RequestCheck check, Executor executor, MonitoringPages pages, @Nullable Tls tls) {
+      RequestCheck check,
+      Executor executor,
+      MonitoringPages pages,
+      @Nullable Tls tls,
+      LongSupplier wallMillis) {
     this.check = check;
     this.http =
         new HttpServer(
-            HttpLimits.MONITORING, new PageHandler(pages::answer, executor, this::refuse), thread);
+            HttpLimits.MONITORING,
+            new PageHandler(pages::answer, executor, this::refuse),
+            thread,
+            wallMillis);
     this.tls = tls;
   }
 
@@ -95,6 +103,7 @@ public final class HttpPort implements AutoCloseable {
   public static HttpPort open(
       InetSocketAddress address,
       Set<String> names,
+      LongSupplier wallMillis,
       Executor executor,
       MonitoringPages pages,
       @Nullable NodeCertificate own)
@@ -103,7 +112,12 @@ public final class HttpPort implements AutoCloseable {
       throw new UnknownHostException("unknown host");
     }
     HttpPort port =
-        new HttpPort(new RequestCheck(names), executor, pages, own == null ? null : new Tls(own));
+        new HttpPort(
+            new RequestCheck(names),
+            executor,
+            pages,
+            own == null ? null : new Tls(own),
+            wallMillis);
     port.bind(address);
     long seconds = TrafficHistory.INTERVAL.toSeconds();
     var unused =

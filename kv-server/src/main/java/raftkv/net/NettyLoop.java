@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -164,8 +165,8 @@ public final class NettyLoop implements AutoCloseable {
   }
 
   /** Serves HTTP/1.1 on the server's port too. Call it before the server starts. */
-  public void serveHttp(HttpHandler handler) {
-    http = new HttpServer(HttpLimits.CLIENTS, handler, thread, inbound);
+  public void serveHttp(LongSupplier wallMillis, HttpHandler handler) {
+    http = new HttpServer(HttpLimits.CLIENTS, handler, thread, wallMillis, inbound);
   }
 
   /** Passes the calls of all channels that are created from now on through an interceptor. */

@@ -91,6 +91,7 @@ final class Monitoring implements AutoCloseable {
           HttpPort.open(
               new InetSocketAddress(http.listen(), http.port()),
               names(config, http.listen()),
+              MachineClock::wallMillis,
               renderers,
               pages,
               http.isSecured() ? own : null);

@@ -179,6 +179,7 @@ final class NodeHost implements Platform.Host {
             services(layer, rebuild),
             List.of(KvServices::of, EtcdServices::of));
     netty.serveHttp(
+        startup.dependencies().wallMillis(),
         new Gateway(
             new Gateway.Node(
                 created.methods(),

@@ -34,6 +34,7 @@ class HttpPortTest {
         HttpPort.open(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             Set.of("kv1.Example"),
+            () -> 0,
             RequestThreads.of("http-test", 4),
             new MonitoringPages(StatusFixture.LOCAL, StatusFixture.metrics(forces, 9)),
             null);

@@ -38,6 +38,7 @@ class SecuredPortTest {
         HttpPort.open(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
             Set.of(),
+            () -> 0,
             RequestThreads.of("http-test", 4),
             new MonitoringPages(StatusFixture.LOCAL, StatusFixture.metrics(9)),
             one);

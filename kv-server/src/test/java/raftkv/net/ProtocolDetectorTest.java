@@ -52,7 +52,7 @@ class ProtocolDetectorTest {
 
   @BeforeEach
   void open() {
-    HttpServer http = new HttpServer(HttpLimits.CLIENTS, new Unanswered(), thread);
+    HttpServer http = new HttpServer(HttpLimits.CLIENTS, new Unanswered(), thread, () -> 0);
     Channel listener =
         new ServerBootstrap()
             .group(thread)

@@ -5,6 +5,7 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Check;
 
@@ -20,6 +21,7 @@ public final class Exchange {
   private final Channel channel;
   private final ResponseWriter writer;
   private final BooleanSupplier keepAlive;
+  private final LongSupplier wallMillis;
   private final boolean omitsBody;
   private final boolean chunked;
   private @Nullable RequestBody body;
@@ -45,11 +47,13 @@ public final class Exchange {
       Channel channel,
       ResponseWriter writer,
       BooleanSupplier keepAlive,
+      LongSupplier wallMillis,
       @Nullable HttpRequest request,
       @Nullable RequestBody body) {
     this.channel = channel;
     this.writer = writer;
     this.keepAlive = keepAlive;
+    this.wallMillis = wallMillis;
     this.omitsBody = request != null && request.method().name().equals("HEAD");
     this.chunked = request != null && request.protocolVersion().equals(HttpVersion.HTTP_1_1);
     this.body = body;
@@ -115,7 +119,8 @@ public final class Exchange {
   }
 
   private void sendHead(Head head, String framing) {
-    writer.add(head.encode(keepAlive.getAsBoolean() ? framing : framing + "Connection: close\r\n"));
+    String lines = keepAlive.getAsBoolean() ? framing : framing + "Connection: close\r\n";
+    writer.add(head.encode(wallMillis.getAsLong(), lines));
   }
 
   /** Whether the socket has taken everything that was sent. */

@@ -20,12 +20,14 @@ public record Head(int status, String type, List<String> headers) {
   }
 
   /** The head on the wire, with the lines that frame the body. */
-  Content encode(String framing) {
+  Content encode(long wallMillis, String framing) {
     StringBuilder text = new StringBuilder(256);
     text.append("HTTP/1.1 ").append(HttpResponseStatus.valueOf(status));
     text.append("\r\nContent-Type: ").append(type);
     text.append("\r\nX-Content-Type-Options: nosniff\r\nCache-Control: no-store\r\n");
-    text.append("Date: ").append(DateFormatter.format(Date.from(Instant.now()))).append("\r\n");
+    text.append("Date: ")
+        .append(DateFormatter.format(Date.from(Instant.ofEpochMilli(wallMillis))))
+        .append("\r\n");
     headers.forEach(line -> text.append(line).append("\r\n"));
     return Content.of(text.append(framing).append("\r\n").toString());
   }

@@ -19,6 +19,7 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ final class HttpConnection extends ChannelDuplexHandler {
   private final HttpLimits limits;
   private final HttpHandler handler;
   private final RequestBody.Budget budget;
+  private final LongSupplier wallMillis;
   private final Channel channel;
   private @Nullable ResponseWriter writer;
   private @Nullable Incoming incoming;
@@ -66,11 +68,16 @@ final class HttpConnection extends ChannelDuplexHandler {
   private record Incoming(Request head, RequestBody body) {}
 
   HttpConnection(
-      Channel channel, HttpLimits limits, HttpHandler handler, RequestBody.Budget budget) {
+      Channel channel,
+      HttpLimits limits,
+      HttpHandler handler,
+      RequestBody.Budget budget,
+      LongSupplier wallMillis) {
     this.channel = channel;
     this.limits = limits;
     this.handler = handler;
     this.budget = budget;
+    this.wallMillis = wallMillis;
     this.keepAlive = limits.keepAlive();
     restartTimer();
   }
@@ -200,7 +207,7 @@ final class HttpConnection extends ChannelDuplexHandler {
   }
 
   private Exchange beginResponse(@Nullable RequestBody body) {
-    Exchange begun = new Exchange(channel, writer(), () -> keepAlive, unanswered, body);
+    Exchange begun = new Exchange(channel, writer(), () -> keepAlive, wallMillis, unanswered, body);
     unanswered = null;
     exchange = begun;
     incoming = null;

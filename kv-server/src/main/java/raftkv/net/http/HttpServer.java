@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.net.inbound.InboundControl;
 
@@ -18,11 +19,16 @@ public final class HttpServer {
   private final HttpLimits limits;
   private final HttpHandler handler;
   private final RequestBody.Budget budget;
+  private final LongSupplier wallMillis;
   private final Map<Channel, HttpConnection> connections = new HashMap<>();
 
   /** Creates the server for connections that run on this thread. */
-  public HttpServer(HttpLimits limits, HttpHandler handler, ScheduledExecutorService thread) {
-    this(limits, handler, thread, null);
+  public HttpServer(
+      HttpLimits limits,
+      HttpHandler handler,
+      ScheduledExecutorService thread,
+      LongSupplier wallMillis) {
+    this(limits, handler, thread, wallMillis, null);
   }
 
   /** Creates a server whose large requests wait for memory from {@code inbound}. */
@@ -30,9 +36,11 @@ public final class HttpServer {
       HttpLimits limits,
       HttpHandler handler,
       ScheduledExecutorService thread,
+      LongSupplier wallMillis,
       @Nullable InboundControl inbound) {
     this.limits = limits;
     this.handler = handler;
+    this.wallMillis = wallMillis;
     this.budget = new RequestBody.Budget(limits.bufferedBytes(), inbound);
     var unused =
         thread.scheduleWithFixedDelay(
@@ -41,7 +49,7 @@ public final class HttpServer {
 
   /** Serves HTTP on a connection, after the handlers that it already has. */
   public void serve(Channel channel) {
-    HttpConnection connection = new HttpConnection(channel, limits, handler, budget);
+    HttpConnection connection = new HttpConnection(channel, limits, handler, budget, wallMillis);
     channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     channel.pipeline().addLast(new RequestDecoder(limits, connection), connection);
     connections.put(channel, connection);

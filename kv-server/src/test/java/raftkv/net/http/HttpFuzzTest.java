@@ -74,7 +74,7 @@ class HttpFuzzTest {
     EmbeddedChannel channel = new EmbeddedChannel();
     channel.freezeTime();
     Recorder recorder = new Recorder();
-    new HttpServer(HttpLimits.CLIENTS, recorder, channel.eventLoop()).serve(channel);
+    new HttpServer(HttpLimits.CLIENTS, recorder, channel.eventLoop(), () -> 0).serve(channel);
     List<ByteBuf> buffers = pieces.stream().map(Unpooled::copiedBuffer).toList();
     // The handler never responds, so that the connection stays open unless it fails.
     channel.writeInbound(Unpooled.copiedBuffer("\r\n", ISO_8859_1));

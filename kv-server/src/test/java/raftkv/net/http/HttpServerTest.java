@@ -39,7 +39,8 @@ class HttpServerTest {
   private final List<Boolean> ends = new ArrayList<>();
   private final List<EmbeddedChannel> channels = new ArrayList<>();
   private final EmbeddedChannel timer = newChannel();
-  private final HttpServer server = new HttpServer(LIMITS, new Recorder(), timer.eventLoop());
+  private final HttpServer server =
+      new HttpServer(LIMITS, new Recorder(), timer.eventLoop(), () -> 0);
   private final EmbeddedChannel client = connect();
 
   /** Has memory for one large request at a time. */
@@ -47,7 +48,7 @@ class HttpServerTest {
       new InboundControl(new InboundLimits(4, 16, LARGE, 1 << 20, 4 << 20), reason -> {});
 
   private final HttpServer reserving =
-      new HttpServer(LIMITS, new Recorder(), timer.eventLoop(), inbound);
+      new HttpServer(LIMITS, new Recorder(), timer.eventLoop(), () -> 0, inbound);
 
   @AfterEach
   void close() {
@@ -60,7 +61,9 @@ class HttpServerTest {
     for (int i = 0; i < 3; i++) {
       send(client, GET);
       exchanges.get(i).respond(OK, Content.of("ok"));
-      assertThat(read(client)).contains("Content-Length: 2\r\n").endsWith("\r\n\r\nok");
+      assertThat(read(client))
+          .contains("Content-Length: 2\r\n", "Date: Thu, 01 Jan 1970 00:00:00 GMT\r\n")
+          .endsWith("\r\n\r\nok");
     }
     assertThat(ends).containsExactly(true, true, true);
     assertThat(client.isOpen()).isTrue();
