@@ -16,12 +16,15 @@ import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.EventLoop;
 import raftkv.ports.FenceStore;
 import raftkv.ports.LogFragments;
+import raftkv.ports.LogStore;
 import raftkv.ports.SnapshotStore;
+import raftkv.ports.TokenExpiries;
 import raftkv.ports.ValueStore;
 import raftkv.raft.DurableState;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.FileFenceStore;
 import raftkv.storage.ForkMarker;
+import raftkv.storage.TokenFile;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.WriteThrottle;
 import raftkv.storage.values.FileValueStore;
@@ -47,6 +50,7 @@ public final class Node {
   private final KvStateMachine machine;
   private final ValueStore values;
   private final FenceStore fences;
+  private final TokenExpiries tokenExpiries;
   private final RaftRuntime runtime;
   private final RequestLayer layer;
   private final Runnable recordClusterId;
@@ -83,16 +87,12 @@ public final class Node {
     NodeAssembly assembly = new NodeAssembly(from.settings.node(), loop);
     this.machine = from.machine;
     this.values = from.values(host);
-    this.log =
-        recovered.start(
-            new SegmentedWal.Dependencies(
-                host.worker(Job.DISK),
-                host.worker(Job.FILE),
-                host.worker(Job.LOG_READ),
-                new LoopTimer(loop),
-                platform::warn),
-            observed.completions(assembly.completions()));
+    this.log = startLog(recovered, platform, host, observed.completions(assembly.completions()));
     this.fences = observed.fences(openFences(platform, host));
+    TokenKeySource tokenKeys = from.settings.tokenKeys();
+    TokenFile tokenFile =
+        new TokenFile(platform.directory().disk(), host.worker(Job.FILE), platform::warn);
+    this.tokenExpiries = tokenFile.read(tokenKeys.lifetime(), tokenKeys.wallMillis());
     NodePorts ports =
         new NodePorts(
             observed.log(log),
@@ -102,7 +102,9 @@ public final class Node {
             from.snapshots(host, machine),
             values,
             from.settings.valueCacheBytes(),
-            from.settings.tokenKeys(),
+            tokenKeys,
+            tokenExpiries,
+            tokenFile::write,
             failure -> fail(platform, host, failure));
     this.runtime = assembly.assemble(found, ports, platform.random());
     this.layer = from.layer(host, observed.requests(runtime.requests()), machine, values);
@@ -121,6 +123,18 @@ public final class Node {
               ForkMarker.write(platform.directory().disk(), failure.sentence(), platform::warn);
               platform.fail(failure);
             });
+  }
+
+  private static SegmentedWal startLog(
+      RecoveredLog log, Platform platform, Platform.Host host, LogStore.Listener completions) {
+    return log.start(
+        new SegmentedWal.Dependencies(
+            host.worker(Job.DISK),
+            host.worker(Job.FILE),
+            host.worker(Job.LOG_READ),
+            new LoopTimer(host.loop()),
+            platform::warn),
+        completions);
   }
 
   private static FenceStore openFences(Platform platform, Platform.Host host) {
@@ -159,6 +173,11 @@ public final class Node {
 
   public RequestLayer layer() {
     return layer;
+  }
+
+  /** Owned by the loop. */
+  public TokenExpiries tokenExpiries() {
+    return tokenExpiries;
   }
 
   /** The node's replica of the state. Owned by the loop. */

@@ -2,6 +2,7 @@ package raftkv.node;
 
 import java.util.function.Consumer;
 import raftkv.errors.Outcome;
+import raftkv.node.auth.TokenSharing;
 import raftkv.node.leases.LeaseRouter;
 import raftkv.node.members.Members;
 import raftkv.node.requests.RequestRouters;
@@ -27,13 +28,15 @@ final class PeerReceiver implements Transport.Receiver {
   private final LeaseRouter leases;
   private final Snapshots snapshots;
   private final Members members;
+  private final TokenSharing tokens;
 
-  PeerReceiver(Inbox inbox, Handlers handlers) {
+  PeerReceiver(Inbox inbox, Handlers handlers, TokenSharing tokens) {
     this.inbox = inbox;
     this.routers = handlers.routers();
     this.leases = handlers.leases();
     this.snapshots = handlers.snapshots();
     this.members = handlers.members();
+    this.tokens = tokens;
   }
 
   @Override
@@ -56,6 +59,7 @@ final class PeerReceiver implements Transport.Receiver {
 
   @Override
   public void linkEstablished(NodeId peer) {
+    tokens.onLinkEstablished(peer);
     inbox.wake();
   }
 

@@ -11,6 +11,7 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.Refusal;
 import raftkv.errors.StorageFailure;
 import raftkv.node.auth.TokenKeyRotation;
+import raftkv.node.auth.TokenSharing;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.integrity.HashRing;
@@ -84,6 +85,7 @@ public final class RaftRuntime {
   private final Leases leases;
   private final LimitMonitor limits;
   private final TokenKeyRotation tokenKeys;
+  private final TokenSharing tokenSharing;
   private final Values values;
   private final Members members;
   private final PartialStateMarker partial;
@@ -124,6 +126,7 @@ public final class RaftRuntime {
     this.turnClock = new TurnClock(context);
     this.limits = new LimitMonitor(context, ports, routers.writes::begin);
     this.tokenKeys = new TokenKeyRotation(context, ports, routers.writes::begin);
+    this.tokenSharing = new TokenSharing(context, ports);
     this.members = new Members(context, ports, inbox, routers, snapshots.sending, level::heldBack);
     this.partial = new PartialStateMarker(context, ports.fences(), inbox);
     partial.open(found);
@@ -153,7 +156,7 @@ public final class RaftRuntime {
     new LatenessWatch(context, patience).start();
     level.start();
     members.updates.start();
-    ports.transport().start(new PeerReceiver(inbox, handlers));
+    ports.transport().start(new PeerReceiver(inbox, handlers, tokenSharing));
     members.onSuspension(this::onSuspension);
     members.start();
     inbox.onArrival(this::turn);
@@ -315,6 +318,7 @@ public final class RaftRuntime {
     level.check();
     limits.check();
     tokenKeys.check();
+    tokenSharing.check();
     notices.check();
   }
 
@@ -414,6 +418,8 @@ public final class RaftRuntime {
       values.onRequest(peer, request);
     } else if (message instanceof PeerMessage.ValueResponse response) {
       values.onResponse(peer, response);
+    } else if (message instanceof PeerMessage.TokensInUse tokens) {
+      tokenSharing.onTable(tokens.table());
     } else {
       snapshots.sending.onWanted(peer, ((PeerMessage.SnapshotWanted) message).minIndex());
     }

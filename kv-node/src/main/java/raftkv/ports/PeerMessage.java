@@ -30,6 +30,9 @@ public sealed interface PeerMessage {
    */
   record SnapshotWanted(long minIndex) implements PeerMessage {}
 
+  /** The sender's encoded {@link TokenExpiries}. A link drops it if the peer is too old for it. */
+  record TokensInUse(Bytes table) implements PeerMessage {}
+
   /** Requests values whose copies on the sender's disk are damaged (ADR 60). Only from level 3. */
   record ValueRequest(long id, List<ValueVersion> versions) implements PeerMessage {
     /**

@@ -2,6 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -13,6 +14,7 @@ import raftkv.identity.Client;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.EventLoop;
+import raftkv.ports.TokenExpiries;
 import raftkv.service.KvService;
 import raftkv.service.Responder;
 import raftkv.service.auth.Authenticator;
@@ -152,12 +154,11 @@ final class CatchUpAccessTest extends ValueCluster {
               loop,
               loop::execute,
               line -> {},
-              () -> 0,
+              new TokenExpiries(Duration.ofHours(1), () -> 0),
               new Random(1));
       credentials =
           authenticator.credentialsOf(
-              new Authenticator.Call(
-                  "test", "", CallerIdentity.PLAIN, Client.LOCAL, Authenticator.Expiry.CHECKED));
+              new Authenticator.Call("test", "", CallerIdentity.PLAIN, Client.LOCAL));
     }
 
     /** A watch with a start index needs no leader on a node that has caught up. */

@@ -23,6 +23,7 @@ import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.EventLoop;
 import raftkv.ports.LimitBook;
 import raftkv.ports.SnapshotFile;
+import raftkv.ports.TokenExpiries;
 import raftkv.ports.Transport;
 import raftkv.ports.Worker;
 import raftkv.raft.DurableState;
@@ -299,6 +300,10 @@ public abstract class MemoryPlatform implements Platform {
 
   Requests requests() {
     return layer().requests();
+  }
+
+  TokenExpiries tokenExpiries() {
+    return Objects.requireNonNull(node, "the node is down").tokenExpiries();
   }
 
   RequestLayer layer() {

@@ -8,6 +8,7 @@ import raftkv.errors.MalformedEntry;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
+import raftkv.ports.TokenExpiries;
 import raftkv.proto.raft.v1.Abilities;
 import raftkv.proto.raft.v1.AppendEntries;
 import raftkv.proto.raft.v1.AppendEntriesReply;
@@ -20,6 +21,7 @@ import raftkv.proto.raft.v1.Rejection;
 import raftkv.proto.raft.v1.RequestVote;
 import raftkv.proto.raft.v1.SnapshotWanted;
 import raftkv.proto.raft.v1.Standing;
+import raftkv.proto.raft.v1.TokensInUse;
 import raftkv.raft.Envelope;
 import raftkv.raft.Incarnation;
 import raftkv.raft.LogEntry;
@@ -76,6 +78,12 @@ final class MessageReader {
         answer.getExists(),
         notNegative(answer.getTtlMs(), "ttl_ms"),
         notNegative(answer.getLeftMs(), "left_ms"));
+  }
+
+  static PeerMessage.TokensInUse tokensInUse(TokensInUse tokens) {
+    BadPeerMessage.unless(
+        TokenExpiries.isValidSize(tokens.getTable().size()), "a table of tokens of a wrong size");
+    return new PeerMessage.TokensInUse(WireBytes.unwrap(tokens.getTable()));
   }
 
   static PeerMessage.SnapshotWanted snapshotWanted(SnapshotWanted wanted) {

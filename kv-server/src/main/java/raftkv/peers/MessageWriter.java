@@ -22,6 +22,7 @@ import raftkv.proto.raft.v1.RequestVoteReply;
 import raftkv.proto.raft.v1.SnapshotWanted;
 import raftkv.proto.raft.v1.Standing;
 import raftkv.proto.raft.v1.TimeoutNow;
+import raftkv.proto.raft.v1.TokensInUse;
 import raftkv.raft.LogEntry;
 import raftkv.raft.RaftMessage;
 import raftkv.raft.VoterIdentity;
@@ -61,6 +62,11 @@ final class MessageWriter {
     if (message instanceof PeerMessage.SnapshotWanted wanted) {
       return frame
           .setSnapshotWanted(SnapshotWanted.newBuilder().setMinIndex(wanted.minIndex()))
+          .build();
+    }
+    if (message instanceof PeerMessage.TokensInUse tokens) {
+      return frame
+          .setTokensInUse(TokensInUse.newBuilder().setTable(WireBytes.wrap(tokens.table())))
           .build();
     }
     throw new IllegalArgumentException("no frame for " + message.getClass());

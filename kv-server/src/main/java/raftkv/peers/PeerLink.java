@@ -194,9 +194,14 @@ final class PeerLink {
   /** Sends a message. Drops it if there is no link or its queue is full. */
   void send(PeerMessage message) {
     ClientCall<ExchangeRequest, ExchangeResponse> current = call;
-    if (current != null && isConnected() && current.isReady()) {
+    if (current != null && isConnected() && current.isReady() && isUnderstood(message)) {
       current.sendMessage(MessageWriter.frame(message));
     }
+  }
+
+  private boolean isUnderstood(PeerMessage message) {
+    return !(message instanceof PeerMessage.TokensInUse)
+        || (hello != null && hello.getAcceptsTokensInUse());
   }
 
   /** Sends the cluster id to the peer, since it was not known at the Hello. */

@@ -64,9 +64,10 @@ final class EtcdFlags {
           new Row(
               "--cipher-suites --tls-min-version --tls-max-version",
               "not configurable; nodes accept TLS 1.2 and 1.3"),
+          new Row("--auth-token-ttl", "use --token-ttl"),
           new Row(
-              "--auth-token* --bcrypt-cost",
-              "not configurable; tokens expire after 12 hours, and the cost is 10"),
+              "--auth-token --bcrypt-cost",
+              "not configurable; tokens are signed, and the cost is 10"),
           new Row(
               "--quota-backend-bytes",
               "use kv-cli limits --data-quota, or --disk-quota; there is no quota by default"),

@@ -29,6 +29,7 @@ import raftkv.net.NettyLoop;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.ports.EventLoop;
+import raftkv.ports.TokenExpiries;
 import raftkv.ports.Transport;
 import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
@@ -141,7 +142,8 @@ final class NodeHost implements Platform.Host {
 
   @Override
   public void repairs(DamagedLog log, RequestLayer layer) {
-    api = newApi(layer, () -> RebuildMonitor.Phase.EMPTY);
+    TokenExpiries none = new TokenExpiries(config.tokenTtl(), startup.dependencies().wallMillis());
+    api = newApi(layer, none, () -> RebuildMonitor.Phase.EMPTY);
     listen();
     startup.health().follow(loop, layer.requests());
   }
@@ -151,7 +153,7 @@ final class NodeHost implements Platform.Host {
     node = opened;
     RebuildMonitor monitor = new RebuildMonitor(machine, found, opened.isPartial(), loop);
     monitor.start(opened.requests(), startup.secret() != null || netty.usesNodeCertificates());
-    api = newApi(opened.layer(), monitor::phase);
+    api = newApi(opened.layer(), opened.tokenExpiries(), monitor::phase);
   }
 
   boolean hasNode() {
@@ -167,7 +169,8 @@ final class NodeHost implements Platform.Host {
   }
 
   /** Creates the server that passes gRPC and JSON calls to this layer. */
-  private ApiServer newApi(RequestLayer layer, Supplier<RebuildMonitor.Phase> rebuild) {
+  private ApiServer newApi(
+      RequestLayer layer, TokenExpiries tokens, Supplier<RebuildMonitor.Phase> rebuild) {
     Requests requests = layer.requests();
     Monitoring monitoring = startup.monitoring();
     var builder = netty.server(NodeSettings.listenAddress(config));
@@ -176,7 +179,7 @@ final class NodeHost implements Platform.Host {
             monitoring.calls.counting(builder),
             transport.service(),
             apiNode(requests),
-            services(layer, rebuild),
+            services(layer, tokens, rebuild),
             List.of(KvServices::of, EtcdServices::of));
     netty.serveHttp(
         startup.dependencies().wallMillis(),
@@ -218,7 +221,8 @@ final class NodeHost implements Platform.Host {
         startup.monitoring().calls.peers);
   }
 
-  private ApiServer.Services services(RequestLayer layer, Supplier<RebuildMonitor.Phase> rebuild) {
+  private ApiServer.Services services(
+      RequestLayer layer, TokenExpiries tokens, Supplier<RebuildMonitor.Phase> rebuild) {
     KvService data = layer.service();
     data.activity().logSlowRequests(config.slowRequestMs() * 1_000_000L, LOG::info);
     Authenticator authenticator =
@@ -228,7 +232,7 @@ final class NodeHost implements Platform.Host {
             loop,
             authWorker,
             new AuditFile(config.dataDirectory(), AuditFile.MAX_BYTES, LOG::warn),
-            startup.dependencies().wallMillis(),
+            tokens,
             MachineRandom.secure());
     boolean requiresTls = NodeSettings.endpoints(config).requireTls();
     layer.requests().onChange(new AuthMonitor(machine, requiresTls)::onChange);

@@ -2,13 +2,17 @@ package raftkv.server;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import raftkv.units.Durations;
 
 /** Checks and interprets the options. Works without picocli, which an embedded node may lack. */
 final class OptionValues {
+  private static final int MAX_TOKEN_TTL_DAYS = 365;
+
   private OptionValues() {}
 
   static ServerConfig config(Options options) {
@@ -35,7 +39,17 @@ final class OptionValues {
         http(options),
         List.copyOf(options.httpHosts),
         SecurityOptions.tls(options),
-        SecurityOptions.secret(options));
+        SecurityOptions.secret(options),
+        tokenTtl(options.tokenTtl));
+  }
+
+  private static Duration tokenTtl(String text) {
+    Duration ttl =
+        Durations.parse(text, MAX_TOKEN_TTL_DAYS, why -> new UsageError("--token-ttl: " + why));
+    if (ttl.toSeconds() == 0) {
+      throw new UsageError("--token-ttl must be at least 1s");
+    }
+    return ttl;
   }
 
   private static ServerConfig.@Nullable Http http(Options options) {

@@ -214,6 +214,12 @@ final class Options {
   String clusterSecretOptional = "no";
 
   @Option(
+      names = "--token-ttl",
+      paramLabel = "DURATION",
+      description = "A login token expires after this long without a request. Default: 12h.")
+  String tokenTtl = "12h";
+
+  @Option(
       names = "--log-level",
       paramLabel = "LEVEL",
       description = "error, warn, info, debug or trace. Default: info.")

@@ -61,7 +61,8 @@ final class RealPlatform implements Platform {
               startup.dependencies().wal(),
               RequestLayer.Limits.of(heapBytes, MemoryPlan.responses(directBytes)),
               MemoryPlan.valueCache(heapBytes),
-              TokenKeySource.daily(MachineRandom.secure(), startup.dependencies().wallMillis())));
+              TokenKeySource.of(
+                  MachineRandom.secure(), startup.dependencies().wallMillis(), config.tokenTtl())));
       while (host == null || !host.hasNode()) {
         nextStep().run();
       }

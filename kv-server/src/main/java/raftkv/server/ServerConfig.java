@@ -1,6 +1,7 @@
 package raftkv.server;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -35,6 +36,7 @@ import raftkv.tls.TlsFiles;
  * @param httpHosts further host names under which monitoring pages may be requested
  * @param tls null if connections are not encrypted
  * @param secret null without a cluster secret
+ * @param tokenTtl how long a login token stays valid without being used
  */
 public record ServerConfig(
     NodeId self,
@@ -54,7 +56,8 @@ public record ServerConfig(
     @Nullable Http http,
     List<String> httpHosts,
     @Nullable Tls tls,
-    @Nullable Secret secret) {
+    @Nullable Secret secret,
+    Duration tokenTtl) {
   static final int DEFAULT_UPGRADE_DELAY_SECONDS = 600;
 
   /** Copies the map, and checks the delay. */

@@ -16,6 +16,7 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.protobuf.StatusProto;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ import raftkv.monitoring.health.HealthMonitor;
 import raftkv.monitoring.health.LocalFacts;
 import raftkv.node.NoValues;
 import raftkv.ports.FormatLevel;
+import raftkv.ports.TokenExpiries;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.ports.Written;
@@ -128,7 +130,7 @@ final class ServiceFixture implements AutoCloseable {
             loop,
             Runnable::run,
             line -> {},
-            () -> 0,
+            new TokenExpiries(Duration.ofHours(1), () -> 0),
             new Random(1));
     return new UserService(service, machine, authenticator, () -> null);
   }

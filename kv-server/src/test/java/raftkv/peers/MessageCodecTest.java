@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
+import raftkv.ports.TokenExpiries;
 import raftkv.proto.raft.v1.CoreMessage;
 import raftkv.proto.raft.v1.ExchangeRequest;
 import raftkv.proto.raft.v1.Standing;
@@ -107,7 +108,22 @@ class MessageCodecTest {
             PeerMessage.LeaseAnswer.class,
             PeerMessage.ValueRequest.class,
             PeerMessage.ValueResponse.class,
+            PeerMessage.TokensInUse.class,
             PeerMessage.SnapshotWanted.class);
+  }
+
+  @Test
+  void aTableOfTokensRoundTripsUpToItsLimit() {
+    int limit = TokenExpiries.MAX_ENTRIES * TokenExpiries.ENTRY_BYTES;
+    assertThat(tokensAfterTravel(limit).table().length()).isEqualTo(limit);
+    for (int size : new int[] {limit - 1, limit + TokenExpiries.ENTRY_BYTES}) {
+      assertThatThrownBy(() -> tokensAfterTravel(size)).isInstanceOf(BadPeerMessage.class);
+    }
+  }
+
+  private static PeerMessage.TokensInUse tokensAfterTravel(int size) {
+    var sent = new PeerMessage.TokensInUse(Bytes.wrap(new byte[size]));
+    return MessageReader.tokensInUse(travel(MessageWriter.frame(sent)).getTokensInUse());
   }
 
   @Test

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -28,10 +29,11 @@ class ClusterWithUsersTest {
 
   @TempDir private Path directory;
   private final List<ApiClient> nodes = new ArrayList<>();
+  private final AtomicLong wallMillis = new AtomicLong(Internals.WALL_MILLIS);
   private KvCluster cluster;
 
   private void start(String... options) {
-    cluster = Internals.clusterIn(directory, 3).build();
+    cluster = Internals.clusterIn(directory, 3, wallMillis::get).build();
     for (int id = 1; id <= 3; id++) {
       cluster.startNode(id, options);
       int port = cluster.port(id);
@@ -88,6 +90,25 @@ class ClusterWithUsersTest {
     NodeWithUsers.awaitServing(lagging.withToken(token));
     lagging.withToken(token).ok("KV/Range", STALE_READ);
     lagging.withToken(token).ok("KV/Put", "{'key':'<a>'}");
+  }
+
+  @Test
+  void aNodeThatWasDownLearnsWhichTokensAreInUse() throws IOException {
+    Path file = Files.writeString(directory.resolve("secret"), "s".repeat(32) + "\n");
+    String secret = "--cluster-secret-file=" + file;
+    start(secret);
+    awaitSuccess(nodes.get(0), "Auth/AuthEnable");
+    ApiClient root = NodeWithUsers.logIn(nodes.get(0), "root", "secret of root");
+    cluster.stop(3);
+    for (int i = 0; i < 4; i++) {
+      wallMillis.addAndGet(Duration.ofHours(12).toMillis());
+      awaitSuccess(root, "Auth/UserList");
+    }
+    awaitSuccess(nodes.get(1).withToken(root.token()), "Auth/UserList");
+
+    cluster.startNode(3, secret);
+
+    awaitSuccess(nodes.get(2).withToken(root.token()), "Auth/UserList");
   }
 
   @Test

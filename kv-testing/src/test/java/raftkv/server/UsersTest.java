@@ -177,28 +177,42 @@ class UsersTest {
   }
 
   @Test
-  void tokenExpiresButItsStreamsAndKeepAlivesGoOn() throws IOException {
+  void anUnusedTokenExpiresButItsStreamsGoOn() throws IOException {
     node.enable();
     ApiClient user = node.newUser("ann", "readers", "writers");
-    user.ok("Lease/LeaseGrant", "{'ID':7,'TTL':600}");
-    node.wallMillis.addAndGet(Duration.ofHours(12).toMillis() - 1);
     try (var watch = started(user, "Watch/Watch", WATCH);
-        var pipeline = started(user, "KvService/Pipeline", GET);
-        var http = user.post("Watch/Watch", WATCH)) {
-      http.head();
-      String first = ApiClient.errorOfJson(http.chunk());
-      assertThat(first.isEmpty() ? ApiClient.errorOfJson(http.chunk()) : first)
-          .isEqualTo(INVALID_TOKEN);
-
-      node.wallMillis.incrementAndGet();
+        var pipeline = started(user, "KvService/Pipeline", GET)) {
+      node.wallMillis.addAndGet(Duration.ofHours(14).toMillis());
 
       assertThat(user.error("KV/Range", KEY)).isEqualTo(INVALID_TOKEN);
-      assertThat(user.httpError("Lease/LeaseKeepAlive", "{'ID':7}")).isEmpty();
       node.operator.ok("Auth/RoleAdd", "{'name':'another'}");
       pipeline.send("{'calls':[{'id':2,'put':{'key':'a/x','value':'1'}}]}");
       assertThat(pipeline.nextError()).isEmpty();
       assertThat(((WatchResponse) watch.next()).getEventsCount()).isEqualTo(1);
+      assertThat(user.error("KV/Range", KEY)).isEqualTo(INVALID_TOKEN);
     }
+  }
+
+  @Test
+  void requestsAndKeepAlivesExtendATokenByItsTtl() throws IOException {
+    node.enable();
+    node.restart("--token-ttl=1h");
+    ApiClient user = node.newUser("ann", "readers", "writers");
+    user.ok("Lease/LeaseGrant", "{'ID':7,'TTL':600}");
+    try (var keepAlive = started(user, "Lease/LeaseKeepAlive", "{'ID':7}")) {
+      for (int hour = 0; hour < 30; hour++) {
+        node.wallMillis.addAndGet(Duration.ofHours(1).toMillis());
+        keepAlive.send("{'ID':7}");
+        assertThat(keepAlive.nextError()).isEmpty();
+      }
+    }
+    for (int hour = 0; hour < 30; hour++) {
+      node.wallMillis.addAndGet(Duration.ofHours(1).toMillis());
+      user.ok("KV/Put", KEY);
+    }
+
+    node.wallMillis.addAndGet(Duration.ofMinutes(66).toMillis());
+    assertThat(user.error("KV/Put", KEY)).isEqualTo(INVALID_TOKEN);
   }
 
   @Test

@@ -6,14 +6,17 @@ import raftkv.ports.FenceStore;
 import raftkv.ports.LogStore;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateMachine;
+import raftkv.ports.TokenExpiries;
 import raftkv.ports.Transport;
 import raftkv.ports.ValueStore;
+import raftkv.raft.Bytes;
 
 /**
  * The implementations that a node uses.
  *
  * @param machine the state machine, restored from the node's newest snapshot, or empty
  * @param valueCacheBytes the heap for values that are also on disk
+ * @param tokenFile stores the encoded expiries in the background
  * @param failures called once, on any thread, when the node cannot continue; must end the process
  */
 public record NodePorts(
@@ -25,4 +28,6 @@ public record NodePorts(
     ValueStore values,
     long valueCacheBytes,
     TokenKeySource tokenKeys,
+    TokenExpiries tokenExpiries,
+    Consumer<Bytes> tokenFile,
     Consumer<NodeFailure> failures) {}

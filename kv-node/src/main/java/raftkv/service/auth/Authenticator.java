@@ -11,6 +11,7 @@ import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
 import raftkv.identity.Client;
 import raftkv.ports.EventLoop;
+import raftkv.ports.TokenExpiries;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
 import raftkv.state.KvStateMachine;
@@ -20,23 +21,12 @@ import raftkv.state.auth.User;
 
 /** A node's tokens, passwords and audit log. Owned by the loop; callbacks must not throw. */
 public final class Authenticator {
-  /** What the expiry of its token means for a call. */
-  public enum Expiry {
-    /** An expired token is refused, but a stream that has used it goes on. */
-    CHECKED,
-    /** The token counts for as long as its key does. */
-    IGNORED,
-    /** As {@link #CHECKED}, and a watch stream ends when the token expires. */
-    ENDS_STREAM
-  }
-
   /**
    * A call as the transport has received it.
    *
    * @param token empty if it has none
    */
-  public record Call(
-      String method, String token, CallerIdentity connection, Client client, Expiry expiry) {
+  public record Call(String method, String token, CallerIdentity connection, Client client) {
     @Override
     public String toString() {
       return method + " by " + connection;
@@ -64,13 +54,13 @@ public final class Authenticator {
       EventLoop loop,
       Worker worker,
       AuditLog.Sink auditSink,
-      LongSupplier wallMillis,
+      TokenExpiries expiries,
       RandomGenerator secure) {
     this.machine = machine;
     this.rebuild = rebuild;
     this.secure = secure;
-    this.wallMillis = wallMillis;
-    this.tokens = new Tokens(wallMillis);
+    this.wallMillis = expiries::nowMillis;
+    this.tokens = new Tokens(expiries);
     this.hashing = new HashingQueue(loop, worker);
     this.passwords =
         new Passwords(loop, hashing, new Hmac(newSecret().toByteArray()), Bcrypt::matches);

@@ -1,6 +1,5 @@
 package raftkv.service.auth;
 
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
@@ -15,8 +14,9 @@ import raftkv.state.model.Txn;
 
 /**
  * The token and certificate of a call. A token wins over the certificate, even an invalid one, but
- * is ignored while authentication is off. It is verified once, so a stream outlives its expiry and
- * its key; whether its user and password are still valid is for the state to say.
+ * is ignored while authentication is off. Once it is verified, a stream outlives its expiry, and
+ * the stream's requests keep it alive. Whether its user and password are still valid is for the
+ * state to say.
  */
 final class CallCredentials implements Credentials {
   /** No user has an empty name. */
@@ -31,6 +31,9 @@ final class CallCredentials implements Credentials {
   private final @Nullable Token token;
 
   private @Nullable Principal verified;
+
+  /** The token's expiry when this call last used it; 0 if it was not valid. */
+  private long expiryMillis;
 
   CallCredentials(
       Authenticator.Call call,
@@ -49,17 +52,13 @@ final class CallCredentials implements Credentials {
     if (call.token().isEmpty() || !machine.isAuthEnabled()) {
       return ofCertificate(call.connection());
     }
-    if (verified == null
-        && token != null
-        && !isExpired(token)
-        && tokens.isGenuine(token, machine)) {
-      verified = Principal.ofToken(token.claims.user(), token.claims.passwordIndex());
+    if (token != null && (verified == null || (expiryMillis > 0 && tokens.isDue(expiryMillis)))) {
+      expiryMillis = tokens.use(token, machine);
+      if (expiryMillis > 0) {
+        verified = Principal.ofToken(token.claims.user(), token.claims.passwordIndex());
+      }
     }
     return verified == null ? INVALID : verified;
-  }
-
-  private boolean isExpired(Token presented) {
-    return call.expiry() != Authenticator.Expiry.IGNORED && tokens.millisLeft(presented) == 0;
   }
 
   private static Principal ofCertificate(CallerIdentity connection) {
@@ -83,13 +82,6 @@ final class CallCredentials implements Credentials {
   public boolean needNewerState(KvStateMachine machine) {
     boolean hasAllRights = call.token().isEmpty() && call.connection().isNamedOperator();
     return isAheadOf(machine) || (!hasAllRights && rebuild.get() != RebuildMonitor.Phase.DONE);
-  }
-
-  @Override
-  public long streamLifetimeNanos() {
-    return token != null && call.expiry() == Authenticator.Expiry.ENDS_STREAM
-        ? TimeUnit.MILLISECONDS.toNanos(tokens.millisLeft(token))
-        : Long.MAX_VALUE;
   }
 
   @Override

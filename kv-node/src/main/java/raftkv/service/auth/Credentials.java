@@ -41,11 +41,6 @@ public interface Credentials {
     return false;
   }
 
-  /** How long a stream may go on with these credentials; {@link Long#MAX_VALUE} for no limit. */
-  default long streamLifetimeNanos() {
-    return Long.MAX_VALUE;
-  }
-
   /** The connection of the call. */
   default Client client() {
     return Client.LOCAL;

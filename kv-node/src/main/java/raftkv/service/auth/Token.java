@@ -6,6 +6,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.TokenExpiries;
 import raftkv.raft.ClusterId;
 
 /**
@@ -25,7 +26,7 @@ final class Token {
    *
    * @param passwordIndex the log index of the password that was checked
    * @param issueIndex a node needs the state at this index to verify the token
-   * @param expiryMillis since 1970
+   * @param expiryMillis since 1970; use extends it ({@link TokenExpiries})
    */
   record Claims(
       ClusterId cluster, String user, long passwordIndex, long issueIndex, long expiryMillis) {}
@@ -77,6 +78,14 @@ final class Token {
             fields.getLong());
     return new Token(
         claims, Arrays.copyOf(bytes, end), Arrays.copyOfRange(bytes, end, bytes.length));
+  }
+
+  /** Covers the signature too, so that knowing the claims is not enough. */
+  TokenExpiries.Id idUnder(Hmac key) {
+    byte[] whole =
+        ByteBuffer.allocate(signed.length + Hmac.BYTES).put(signed).put(signature).array();
+    ByteBuffer digest = ByteBuffer.wrap(key.of(whole));
+    return new TokenExpiries.Id(digest.getLong(), digest.getLong());
   }
 
   /** Compares in constant time. */

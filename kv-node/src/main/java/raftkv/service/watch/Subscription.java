@@ -19,7 +19,6 @@ import raftkv.service.Allowance;
 import raftkv.service.LoadedValues;
 import raftkv.service.Responder;
 import raftkv.service.ValueLoader;
-import raftkv.service.auth.AuthRefusals;
 import raftkv.service.auth.Credentials;
 import raftkv.service.auth.Permit;
 import raftkv.service.auth.Requester;
@@ -78,7 +77,6 @@ public final class Subscription extends Subscriber {
 
   private @Nullable ProgressRequest progressRequest;
   private EventLoop.@Nullable Timer progressRecheck;
-  private EventLoop.@Nullable Timer expiry;
   private long heapBytes;
   private boolean rightsChanged;
   private boolean blocked;
@@ -89,16 +87,6 @@ public final class Subscription extends Subscriber {
     this.allowance = allowance;
     this.listener = listener;
     this.credentials = listener.credentials();
-    long lifetime = credentials.streamLifetimeNanos();
-    if (lifetime != Long.MAX_VALUE) {
-      expiry = registry.loop.schedule(this::onExpired, lifetime);
-    }
-  }
-
-  private void onExpired() {
-    if (registry.machine.isAuthEnabled()) {
-      end(AuthRefusals.invalidToken());
-    }
   }
 
   /**
@@ -209,9 +197,6 @@ public final class Subscription extends Subscriber {
       responses.clear();
       if (progressRecheck != null) {
         progressRecheck.cancel();
-      }
-      if (expiry != null) {
-        expiry.cancel();
       }
       registry.unregister(this);
       registry.closeGradually(watches);
