@@ -37,6 +37,7 @@ public final class Cli {
           "cas",
           "txn",
           "revert",
+          "compact",
           "lease",
           "lock",
           "elect",
@@ -196,6 +197,7 @@ public final class Cli {
     commands.put("watch", WatchCommand::new);
     commands.put("history", HistoryCommand::new);
     commands.put("revert", RevertCommand::new);
+    commands.put("compact", CompactCommand::new);
     commands.put("export", ExportCommand::new);
     commands.put("backup", BackupCommand::new);
     commands.put("backup-alerts", BackupAlertsCommand::new);
@@ -203,6 +205,16 @@ public final class Cli {
     commands.put("lease", LeaseCommand::new);
     commands.put("lock", LockCommand::new);
     commands.put("elect", ElectCommand::new);
+    addClusterCommands(commands);
+    commands.put("outcome", OutcomeCommand::new);
+    commands.put("ui", UiCommand::new);
+    commands.put("shell", ShellCommand::new);
+    commands.put("completion", CompletionCommand::new);
+    commands.put("help", HelpCommand::new);
+    return commands;
+  }
+
+  private static void addClusterCommands(Map<String, Supplier<Object>> commands) {
     commands.put("status", StatusCommand::new);
     commands.put("members", MembersCommand::new);
     commands.put("member", MemberCommand::new);
@@ -217,12 +229,6 @@ public final class Cli {
     commands.put("diagnose", DiagnoseCommand::new);
     commands.put("hash", HashCommand::new);
     commands.put("snapshot", SnapshotCommand::new);
-    commands.put("outcome", OutcomeCommand::new);
-    commands.put("ui", UiCommand::new);
-    commands.put("shell", ShellCommand::new);
-    commands.put("completion", CompletionCommand::new);
-    commands.put("help", HelpCommand::new);
-    return commands;
   }
 
   private static void readEnvironment(RootCommand root, CommandLine command) {

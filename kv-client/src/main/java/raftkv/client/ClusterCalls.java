@@ -1,5 +1,6 @@
 package raftkv.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
@@ -7,6 +8,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import raftkv.client.session.RequestKind;
+import raftkv.proto.etcd.CompactionRequest;
+import raftkv.proto.etcd.KVGrpc;
+import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
@@ -25,6 +29,7 @@ import raftkv.proto.kv.v1.PrefixUsageRequest;
 import raftkv.proto.kv.v1.PrefixUsageResponse;
 import raftkv.proto.kv.v1.ReportBackupRequest;
 import raftkv.proto.kv.v1.ReportBackupResponse;
+import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.proto.kv.v1.SetLimitsRequest;
 import raftkv.proto.kv.v1.SetLimitsResponse;
 import raftkv.proto.kv.v1.SnapshotRequest;
@@ -287,6 +292,44 @@ public final class ClusterCalls {
             SetLimitsResponse::getHeader,
             response -> response),
         CallStyle.UNARY);
+  }
+
+  /** The index of the newest change of any key, which etcd calls the revision. Linearizable. */
+  public CompletableFuture<Long> newestChange() {
+    RangeRequest request =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFrom(new byte[1]))
+            .setCountOnly(true)
+            .build();
+    return engine.submit(
+        new Operation<>(
+            KVGrpc.getRangeMethod(),
+            RequestKind.READ,
+            null,
+            request,
+            response -> ResponseHeader.getDefaultInstance(),
+            response -> response.getHeader().getRevision()),
+        CallStyle.UNARY);
+  }
+
+  /**
+   * Drops the changes before an index from the history. Fails with COMPACTED if a client has
+   * already compacted that far. With authentication, it requires the role root.
+   *
+   * @param index at most {@link #newestChange}
+   */
+  public CompletableFuture<Void> compact(long index) {
+    return engine
+        .submit(
+            new Operation<>(
+                KVGrpc.getCompactMethod(),
+                RequestKind.ONCE,
+                null,
+                CompactionRequest.newBuilder().setRevision(index).build(),
+                response -> ResponseHeader.getDefaultInstance(),
+                response -> response),
+            CallStyle.UNARY)
+        .thenAccept(done -> {});
   }
 
   private <Q extends MessageLite, A> CompletableFuture<A> once(

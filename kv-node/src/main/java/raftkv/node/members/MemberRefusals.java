@@ -108,7 +108,7 @@ final class MemberRefusals {
         Reason.MEMBER_UNFIT,
         "another machine cannot reach the loopback address of "
             + named
-            + ": give the members routable addresses first (--listen, --advertise and --peers; after a membership change, etcdctl member update)");
+            + ": give the members routable addresses first (--listen, --advertise and --peers; after a membership change, kv-cli member replace ID=HOST:PORT)");
   }
 
   private static Refusal onLoopback(NodeId node, String named) {
