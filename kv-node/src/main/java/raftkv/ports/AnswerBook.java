@@ -17,7 +17,7 @@ public interface AnswerBook {
    * @param minBytes there are none unless at least this much can be freed
    * @param settledIndex answers that were stored after this index stay
    * @param idleIndex a session that was not used after this index also loses the answers that
-   *     follow a missing sequence number
+   *     follow a missing sequence number, if it stores entries
    * @param max the most commands to return
    */
   List<Bytes> releaseCommands(long minBytes, long settledIndex, long idleIndex, int max);

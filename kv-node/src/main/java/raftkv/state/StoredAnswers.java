@@ -50,8 +50,7 @@ record StoredAnswers(Sessions sessions, Operations operations) implements Answer
     Map<Long, Principal> owners = owners(auth);
     List<Release> releases = new ArrayList<>();
     for (Session session : sessions.all()) {
-      long floor =
-          session.lastUsedIndex <= idleIndex ? session.highest : settled(session, settledIndex);
+      long floor = nextFloor(session, settledIndex, idleIndex);
       Principal owner = auth.isEnabled() ? owners.get(session.owner) : Principal.ANONYMOUS;
       if (owner != null && session.canRaiseFloorTo(floor) && floor <= MAX_FLOOR) {
         releases.add(new Release(session, owner, floor, session.bytesThrough(floor)));
@@ -62,6 +61,19 @@ record StoredAnswers(Sessions sessions, Operations operations) implements Answer
     }
     releases.sort(Comparator.comparingLong(Release::bytes).reversed());
     return releases.stream().limit(max).map(StoredAnswers::encode).toList();
+  }
+
+  /**
+   * A resumed {@code kv-cli load} takes every number up to the floor as stored. So the floor passes
+   * a number that was not applied only in a session that stores entries, which a load's never does.
+   */
+  private static long nextFloor(Session session, long settledIndex, long idleIndex) {
+    long floor =
+        session.lastUsedIndex <= idleIndex ? session.highest : settled(session, settledIndex);
+    long applied = session.appliedThrough();
+    return floor > applied && session.canRaiseFloorTo(floor) && !session.storesEntries()
+        ? applied
+        : floor;
   }
 
   /** Stops before a missing number, because the client may be about to send it. */

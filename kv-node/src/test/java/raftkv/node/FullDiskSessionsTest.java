@@ -16,12 +16,14 @@ import raftkv.raft.Bytes;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.AuthChange;
 import raftkv.state.model.AuthCommand;
+import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.Delete;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.Principal;
+import raftkv.state.model.Put;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.Txn;
@@ -191,6 +193,28 @@ final class FullDiskSessionsTest extends SmallDisks {
     assertThat(node.machine.storedAnswerBytes()).isZero();
   }
 
+  /** A resumed {@code kv-cli load} skips all numbers up to the floor. */
+  @Test
+  void theFloorOfALoadPassesOnlyPutsThatWereApplied() {
+    start(16);
+    for (int load : List.of(100, 101)) {
+      apply(loaded(load, 1));
+      apply(loaded(load, 3));
+    }
+    apply(new Cancel(windowed(101, 2)));
+    fill(VALUE);
+    for (int i = 0; i < 5; i++) {
+      apply(new Delete(windowed(i, 2), key(i)));
+    }
+    cluster.pass(11_000);
+    deleteAllInASession();
+    assertRecovers();
+
+    assertThat(apply(loaded(100, 1))).isEqualTo(new KvAnswer.SeqNumTooOld(3, 1));
+    assertThat(apply(loaded(100, 2))).isInstanceOf(Put.Done.class);
+    assertThat(apply(loaded(101, 2))).isInstanceOf(KvAnswer.CancelledByClient.class);
+  }
+
   /** As an earlier release leaves it: the stored answers keep the checkpoint from fitting. */
   @Test
   void aDiskThatAnswersHaveJammedRecoversAfterARestart() {
@@ -265,6 +289,10 @@ final class FullDiskSessionsTest extends SmallDisks {
 
   private static RequestIdentity windowed(int client, long seqNum) {
     return RequestIdentity.of("c" + client, seqNum).withAckSeq(0);
+  }
+
+  private static Put loaded(int client, int line) {
+    return new Put(windowed(client, line), ValueCluster.key("line" + line), put(0, 1).value());
   }
 
   private static TxnStep read(long atIndex) {
