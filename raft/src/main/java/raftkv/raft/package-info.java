@@ -63,6 +63,8 @@
  *   LogReader         reads the log for peers that lost a part of theirs
  *   SnapshotRules     what a snapshot does to log and state machine
  *   SnapshotMeta      which entries a snapshot covers
+ *   Landmarks         where each committed term begins and ends, also after compaction
+ *   Fork              proof that two nodes have committed different entries
  *
  * Replication
  *   Followers         what a majority of the voters has reached
