@@ -56,7 +56,8 @@ class OffSiteCopyIT {
             "RCLONE_CONFIG_OFFSITE_REMOTE",
             directory.resolve("remote").toString(),
             "PATH",
-            Installation.launcher("kv-server").getParent() + ":" + System.getenv("PATH"));
+            (directory + ":" + Installation.launcher("kv-server").getParent())
+                + (":" + System.getenv("PATH")));
     return Program.run(directory, environment, Waiting.PATIENCE, List.of("sh", "-c", command));
   }
 
@@ -107,6 +108,22 @@ class OffSiteCopyIT {
     Files.createDirectory(archive);
     cron();
     assertThat(Archive.verify(copy, read -> {}).endIndex()).isEqualTo(end);
+  }
+
+  /** As a number, 010 is 8 to this awk, and so comes before 09. */
+  @Test
+  void deletesOnlyMergedFilesWithTheAwkOfBusyBox() throws IOException {
+    assumeTrue(shell("b=$(command -v busybox) && ln -s $b awk").exitCode() == 0, "needs busybox");
+    Files.createDirectories(archive);
+    Files.createDirectories(copy);
+    String name = "log-%019d-%019d.seg";
+    Files.createFile(archive.resolve(name.formatted(8, 9)));
+    Files.createFile(archive.resolve(name.formatted(10, 10)));
+    Files.createFile(copy.resolve(name.formatted(9, 9)));
+    setAge(Duration.ofMinutes(11));
+
+    cron();
+    assertThat(names(copy)).isEqualTo(names(archive));
   }
 
   @Test
