@@ -52,6 +52,13 @@ final class RestoreTool {
         () -> run(RestoreRequest.parse(arguments, nowMillis), nowMillis));
   }
 
+  /** The old cluster's archiver refuses the new one, which must therefore warn until it has one. */
+  private boolean wasArchived(RestoreSource source, RestoreRequest request) {
+    return source instanceof ArchiveSource
+        || (source instanceof DirectorySource
+            && new BackupStatusFile(request.source(), this::note).read().archive().index() != 0);
+  }
+
   private ExitCode run(RestoreRequest request, long nowMillis)
       throws IOException, ToolArguments.Wrong {
     RestoreTarget.check(request);
@@ -64,7 +71,7 @@ final class RestoreTool {
         atExit.accept(target::cancel);
         target.write(source, selection, progress);
       }
-      if (source instanceof ArchiveSource) {
+      if (wasArchived(source, request)) {
         new BackupStatusFile(request.directory(), this::note)
             .write(BackupStatus.restored(source.endIndex(), nowMillis));
       }

@@ -16,7 +16,7 @@ class RestoredBackupStatusTest extends ArchiveFixture {
   }
 
   @Test
-  void onlyANodeFromAnArchiveExpectsAnArchiver() throws IOException {
+  void aNodeFromAnArchiveExpectsAnArchiverAndOneFromABackupDoesNot() throws IOException {
     old.put("a", "1");
     Path base = old.archiveBase(archive);
     Path fromBackup = temporary.resolve("from-backup");
@@ -26,5 +26,22 @@ class RestoredBackupStatusTest extends ArchiveFixture {
 
     assertThat(statusIn(directory)).isEqualTo(BackupStatus.restored(old.index(), 0));
     assertThat(statusIn(fromBackup)).isEqualTo(BackupStatus.NONE);
+  }
+
+  @Test
+  void aNodeFromASurvivorExpectsAnArchiverIfTheSurvivorDid() throws IOException {
+    old.put("a", "1");
+    Path neverArchived = temporary.resolve("never-archived");
+    ToolRun.restore(old.archiveBase(archive), neverArchived).expect(ExitCode.CLEAN);
+    restore().expect(ExitCode.CLEAN);
+    Path first = temporary.resolve("first");
+    Path second = temporary.resolve("second");
+
+    ToolRun.restore(directory, first).expect(ExitCode.CLEAN);
+    ToolRun.restore(neverArchived, second).expect(ExitCode.CLEAN);
+
+    assertThat(statusIn(first))
+        .isEqualTo(BackupStatus.restored(old.index() + RestoreRequest.DEFAULT_GAP, 0));
+    assertThat(statusIn(second)).isEqualTo(BackupStatus.NONE);
   }
 }

@@ -58,7 +58,7 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
     CLOCK
   }
 
-  /** The status of a cluster that was just restored from an archive, and so expects an archiver. */
+  /** The status of a cluster that was just restored from an archived one, and needs an archiver. */
   public static BackupStatus restored(long archiveIndex, long nowMillis) {
     return new BackupStatus(0, NONE.maxAge, new Archive(archiveIndex, nowMillis, 0));
   }

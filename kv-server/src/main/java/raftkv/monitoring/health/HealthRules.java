@@ -244,7 +244,7 @@ public final class HealthRules {
     if (silence.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
       String text =
           lag == null
-              ? "the cluster was restored from an archive, and is not archived again yet"
+              ? "the cluster was restored, and is not archived again yet"
               : "the archiver has not reported for " + Ages.format(silence);
       problems.add(new Problem(Kind.ARCHIVE_BEHIND, null, text));
     } else if (lag != null && lag.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {

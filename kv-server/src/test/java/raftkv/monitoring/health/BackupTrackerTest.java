@@ -90,7 +90,7 @@ class BackupTrackerTest {
   void aClusterThatWasRestoredFromAnArchiveWarnsUntilItIsArchived() throws InterruptedException {
     backups.resume(BackupStatus.restored(1, now), unsaved -> {});
     assertThat(warningsAfter(MINUTE + 1))
-        .containsExactly("the cluster was restored from an archive, and is not archived again yet");
+        .containsExactly("the cluster was restored, and is not archived again yet");
     assertThat(monitor.get().archiveLag()).isNull();
 
     backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
