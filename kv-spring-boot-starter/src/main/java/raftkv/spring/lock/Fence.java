@@ -128,7 +128,8 @@ public final class Fence {
   /**
    * Runs a callback once if the lock is lost, or has been lost already. Closing the registry counts
    * as a loss; unlocking does not. All callbacks of a registry or leader share one thread, so a
-   * slow one delays the others.
+   * slow one delays the others. Shutdown waits for them, so a callback must not itself exit the JVM
+   * or close the context.
    */
   public void onLost(Runnable callback) {
     synchronized (waiting) {
