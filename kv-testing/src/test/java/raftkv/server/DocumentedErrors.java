@@ -153,6 +153,10 @@ final class DocumentedErrors {
     if (code == INVALID_ARGUMENT && text.startsWith("unknown alarm action")) {
       return null;
     }
+    // Generated requests can lower the quota until the store is full.
+    if (code == FAILED_PRECONDITION && text.startsWith("the alarm NOSPACE is still active")) {
+      return null;
+    }
     if (service.endsWith("Auth") && LIMITS_OF_USERS.matcher(text).find()) {
       return null;
     }
