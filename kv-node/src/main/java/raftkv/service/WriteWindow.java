@@ -145,6 +145,7 @@ final class WriteWindow {
       waitingBytes -= next.bytes;
       next.deadline.cancel();
       PendingWrite<?> write = next.write;
+      next.write = null;
       if (write != null) {
         write.exchange().run(() -> propose(write, write.decode()));
       }

@@ -133,7 +133,9 @@ public final class LeavingClient {
                 answer -> answer);
         if (node.writes() == passedOn) {
           count(
-              write.notApplied ? EventCounts.Kind.WRITE_QUEUE_FULL : EventCounts.Kind.WRITE_QUEUED);
+              write.notApplied != null
+                  ? EventCounts.Kind.WRITE_QUEUE_FULL
+                  : EventCounts.Kind.WRITE_QUEUED);
         }
       }
     }
@@ -163,7 +165,9 @@ public final class LeavingClient {
     /** Whether it was forwarded while its caller was there. */
     boolean forwarded;
 
-    boolean notApplied;
+    /** The refusal, if it says that the put was not applied. */
+    @Nullable Refusal notApplied;
+
     @Nullable LogPosition committed;
 
     Write(Connection via, String value) {
@@ -178,8 +182,8 @@ public final class LeavingClient {
         return;
       }
       String put = "the put of \"" + value + "\" was committed at " + at;
-      if (notApplied && checker.areAllRightSince(sinceNanos)) {
-        throw violations.violated(CHECKER, put + ", but refused as not applied");
+      if (notApplied != null && checker.areAllRightSince(sinceNanos)) {
+        throw violations.violated(CHECKER, put + ", but refused as not applied: " + notApplied);
       }
       if (close != null && !forwarded && !close.isAtLeastAsUpToDateAs(at)) {
         throw violations.violated(CHECKER, put + ", but its caller had left at " + close);
@@ -201,7 +205,7 @@ public final class LeavingClient {
 
     @Override
     public void refuse(Refusal refusal) {
-      notApplied = refusal.fate() == Refusal.Fate.NOT_APPLIED;
+      notApplied = refusal.fate() == Refusal.Fate.NOT_APPLIED ? refusal : null;
       if (refusal.equals(Refusal.abandoned())) {
         count(EventCounts.Kind.WRITE_DROPPED);
       }
