@@ -78,7 +78,7 @@ class SeedsTest {
     EventCounts total = run(Scenario.ofLevel(FormatLevel.NEWEST.number()), EXHAUSTIVE ? 210 : 80);
     total.add(run(Scenario.MEMBERS, EXHAUSTIVE ? 60 : 30));
     total.add(run(Scenario.USERS, 15));
-    total.add(run(Scenario.RECOVERY, EXHAUSTIVE ? 300 : 60));
+    total.add(run(Scenario.RECOVERY, EXHAUSTIVE ? 300 : 123));
     total.add(run(Scenario.ofLevel(2), 50));
     total.add(run(Scenario.ofLevel(1), EXHAUSTIVE ? 150 : 50));
 

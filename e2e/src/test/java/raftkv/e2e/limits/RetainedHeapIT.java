@@ -161,7 +161,8 @@ class RetainedHeapIT {
 
   private static long transportOf(Protocol protocol) {
     return switch (protocol) {
-      case PIPELINE -> 0;
+      // The calls share the streams, each of which may hold a message of up to 2 MiB.
+      case PIPELINE -> CALL_BYTES / 4;
       case KV, ETCD -> CALL_BYTES;
       // Each call has a connection of its own.
       case JSON -> CALL_BYTES * 3 / 2;
