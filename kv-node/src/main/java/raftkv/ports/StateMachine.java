@@ -150,6 +150,13 @@ public interface StateMachine {
   long heapBytes();
 
   /**
+   * A running total of the heap that changes of keys have allocated, with large values on disk. Its
+   * growth since a capture is what the capture does not share with the state. It starts anew when
+   * the state is replaced.
+   */
+  long allocatedBytes();
+
+  /**
    * The part of {@link #heapBytes} that only deletes make smaller. The rest has its own limit, such
    * as the history of changes.
    */

@@ -341,6 +341,11 @@ public final class KvStateMachine implements StateMachine {
   }
 
   @Override
+  public long allocatedBytes() {
+    return operations.allocatedBytes();
+  }
+
+  @Override
   public long dataBytes() {
     return operations.dataBytes() + sessions.heapBytes();
   }

@@ -140,6 +140,10 @@ final class Operations implements Entries {
         + auth.state().heapBytes();
   }
 
+  long allocatedBytes() {
+    return store.allocatedBytes() + (history == null ? 0 : history.allocatedBytes());
+  }
+
   /** The approximate heap that the history takes. */
   long historyBytes() {
     if (history == null) {

@@ -5,6 +5,9 @@ import static raftkv.node.SnapshotFixture.awaitEqual;
 import static raftkv.node.SnapshotFixture.fill;
 import static raftkv.node.VirtualTime.MILLI;
 
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.ExitCode;
@@ -12,6 +15,11 @@ import raftkv.node.contract.NodeFailure;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.LogCapacity;
+import raftkv.raft.Bytes;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
 
 /** Level 3, with a log that is much longer than its cache (ADR 61). */
 final class LongLogTest {
@@ -125,18 +133,27 @@ final class LongLogTest {
 
   @Test
   void holdsWritesWhileACapturePinsTooMuchHeap() {
-    form(SnapshotPolicy.DEFAULT.withinHeap(64_000), 0);
-    String value = "v".repeat(10_000);
-    for (int i = 0; i < 3; i++) {
-      cluster.await(leader.write(i + "=" + value));
+    // Each write has 4 KB in the log, and allocates 24 KB. A capture may pin 40 KB.
+    form(SnapshotPolicy.DEFAULT.withinHeap(16 * 40_000), 0);
+    for (int i = 0; i < 23; i++) {
+      cluster.await(leader.submit(emptyValuesUnder(i + "/")));
     }
     leader.snapshotNanos = 1_000 * MILLI;
     leader.snapshot(5_000);
     cluster.pass(100);
     for (int i = 0; i < 3; i++) {
-      assertThat(cluster.await(leader.write(i + "=" + value)).isDone()).isTrue();
+      assertThat(cluster.await(leader.submit(emptyValuesUnder(i + "/"))).refusal()).isNull();
       assertThat(leader.probe.snapshotIndex() > 0).as("write %d waited", i).isEqualTo(i == 2);
     }
+  }
+
+  private static Txn emptyValuesUnder(String prefix) {
+    List<TxnStep> puts = new ArrayList<>();
+    for (int i = 0; i < 128; i++) {
+      Bytes key = Bytes.wrap((prefix + i).getBytes(StandardCharsets.UTF_8));
+      puts.add(new TxnStep.Store(key, KvValue.text(""), false, TxnStep.LeaseChange.NONE, 0, false));
+    }
+    return new Txn(null, new TxnBranches(List.of(), puts, List.of()));
   }
 
   @Test

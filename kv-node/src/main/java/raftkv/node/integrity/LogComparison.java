@@ -33,7 +33,7 @@ import raftkv.raft.NodeId;
  * <p>Entries that either node can no longer read count as equal. Owned by the loop.
  */
 public final class LogComparison {
-  /** A leader that never answers must not keep this replica fenced for ever. */
+  /** A leader that never answers must not keep this replica fenced forever. */
   private static final int MAX_FAILURES = 5;
 
   private final NodeContext context;

@@ -20,7 +20,6 @@ import raftkv.node.turn.SnapshotPolicy;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Fence;
 import raftkv.ports.FormatLevel;
-import raftkv.ports.LogStore;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Saved;
 import raftkv.ports.StateCapture;
@@ -45,8 +44,8 @@ import raftkv.raft.NodeId;
 public final class Snapshotter {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
 
-  /** The heap that an entry of the index takes without its value. */
-  private static final int INDEX_ENTRY_BYTES = 150;
+  /** The heap that a log entry allocates besides its keys, such as a session or a lease. */
+  private static final int ENTRY_BYTES = 150;
 
   /** A captured state that waits for confirmation or is being written. */
   private record Captured(
@@ -54,6 +53,7 @@ public final class Snapshotter {
       LogPosition position,
       long appliedBytes,
       long heapBytes,
+      long allocatedBytes,
       long sinceNanos) {}
 
   private final NodeContext context;
@@ -79,12 +79,6 @@ public final class Snapshotter {
   private long coveredBytes;
   private @Nullable Captured unconfirmed;
   private @Nullable Captured saving;
-
-  /** An estimate of the heap that writes have replaced since the last capture. */
-  private long replacedBytes;
-
-  /** The fraction of the data that was in the index at the last checkpoint, not in value files. */
-  private double heapShare = 1;
 
   private boolean wanted;
 
@@ -134,8 +128,15 @@ public final class Snapshotter {
       return (double) logBytes() / legacy().overloadBytes();
     }
     Captured captured = saving == null ? unconfirmed : saving;
-    long pinned = captured == null ? 0 : Math.min(replacedBytes, captured.heapBytes());
-    return (double) pinned / policy().captureBytes(stateBytes());
+    return captured == null ? 0 : (double) pinnedBy(captured) / policy().captureBytes(stateBytes());
+  }
+
+  /** The heap that only the capture keeps alive: at most what later writes have allocated. */
+  private long pinnedBy(Captured captured) {
+    long allocated =
+        Math.max(0, ports.machine().allocatedBytes() - captured.allocatedBytes())
+            + (applied.index() - captured.position().index()) * ENTRY_BYTES;
+    return Math.min(allocated, captured.heapBytes());
   }
 
   private boolean writesCheckpoints() {
@@ -199,9 +200,6 @@ public final class Snapshotter {
     applied = entry.position();
     int size = entry.sizeBytes();
     appliedBytes += writesCheckpoints() ? size : Bytes.heapBytes(size);
-    // A large entry holds a large value, or many small ones.
-    replacedBytes +=
-        INDEX_ENTRY_BYTES + (size < 2 * LogStore.LOCATED_BYTES ? size : (long) (size * heapShare));
     if (applied.index() % policy().interval() == 0 && isDue()) {
       maybeCapture();
     }
@@ -307,10 +305,8 @@ public final class Snapshotter {
             applied,
             appliedBytes,
             ports.machine().heapBytes(),
+            ports.machine().allocatedBytes(),
             context.now());
-    replacedBytes = 0;
-    heapShare =
-        newestBytes() == 0 ? 1 : (double) ports.snapshots().newestStoredBytes() / newestBytes();
     replicas.askFor(applied.index());
     context.deadlines.at(context.now() + policy().confirmNanos(), this::maybeGiveUp);
   }

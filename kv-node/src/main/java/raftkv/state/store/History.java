@@ -345,6 +345,11 @@ public final class History {
     return records.sumFrom(first, Chunk.HEAP_BYTES);
   }
 
+  /** The heap that all changes have allocated, without their entries. It only grows. */
+  public long allocatedBytes() {
+    return records.end() * RECORD_HEAP_BYTES;
+  }
+
   /** The total length of those large values, and of the held ones. */
   public long storedBytes() {
     return records.sumFrom(records.first(), Chunk.STORED_BYTES);

@@ -13,6 +13,9 @@ public final class KvStore {
   /** The maximum size of a bulk-loaded node. Full nodes would split at the first put. */
   private static final int LOADED = Node.MAX - Node.MAX / 8;
 
+  /** A leaf with its two arrays. */
+  private static final long LEAF_BYTES = 64 + 8 * Node.MAX;
+
   private final Node.Edit edit = new Node.Edit();
   private Node root;
 
@@ -23,6 +26,7 @@ public final class KvStore {
   private long residentBytes;
   private long indexBytes;
   private long storedBytes;
+  private long putBytes;
 
   public KvStore() {
     root = new Leaf(edit.epoch);
@@ -77,6 +81,11 @@ public final class KvStore {
     return storedBytes;
   }
 
+  /** The heap that all changes have allocated, with large values on disk. It only grows. */
+  public long allocatedBytes() {
+    return putBytes + edit.copiedLeaves * LEAF_BYTES;
+  }
+
   private void account(KvEntry entry, int sign) {
     residentBytes += sign * Footprint.residentBytes(entry);
     indexBytes += sign * Footprint.indexBytes(entry);
@@ -100,6 +109,7 @@ public final class KvStore {
   public KvEntry put(KvEntry entry) {
     KvEntry previous = place(entry);
     account(entry, 1);
+    putBytes += Footprint.indexBytes(entry);
     if (previous != null) {
       account(previous, -1);
     }

@@ -71,9 +71,14 @@ public final class Leaf extends Node {
     return keys[0];
   }
 
+  private Leaf ownedBy(Edit edit) {
+    edit.copiedLeaves += isOwnedBy(edit.epoch) ? 0 : 1;
+    return owned(edit.epoch);
+  }
+
   @Override
   Node put(KvEntry entry, Edit edit) {
-    Leaf leaf = owned(edit.epoch);
+    Leaf leaf = ownedBy(edit);
     int at = leaf.find(entry.keyArray());
     if (at >= 0) {
       edit.previous = leaf.entries[at];
@@ -91,7 +96,7 @@ public final class Leaf extends Node {
 
   @Override
   Node remove(byte[] key, Edit edit) {
-    Leaf leaf = owned(edit.epoch);
+    Leaf leaf = ownedBy(edit);
     int at = leaf.find(key);
     leaf.move(at + 1, leaf.size, at);
     leaf.truncate(leaf.size - 1);

@@ -82,6 +82,9 @@ public abstract sealed class Node permits Leaf, Inner {
     /** Nodes of this epoch may be changed in place. */
     long epoch = 1;
 
+    /** The number of leaves that all edits have copied. */
+    long copiedLeaves;
+
     /** The entry that was replaced, if any. */
     @Nullable KvEntry previous;
 

@@ -179,6 +179,11 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
+  public long allocatedBytes() {
+    return machine.allocatedBytes();
+  }
+
+  @Override
   public long heapBytes() {
     return machine.heapBytes();
   }
