@@ -363,11 +363,8 @@ public final class KvStateMachine implements StateMachine {
 
   @Override
   public long checkpointBytes() {
-    History.View history = history();
-    long changes =
-        history == null || !FormatLevel.of(level()).hasOnlineLimits()
-            ? 0
-            : history.end - history.first;
+    History.View history = FormatLevel.of(level()).hasOnlineLimits() ? history() : null;
+    long changes = history == null ? 0 : history.end - history.first;
     return StateFormat.estimateBytes(heapBytes(), operations.store.count(), changes);
   }
 

@@ -23,7 +23,7 @@ final class MarkCheck {
   private long skewMillis;
   private long lastMillis;
 
-  /** Whether the member's clock was wrong or unknown at some time, perhaps within the backlog. */
+  /** Whether the member's clock may have been wrong when it stamped entries not yet read. */
   private boolean doubtsBacklog;
 
   /** The supplier asks the member for its time, and returns null if it does not respond. */
