@@ -34,7 +34,7 @@ public final class RequestLayer {
     /** The production limits for a heap, and an outbound budget, of these sizes. */
     public static Limits of(long heapBytes, long outboundBytes) {
       return new Limits(
-          OutboundBudget.Limits.of(outboundBytes, MemoryPlan.parkedRequests(heapBytes)),
+          OutboundBudget.Limits.of(outboundBytes),
           new KvService.Writes(KvService.WRITE_WINDOW_COST, MemoryPlan.queuedWrites(heapBytes)),
           KvService.READ_WORK_PER_TURN,
           WatchLimits.forHeap(heapBytes),

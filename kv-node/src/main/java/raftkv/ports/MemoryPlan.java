@@ -99,11 +99,6 @@ public final class MemoryPlan {
     return Math.min(48L << 20, heldWrites(heapBytes));
   }
 
-  /** Requests that wait for memory, for the read worker or for the leader. */
-  public static long parkedRequests(long heapBytes) {
-    return heapBytes < 1L << 30 ? 16L << 20 : 32L << 20;
-  }
-
   /** Large requests, which are received into direct memory and parsed into the heap. */
   public static long largeRequests(long heapBytes, long directBytes) {
     return Math.min(heapBytes / 32, directBytes / 16);

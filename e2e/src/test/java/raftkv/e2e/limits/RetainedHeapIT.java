@@ -40,6 +40,7 @@ import raftkv.ports.MemoryPlan;
 import raftkv.proto.etcd.DeleteRangeRequest;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.RangeRequest;
+import raftkv.service.OutboundBudget;
 
 /**
  * Waiting requests take no more heap than their budgets charge (ADR 87). Each kind is sent until
@@ -62,7 +63,7 @@ class RetainedHeapIT {
 
   /** The share of the first connection. */
   private static final Budget PARKED =
-      new Budget(MemoryPlan.parkedRequests(HEAP_BYTES) / 4, Heap::requests);
+      new Budget(OutboundBudget.Limits.of(0).parkedBytes() / 4, Heap::requests);
 
   /** What the transport may take for an open call, which the limit on calls accounts for. */
   private static final long CALL_BYTES = HEAP_BYTES / MemoryPlan.streams(HEAP_BYTES) / 8;
