@@ -59,14 +59,14 @@ final class MajorityWatch {
 
   /**
    * A peer answered a pre-vote of this node, whose log is empty. Only a node without data grants
-   * it.
+   * it. A refusal does not prove that a cluster exists: a founder also refuses while it waits to
+   * hear from its join addresses (safety rule 13.6).
    */
   void onAnswerToBlank(NodeId from, RaftMessage.PreVoteReply reply) {
     if (reply.granted()) {
       lost.add(from);
     } else if (reply.leader() == null) {
       lost.remove(from);
-      clusterWasSeen = true;
     }
   }
 
