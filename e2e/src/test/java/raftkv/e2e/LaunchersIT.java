@@ -130,19 +130,31 @@ class LaunchersIT {
   @Test
   void heapIsElasticUnlessItIsSmallOrTheUserSizesIt() {
     Path launcher = Installation.launcher("kv-server");
-    for (String heap : List.of("512m", "2G", "1048576k", "1073741824")) {
+    for (String heap : List.of("512m", "2G", "1048576k", "1073741824", "0900m", "1t")) {
       assertThat(javaArguments(launcher, Map.of("KV_HEAP", heap, "KV_JAVA_OPTS", "")))
           .contains("-Xms16m", "-Xmx" + heap, "-XX:MaxNewSize=128m");
     }
-    for (String heap : List.of("511m", "1.5g", "m")) {
-      assertThat(javaArguments(launcher, Map.of("KV_HEAP", heap, "KV_JAVA_OPTS", "")))
-          .contains("-Xms" + heap, "-Xmx" + heap)
-          .noneMatch(argument -> argument.contains("NewSize"));
-    }
+    assertThat(javaArguments(launcher, Map.of("KV_HEAP", "511m", "KV_JAVA_OPTS", "")))
+        .contains("-Xms511m", "-Xmx511m")
+        .noneMatch(argument -> argument.contains("NewSize"));
     for (String own : List.of("-Xms1g", "-Xmn1g", "-XX:-UseG1GC")) {
       assertThat(javaArguments(launcher, Map.of("KV_HEAP", "2g", "KV_JAVA_OPTS", own)))
           .containsSubsequence("-XX:+UseG1GC", "-Xms2g", own)
           .noneMatch(argument -> argument.contains("NewSize"));
+    }
+  }
+
+  @Test
+  void invalidSizeIsAUsageError() {
+    String launcher = Installation.launcher("kv-server").toString();
+    for (String setting :
+        List.of("KV_HEAP=2GB", "KV_HEAP=1.5g", "KV_HEAP=m", "KV_HEAP=512", "KV_DIRECT=1Gi")) {
+      String[] parts = setting.split("=", 2);
+
+      Program refused = run(Map.of(parts[0], parts[1]), launcher, "--version");
+
+      assertThat(refused.exitCode()).as("%s", refused).isEqualTo(2);
+      assertThat(refused.err()).contains(parts[0] + " is '" + parts[1] + "'", "512m or 2g");
     }
   }
 
