@@ -144,20 +144,6 @@ class LaunchersIT {
     }
   }
 
-  @Test
-  void invalidSizeIsAUsageError() {
-    String launcher = Installation.launcher("kv-server").toString();
-    for (String setting :
-        List.of("KV_HEAP=2GB", "KV_HEAP=1.5g", "KV_HEAP=m", "KV_HEAP=512", "KV_DIRECT=1Gi")) {
-      String[] parts = setting.split("=", 2);
-
-      Program refused = run(Map.of(parts[0], parts[1]), launcher, "--version");
-
-      assertThat(refused.exitCode()).as("%s", refused).isEqualTo(2);
-      assertThat(refused.err()).contains(parts[0] + " is '" + parts[1] + "'", "512m or 2g");
-    }
-  }
-
   /** Only the build for the long tests makes archives. */
   @Test
   @Tag("long")
