@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.WeakHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -27,14 +28,14 @@ public final class DiskValues {
   private static final int CHUNK_HEAD_BYTES = 12;
   private static final int HANDLE_ITEM = 7;
 
-  /** Beyond this, deleted checkpoints are forgotten: a seed may write a gigabyte of them. */
-  private static final int MAX_PARSED = 32;
-
   private final SimDisk disk;
   private final Map<String, Long> ids = new LinkedHashMap<>();
 
-  /** Parsed when a checkpoint is published, so later damage does not hide what it refers to. */
-  private final Map<SimFile, List<ValueHandle>> parsed = new LinkedHashMap<>();
+  /**
+   * Parsed when a checkpoint is published, so later damage does not hide what it refers to. The
+   * keys are weak, because a seed may write and delete a gigabyte of checkpoints. Never iterated.
+   */
+  private final Map<SimFile, List<ValueHandle>> parsed = new WeakHashMap<>();
 
   DiskValues(SimDisk disk) {
     this.disk = disk;
@@ -99,9 +100,6 @@ public final class DiskValues {
 
   /** The handles in a checkpoint, parsed independently of the product and of the manifest. */
   List<ValueHandle> handlesIn(String checkpoint) {
-    if (parsed.size() > MAX_PARSED) {
-      parsed.keySet().retainAll(disk.names().stream().map(disk::file).toList());
-    }
     return parsed.computeIfAbsent(disk.file(checkpoint), file -> parse(file.contents()));
   }
 
