@@ -100,6 +100,11 @@ public final class SimDisk implements Disk {
     return Objects.requireNonNull(visibleFiles.get(fileName), fileName);
   }
 
+  /** Whether the file has a name now, or has a durable one that a power cut would bring back. */
+  public boolean holds(SimFile file) {
+    return visibleFiles.containsValue(file) || entries.durable().containsValue(file);
+  }
+
   /** Removes a file, as a file system check might. No process may run. */
   public void lose(String fileName) {
     entries.force();

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.WeakHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -31,11 +30,8 @@ public final class DiskValues {
   private final SimDisk disk;
   private final Map<String, Long> ids = new LinkedHashMap<>();
 
-  /**
-   * Parsed when a checkpoint is published, so later damage does not hide what it refers to. The
-   * keys are weak, because a seed may write and delete a gigabyte of checkpoints. Never iterated.
-   */
-  private final Map<SimFile, List<ValueHandle>> parsed = new WeakHashMap<>();
+  /** Parsed when a checkpoint is published, so later damage does not hide what it refers to. */
+  private final Map<SimFile, List<ValueHandle>> parsed = new LinkedHashMap<>();
 
   DiskValues(SimDisk disk) {
     this.disk = disk;
@@ -100,6 +96,8 @@ public final class DiskValues {
 
   /** The handles in a checkpoint, parsed independently of the product and of the manifest. */
   List<ValueHandle> handlesIn(String checkpoint) {
+    // A seed may write and delete a gigabyte of checkpoints.
+    parsed.keySet().removeIf(file -> !disk.holds(file));
     return parsed.computeIfAbsent(disk.file(checkpoint), file -> parse(file.contents()));
   }
 
