@@ -66,6 +66,7 @@ final class DocumentedErrors {
           Map.entry("root user does not exist", FAILED_PRECONDITION),
           Map.entry("too many requests", RESOURCE_EXHAUSTED),
           Map.entry("no leader", UNAVAILABLE),
+          Map.entry("server is starting", UNAVAILABLE),
           Map.entry("leader changed", UNAVAILABLE),
           Map.entry("request timed out", UNAVAILABLE),
           Map.entry("corrupt cluster", DATA_LOSS),

@@ -285,7 +285,7 @@ class EtcdApiTest {
             .untilAsserted(
                 () ->
                     assertThatThrownBy(() -> strict.status(StatusRequest.getDefaultInstance()))
-                        .hasMessage("UNAVAILABLE: etcdserver: no leader"));
+                        .hasMessage("UNAVAILABLE: etcdserver: server is starting"));
       } finally {
         channel.shutdownNow();
       }

@@ -25,6 +25,8 @@ enum EtcdErrors {
   TTL_TOO_LARGE(Code.OUT_OF_RANGE, "too large lease TTL"),
   TOO_MANY_REQUESTS(Code.RESOURCE_EXHAUSTED, "too many requests"),
   NO_LEADER(Code.UNAVAILABLE, "no leader"),
+  /** Not one of etcd's, which accepts no clients while it starts. */
+  STARTING(Code.UNAVAILABLE, "server is starting"),
   STOPPED(Code.UNAVAILABLE, "server stopped"),
   LEADER_CHANGED(Code.UNAVAILABLE, "leader changed"),
   TIMED_OUT(Code.UNAVAILABLE, "request timed out"),
@@ -88,7 +90,7 @@ enum EtcdErrors {
   // Kept whole: one table, in which a missing reason fails to compile.
   static StatusRuntimeException of(Refusal refusal) {
     return switch (refusal.reason()) {
-      case NOT_READY -> (isOfNonMember(refusal) ? STOPPED : NO_LEADER).status(refusal);
+      case NOT_READY -> ofUnreadyNode(refusal).status(refusal);
       case NOT_LEADER, NO_LEADER, NO_TARGET, TRANSFER_FAILED, TOO_STALE ->
           NO_LEADER.status(refusal);
       case OVERLOADED, TOO_MANY_LEASES, LEASE_FULL -> TOO_MANY_REQUESTS.status(refusal);
@@ -153,14 +155,15 @@ enum EtcdErrors {
   }
 
   /**
-   * Whether the node was removed, or has not joined yet. It must not say "no leader": Go's client
-   * would then give up its watches and sessions instead of resuming them at another node (safety
-   * rule 13.17).
+   * A node that is starting, stopping or not a member must not say "no leader": Go's client would
+   * then give up its watches and sessions instead of resuming them at another node (safety rule
+   * 13.17).
    */
-  private static boolean isOfNonMember(Refusal refusal) {
+  private static EtcdErrors ofUnreadyNode(Refusal refusal) {
     return switch (Condition.parse(refusal.details().getOrDefault("waits_for", "")).kind()) {
-      case JOINING, REMOVED, SUSPENDED -> true;
-      default -> false;
+      case RECOVERING, FORMING, NEW_DATA -> STARTING;
+      case JOINING, REMOVED, SUSPENDED, STOPPING -> STOPPED;
+      default -> NO_LEADER;
     };
   }
 

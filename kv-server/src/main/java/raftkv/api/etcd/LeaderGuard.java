@@ -22,7 +22,11 @@ import raftkv.proto.etcd.lock.LockGrpc;
  * leader arrive just when the other nodes have none, and Go's client never resumes a watch that got
  * this error. Then new calls fail at once. Streams, {@code Lock} and {@code Campaign} fail too;
  * their handlers see a cancellation. Other calls in flight run to their deadline, because a write
- * may still commit. Owned by the loop.
+ * may still commit.
+ *
+ * <p>A node that has had no leader since its start may only be the first to return after an outage.
+ * etcd accepts no clients in that state, so they keep trying. This node turns them away with an
+ * error after which they do the same. Owned by the loop.
  */
 final class LeaderGuard implements ServerInterceptor {
   static final Metadata.Key<String> HAS_LEADER =
@@ -45,6 +49,7 @@ final class LeaderGuard implements ServerInterceptor {
 
   private int leaderlessChecks;
   private boolean suspended;
+  private EtcdErrors error = EtcdErrors.STARTING;
 
   LeaderGuard(EventLoop loop, BooleanSupplier hasLeader) {
     this.loop = loop;
@@ -71,7 +76,7 @@ final class LeaderGuard implements ServerInterceptor {
       return next.startCall(call, headers);
     }
     if (leaderlessChecks == GRACE_CHECKS && isLeaderless()) {
-      AbortableCall.of(call).abort(EtcdErrors.NO_LEADER.status());
+      AbortableCall.of(call).abort(error.status());
       return AbortableCall.ignoring();
     }
     ServerCall.Listener<Q> handler = next.startCall(call, headers);
@@ -105,6 +110,9 @@ final class LeaderGuard implements ServerInterceptor {
   }
 
   private void check() {
+    if (hasLeader.getAsBoolean()) {
+      error = EtcdErrors.NO_LEADER;
+    }
     leaderlessChecks = isLeaderless() ? Math.min(leaderlessChecks + 1, GRACE_CHECKS) : 0;
     boolean cutOff = leaderlessChecks == GRACE_CHECKS;
     if (cutOff) {
@@ -116,7 +124,7 @@ final class LeaderGuard implements ServerInterceptor {
   private void abort(AbortableCall<?, ?> call) {
     if (open.remove(call) && call.isOpen()) {
       // Without the usual details, which would claim that the call had no effect.
-      call.abort(EtcdErrors.NO_LEADER.status().getStatus().asRuntimeException());
+      call.abort(error.status().getStatus().asRuntimeException());
     }
   }
 }

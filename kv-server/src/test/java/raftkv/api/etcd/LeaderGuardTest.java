@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.errors.Refusal;
 import raftkv.net.inbound.AbortableCalls;
 import raftkv.node.VirtualTime;
 import raftkv.proto.etcd.KVGrpc;
@@ -24,6 +26,7 @@ import raftkv.proto.etcd.lock.LockGrpc;
 
 class LeaderGuardTest {
   private static final String NO_LEADER = "UNAVAILABLE: etcdserver: no leader";
+  private static final String STARTING = "UNAVAILABLE: etcdserver: server is starting";
 
   private final VirtualTime time = new VirtualTime();
   private boolean hasLeader = true;
@@ -56,8 +59,38 @@ class LeaderGuardTest {
     assertThat(plain.events).containsExactly("started");
   }
 
+  @ParameterizedTest
+  @MethodSource("longLived")
+  void nodeSaysThatItIsStartingUntilItHasHadALeader(MethodDescriptor<?, ?> method) {
+    Recorded<?, ?> early = new Recorded<>(method, true);
+    pass(40_000, false);
+
+    assertThat(early.events).containsExactly("started", STARTING, "cancelled");
+    assertThat(new Recorded<>(method, true).events).containsExactly(STARTING);
+
+    pass(500, true);
+    Recorded<?, ?> late = new Recorded<>(method, true);
+    pass(3_500, false);
+
+    assertThat(late.events).containsExactly("started", NO_LEADER, "cancelled");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "recovering, server is starting",
+    "forming, server is starting",
+    "this node's data is new, server is starting",
+    "stopping, server stopped",
+    "no leader, no leader"
+  })
+  void handlersDoNotReportAStartOrAStopAsNoLeader(String condition, String error) {
+    assertThat(EtcdErrors.of(Refusal.notReady(condition)))
+        .hasMessage("UNAVAILABLE: etcdserver: " + error);
+  }
+
   @Test
   void newCallIsRefusedButAWriteInFlightIsNot() {
+    pass(500, true);
     Recorded<?, ?> inFlight = new Recorded<>(KVGrpc.getPutMethod(), true);
     pass(5_000, false);
 
@@ -93,6 +126,7 @@ class LeaderGuardTest {
 
   @Test
   void allOfManyStreamsEnd() {
+    pass(500, true);
     var calls =
         Stream.generate(() -> new Recorded<>(WatchGrpc.getWatchMethod(), true)).limit(600).toList();
 
