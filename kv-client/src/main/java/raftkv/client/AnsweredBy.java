@@ -11,7 +11,7 @@ import raftkv.proto.kv.v1.ResponseHeader;
  * @param appliedIndex the last log index that it had applied; pass it to {@link ReadMode#staleFrom}
  *     to read a state that is at least as new
  * @param leaderId the leader that it knows; 0 if none
- * @param leaderEndpoint the address of that leader, as the nodes reach it; empty if none
+ * @param leaderEndpoint the advertised address of that leader; empty if none
  * @param deduplicated whether this is the stored response to an earlier attempt of the same write
  * @param retried whether this call retried the write and an earlier attempt may have taken effect,
  *     which would explain {@code deduplicated}

@@ -2,33 +2,62 @@ package raftkv.api;
 
 import com.google.protobuf.ByteString;
 import java.util.Collections;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeHeader;
+import raftkv.node.contract.NodeStatus.MemberStatus;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.raft.NodeId;
 
 /**
- * Tells clients where the leader is.
+ * Tells clients where the members are (ADR 99).
  *
  * @param startupAddresses from this node's options, its own included. They apply until the first
  *     membership change; from then on the replicated configuration has the addresses
- * @param advertises whether this node has {@code --advertise}, which applies whenever it leads
+ * @param advertised finds a member's {@code --advertise}; null if none is known
  * @param requireTls whether clients must connect with TLS
  */
 public record Endpoints(
-    SortedMap<NodeId, String> startupAddresses, boolean advertises, boolean requireTls) {
+    SortedMap<NodeId, String> startupAddresses,
+    Function<NodeId, @Nullable String> advertised,
+    boolean requireTls) {
   /** Copies the addresses. */
   public Endpoints {
     startupAddresses = Collections.unmodifiableSortedMap(new TreeMap<>(startupAddresses));
   }
 
-  /** Returns the leader's address, or an empty string if it is unknown. */
+  /** Returns the leader's address for clients, or an empty string if it is unknown. */
   public String ofLeader(NodeHeader header) {
-    boolean isAdvertised = advertises && header.node().equals(header.leader());
-    return header.leader() == null || !(isAdvertised || header.leaderAddress().isEmpty())
-        ? header.leaderAddress()
-        : startupAddresses.getOrDefault(header.leader(), "");
+    NodeId leader = header.leader();
+    if (leader == null) {
+      return "";
+    }
+    String recorded = header.leaderAddress();
+    return forClients(
+        leader, recorded.isEmpty() ? startupAddresses.getOrDefault(leader, "") : recorded);
+  }
+
+  /** Returns the address at which clients reach a member. */
+  public String forClients(MemberStatus member) {
+    return forClients(member.node(), member.address());
+  }
+
+  private String forClients(NodeId member, String listed) {
+    return Objects.requireNonNullElse(advertised.apply(member), listed);
+  }
+
+  /**
+   * Returns the address at which peers reach a member. Until the first membership change, a node
+   * lists itself at its {@code --advertise}.
+   */
+  public String forPeers(MemberStatus member, NodeHeader header) {
+    boolean isOwnView = member.node().equals(header.node()) && header.configurationIndex() == 0;
+    return isOwnView && member.address().equals(advertised.apply(member.node()))
+        ? startupAddresses.getOrDefault(member.node(), member.address())
+        : member.address();
   }
 
   /**

@@ -67,6 +67,7 @@ public final class GrpcTransport implements Transport, AutoCloseable {
             netty,
             members,
             settings.addressBook(members),
+            new AdvertisedAddresses(settings),
             handshake,
             rules,
             new RateLimitedLog(loop::nowNanos));
@@ -286,6 +287,11 @@ public final class GrpcTransport implements Transport, AutoCloseable {
   /** Where a member runs, if it is not found at its recorded address; else null. On the loop. */
   public @Nullable String movedTo(NodeId member) {
     return Objects.toString(outbound.moved.movedTo(member), null);
+  }
+
+  /** A member's {@code --advertise}; null if it has none, or was not reached since the start. */
+  public @Nullable String advertisedBy(NodeId member) {
+    return context.advertised().of(member);
   }
 
   /** Closes all links in both directions. Called on the loop. */

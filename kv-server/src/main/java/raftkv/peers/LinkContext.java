@@ -14,6 +14,7 @@ record LinkContext(
     NettyLoop netty,
     KnownMembers<NodeAddress> members,
     AddressBook<NodeAddress> addresses,
+    AdvertisedAddresses advertised,
     Handshake handshake,
     PeerRules rules,
     RateLimitedLog warnings) {}

@@ -83,7 +83,12 @@ final class OutboundLinks {
     }
     for (NodeId member : members.ids()) {
       if (!member.equals(context.settings().self())) {
-        use(member).link.prefer(members.recordedAddress(member));
+        PeerLink link = use(member).link;
+        NodeAddress recorded = members.recordedAddress(member);
+        link.prefer(recorded);
+        if (!link.isConnected()) {
+          context.advertised().forgetIfReplaced(member, recorded);
+        }
       }
     }
   }

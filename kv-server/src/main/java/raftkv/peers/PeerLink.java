@@ -50,6 +50,7 @@ final class PeerLink {
   private final NodeId peer;
   private final EventLoop loop;
   private final Handshake handshake;
+  private final AdvertisedAddresses advertised;
   private final KnownMembers<NodeAddress> members;
   private final Dialer dialer;
   private final InboundLinks inbound;
@@ -86,6 +87,7 @@ final class PeerLink {
     this.peer = peer;
     this.loop = context.loop();
     this.handshake = context.handshake();
+    this.advertised = context.advertised();
     this.members = context.members();
     this.dialer = dialer;
     this.inbound = inbound;
@@ -286,6 +288,7 @@ final class PeerLink {
     warnings.warnIfPresent("not a member", handshake.unlistedWarning(theirs));
     state = Transport.CONNECTED;
     hello = theirs;
+    advertised.reached(reached);
     setRemote(reached);
     dialer.rewind();
     failures = 0;

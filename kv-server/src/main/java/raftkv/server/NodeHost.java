@@ -203,7 +203,7 @@ final class NodeHost implements Platform.Host {
         loop,
         netty.connections(),
         netty.callers(),
-        NodeSettings.endpoints(config),
+        NodeSettings.endpoints(config, transport::advertisedBy),
         TimeUnit.MILLISECONDS.toNanos(config.times().electionTimeoutMaxMs()),
         version,
         startup.timeMarks(),
@@ -234,7 +234,7 @@ final class NodeHost implements Platform.Host {
             new AuditFile(config.dataDirectory(), AuditFile.MAX_BYTES, LOG::warn),
             tokens,
             MachineRandom.secure());
-    boolean requiresTls = NodeSettings.endpoints(config).requireTls();
+    boolean requiresTls = NodeSettings.requiresTls(config);
     layer.requests().onChange(new AuthMonitor(machine, requiresTls)::onChange);
     UserService users = new UserService(data, machine, authenticator, transport::authEnableRefusal);
     return new ApiServer.Services(data, layer.watches(), layer.locks(), users, authenticator);

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.api.Endpoints;
@@ -34,13 +35,18 @@ final class NodeSettings {
   private NodeSettings() {}
 
   /** The members' addresses, as this node tells them to clients. */
-  static Endpoints endpoints(ServerConfig config) {
+  static Endpoints endpoints(ServerConfig config, Function<NodeId, @Nullable String> advertised) {
     SortedMap<NodeId, String> addresses = new TreeMap<>();
     config.peers().forEach((id, address) -> addresses.put(id, address.toString()));
-    addresses.put(config.self(), config.advertise().toString());
+    boolean hasTwo = config.joining().advertised() != null && !config.peers().isEmpty();
+    NodeAddress own = hasTwo ? config.joining().defaultAddress() : config.advertise();
+    addresses.put(config.self(), own.toString());
+    return new Endpoints(addresses, advertised, requiresTls(config));
+  }
+
+  static boolean requiresTls(ServerConfig config) {
     ServerConfig.Tls tls = config.tls();
-    return new Endpoints(
-        addresses, config.joining().advertised() != null, tls != null && !tls.isOptional());
+    return tls != null && !tls.isOptional();
   }
 
   static RaftConfig raftConfig(ServerConfig config, long heapBytes) {

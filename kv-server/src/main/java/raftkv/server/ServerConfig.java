@@ -22,7 +22,7 @@ import raftkv.tls.TlsFiles;
  * @param peers the other founders and their addresses; empty for a cluster of one
  * @param joining how this node becomes a member
  * @param listen the address to listen on
- * @param advertise the address that clients are sent to, until the membership records one
+ * @param advertise the address for clients: {@code --advertise}, or its default
  * @param dataDirectory the directory of log and snapshots
  * @param logLevel level of the program's log
  * @param logTarget target of the program's log

@@ -169,6 +169,9 @@ class MemberCallsTest {
     assertThat(header.getLeaderEndpoint()).isEqualTo("moved:9003");
     assertThat(seen.value("configuration_index")).isEqualTo("70");
     assertThat(seen.value("leader_endpoint")).isEqualTo("moved:9003");
+
+    service.advertised.put(new NodeId(3), "public:9003");
+    assertThat(service.kv.get(get).getHeader().getLeaderEndpoint()).isEqualTo("public:9003");
   }
 
   /** The code in kv.v1, the reason, and etcd's error; empty if etcd has none for it. */

@@ -58,6 +58,7 @@ import raftkv.state.model.RaiseLevel;
 final class ServiceFixture implements AutoCloseable {
   static final long ELECTION_NANOS = 300_000_000L;
 
+  final Map<NodeId, String> advertised = new TreeMap<>();
   final ScriptedRequests requests = new ScriptedRequests();
   final TestLoop loop = new TestLoop();
   final KvStateMachine machine = new KvStateMachine();
@@ -93,7 +94,7 @@ final class ServiceFixture implements AutoCloseable {
     TreeMap<NodeId, String> addresses = new TreeMap<>();
     addresses.put(new NodeId(2), "two:9002");
     addresses.put(new NodeId(3), "three:9003");
-    Endpoints endpoints = new Endpoints(addresses, false, false);
+    Endpoints endpoints = new Endpoints(addresses, advertised::get, false);
     RefusalLog log = new RefusalLog(loop);
     Errors errors = new Errors(endpoints, ELECTION_NANOS, log);
     RequestLayer.Limits limits =

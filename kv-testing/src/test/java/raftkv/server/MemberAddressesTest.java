@@ -24,6 +24,10 @@ import raftkv.errors.ExitCode;
 import raftkv.net.TestPorts;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.NodeStatus.MemberStatus;
+import raftkv.ports.Transport;
+import raftkv.proto.etcd.ClusterGrpc;
+import raftkv.proto.etcd.MemberListRequest;
+import raftkv.proto.etcd.MemberUpdateRequest;
 import raftkv.raft.NodeView;
 import raftkv.testing.Internals;
 import raftkv.testing.KvCluster;
@@ -68,6 +72,56 @@ final class MemberAddressesTest {
     startFounder(leader);
 
     patiently().until(() -> status(leader).raft().counts());
+  }
+
+  @Test
+  void everyNodeListsTheAddressesForClientsAlsoAfterAChangeAndWhileAMemberIsDown()
+      throws Exception {
+    startFounder(1);
+    startFounder(2);
+    awaitUrls(2, 1, 2);
+
+    cluster.startNode(3, "--join", address(1));
+    int leader = awaitLeader(member -> member.counts(), 1, 2);
+    awaitUrls(3, 1, 2, 3);
+    assertThat(ReflectionClient.of(cluster, 3).call("kv.v1.KvService/Get", "{\"key\":\"k\"}"))
+        .contains(forClients.get(leader - 1));
+
+    int follower = 3 - leader;
+    cluster.stop(follower);
+    patiently()
+        .until(
+            () -> !status(3).members().get(follower - 1).linkState().equals(Transport.CONNECTED));
+    awaitUrls(3, leader, 3);
+
+    String replacement = "http://127.0.0.1:" + TestPorts.next();
+    ClusterGrpc.newBlockingStub(cluster.channel(leader))
+        .memberUpdate(
+            MemberUpdateRequest.newBuilder().setID(follower).addPeerURLs(replacement).build());
+    assertThat(urls(leader).get(follower - 1)).isEqualTo(replacement + " " + replacement);
+  }
+
+  /** Waits until these nodes list the first members with their addresses for peers and clients. */
+  private void awaitUrls(int members, int... nodes) {
+    List<String> expected =
+        IntStream.rangeClosed(1, members)
+            .mapToObj(
+                id ->
+                    "http://%s http://%s"
+                        .formatted(address(id), id == 3 ? address(id) : forClients.get(id - 1)))
+            .toList();
+    for (int node : nodes) {
+      patiently().untilAsserted(() -> assertThat(urls(node)).isEqualTo(expected));
+    }
+  }
+
+  private List<String> urls(int node) {
+    return ClusterGrpc.newBlockingStub(cluster.channel(node))
+        .memberList(MemberListRequest.getDefaultInstance())
+        .getMembersList()
+        .stream()
+        .map(each -> each.getPeerURLs(0) + " " + String.join(",", each.getClientURLsList()))
+        .toList();
   }
 
   @Test

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import raftkv.api.Call;
+import raftkv.api.Endpoints;
 import raftkv.api.InvalidRequest;
 import raftkv.api.MemberFields;
 import raftkv.node.contract.MemberRequest;
@@ -33,11 +34,13 @@ import raftkv.raft.NodeId;
  */
 final class ClusterCalls extends ClusterGrpc.ClusterImplBase {
   private final EtcdNode node;
+  private final Endpoints endpoints;
   private final String scheme;
 
-  ClusterCalls(EtcdNode node, boolean requireTls) {
+  ClusterCalls(EtcdNode node, Endpoints endpoints) {
     this.node = node;
-    this.scheme = requireTls ? "https://" : "http://";
+    this.endpoints = endpoints;
+    this.scheme = endpoints.requireTls() ? "https://" : "http://";
   }
 
   @Override
@@ -134,7 +137,7 @@ final class ClusterCalls extends ClusterGrpc.ClusterImplBase {
     return new NodeId((int) id);
   }
 
-  /** A member has one address, for peers and clients alike. */
+  /** A member has one address for its peers. */
   private static String address(List<String> urls) {
     if (urls.size() != 1) {
       throw EtcdErrors.BAD_MEMBER_URLS.status();
@@ -171,15 +174,14 @@ final class ClusterCalls extends ClusterGrpc.ClusterImplBase {
   }
 
   private Member member(MemberStatus status) {
-    String url = scheme + status.address();
     Member.Builder member =
         Member.newBuilder()
             .setID(status.node().value())
-            .addPeerURLs(url)
+            .addPeerURLs(scheme + endpoints.forPeers(status, node.requests.header()))
             .setIsLearner(status.role() == MemberRole.REPLICA);
     // Clients take the client URLs as their endpoints, and etcdctl shows no name as "unstarted".
     if (hasStarted(status)) {
-      member.setName("node" + status.node()).addClientURLs(url);
+      member.setName("node" + status.node()).addClientURLs(scheme + endpoints.forClients(status));
     }
     return member.build();
   }

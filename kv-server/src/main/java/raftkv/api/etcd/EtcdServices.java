@@ -22,7 +22,7 @@ public final class EtcdServices {
             new KvCalls(node).bindService(),
             new WatchCalls(node, shared).bindService(),
             new LeaseCalls(node).bindService(),
-            new ClusterCalls(node, server.endpoints().requireTls()).bindService(),
+            new ClusterCalls(node, server.endpoints()).bindService(),
             new MaintenanceCalls(
                     node, server.loop(), server.health().local().backups()::backupCompleted)
                 .bindService(),

@@ -13,6 +13,7 @@ import raftkv.proto.kv.v1.ResponseHeader;
 final class Headers {
   private final Endpoints endpoints;
   private @Nullable NodeHeader lastNode;
+  private String lastLeader = "";
 
   /**
    * Reused: a builder made from a header would decode its names to strings and encode them again.
@@ -28,7 +29,9 @@ final class Headers {
   /** Returns the header of a response made now. */
   ResponseHeader of(NodeHeader node) {
     NodeHeader before = lastNode;
-    if (before == null || !differsOnlyInIndex(before, node)) {
+    String leader = endpoints.ofLeader(node);
+    if (before == null || !differsOnlyInIndex(before, node) || !leader.equals(lastLeader)) {
+      lastLeader = leader;
       builder = endpoints.header(node);
       last = builder.build();
     } else if (before.appliedIndex() != node.appliedIndex()) {
@@ -43,7 +46,6 @@ final class Headers {
         && Objects.equals(one.leader(), other.leader())
         && Objects.equals(one.clusterId(), other.clusterId())
         && one.configurationIndex() == other.configurationIndex()
-        && one.leaderAddress().equals(other.leaderAddress())
         && one.node().equals(other.node());
   }
 }
