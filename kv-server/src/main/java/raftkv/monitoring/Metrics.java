@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import raftkv.api.CallMetrics;
 import raftkv.api.MethodCalls;
-import raftkv.api.etcd.EtcdServices;
+import raftkv.api.etcd.EtcdVersion;
 import raftkv.monitoring.health.ClusterHealth;
 import raftkv.node.contract.NodeStatus;
 import raftkv.ports.DurationHistogram;
@@ -27,6 +27,7 @@ import raftkv.state.model.Limit;
  */
 public record Metrics(
     NodeId self,
+    EtcdVersion etcdVersion,
     CallMetrics calls,
     DurationHistogram forces,
     LongSupplier freeDiskBytes,
@@ -60,7 +61,7 @@ public record Metrics(
     text.gauge("etcd_server_id", "Always 1; the label is this node's id in hexadecimal.")
         .value(1, "server_id", Long.toHexString(self.value()));
     text.gauge("etcd_server_version", "Always 1; the label is the version of etcd's API.")
-        .value(1, "server_version", EtcdServices.VERSION);
+        .value(1, "server_version", etcdVersion.server());
     HealthMetrics.addTo(text, health.get());
     text.histogram(
             "raftkv_disk_force_seconds",

@@ -1,5 +1,6 @@
 package raftkv.monitoring;
 
+import raftkv.api.etcd.BackendQuota;
 import raftkv.node.contract.NodeStatus;
 import raftkv.state.WriteCounts;
 import raftkv.state.model.Limit;
@@ -36,15 +37,7 @@ record NodeFacts(
     return limits.values().getOrDefault(limit, 0L);
   }
 
-  /**
-   * The live size at which the store or its disk is full, if the sizes of keys and values stay as
-   * they are.
-   */
   long projectedQuotaBytes(long freeDiskBytes) {
-    double livePerIndexByte = liveBytes <= dataBytes ? 1 : (double) liveBytes / dataBytes;
-    double byHeap = livePerIndexByte * status.store().maxIndexBytes();
-    // Space that history and garbage take in value files is reclaimed as the disk fills.
-    double byDisk = (double) Math.max(liveBytes, status.values().fileBytes()) + freeDiskBytes;
-    return Math.min(limits.bound(Limit.DATA_BYTES), (long) Math.min(byHeap, byDisk));
+    return BackendQuota.project(status, limits, liveBytes, dataBytes, freeDiskBytes);
   }
 }

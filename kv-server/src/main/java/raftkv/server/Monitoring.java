@@ -53,7 +53,14 @@ final class Monitoring implements AutoCloseable {
     DurationHistogram forces = new DurationHistogram();
     DurationHistogram checkpointForces = new DurationHistogram();
     Metrics metrics =
-        new Metrics(config.self(), calls, forces, disk::freeSpaceBytes, health, checkpointForces);
+        new Metrics(
+            config.self(),
+            config.etcdVersion(),
+            calls,
+            forces,
+            disk::freeSpaceBytes,
+            health,
+            checkpointForces);
     LocalNode node =
         new LocalNode(config.self(), version, MachineClock::nanos, MachineClock::wallMillis);
     this.pages = new MonitoringPages(node, metrics);

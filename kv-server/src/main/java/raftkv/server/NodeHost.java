@@ -180,7 +180,9 @@ final class NodeHost implements Platform.Host {
             transport.service(),
             apiNode(requests),
             services(layer, tokens, rebuild),
-            List.of(KvServices::of, EtcdServices::of));
+            List.of(
+                KvServices::of,
+                (server, shared) -> EtcdServices.of(server, shared, config.etcdVersion())));
     netty.serveHttp(
         startup.dependencies().wallMillis(),
         new Gateway(
@@ -190,7 +192,8 @@ final class NodeHost implements Platform.Host {
                 netty.inbound(),
                 worker(Job.READ),
                 monitoring.calls,
-                monitoring.clientPortPages)));
+                monitoring.clientPortPages,
+                config.etcdVersion())));
     return created;
   }
 

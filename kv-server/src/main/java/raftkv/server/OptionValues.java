@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import raftkv.api.etcd.EtcdVersion;
 import raftkv.units.Durations;
 
 /** Checks and interprets the options. Works without picocli, which an embedded node may lack. */
@@ -40,7 +41,16 @@ final class OptionValues {
         List.copyOf(options.httpHosts),
         SecurityOptions.tls(options),
         SecurityOptions.secret(options),
-        tokenTtl(options.tokenTtl));
+        tokenTtl(options.tokenTtl),
+        etcdVersion(options.etcdVersion));
+  }
+
+  private static EtcdVersion etcdVersion(String text) {
+    try {
+      return new EtcdVersion(text);
+    } catch (IllegalArgumentException wrong) {
+      throw new UsageError("invalid --etcd-version '" + text + "': " + wrong.getMessage());
+    }
   }
 
   private static Duration tokenTtl(String text) {

@@ -6,6 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import raftkv.api.etcd.EtcdVersion;
 
 /** The options as typed; {@link OptionValues} checks and interprets them. */
 @Command(
@@ -138,6 +139,12 @@ final class Options {
               + " Default: its entry in --peers, else the listen address, or the host name for"
               + " 0.0.0.0.")
   @Nullable String advertise;
+
+  @Option(
+      names = "--etcd-version",
+      paramLabel = "X.Y.Z",
+      description = "Version to report to etcd's clients. Default: " + EtcdVersion.DEFAULT + ".")
+  String etcdVersion = EtcdVersion.DEFAULT;
 
   @Option(
       names = "--tls-cert",

@@ -10,6 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.api.etcd.EtcdVersion;
 import raftkv.raft.NodeId;
 import raftkv.tls.CallerRules;
 import raftkv.tls.TlsFiles;
@@ -37,6 +38,7 @@ import raftkv.tls.TlsFiles;
  * @param tls null if connections are not encrypted
  * @param secret null without a cluster secret
  * @param tokenTtl how long a login token stays valid without being used
+ * @param etcdVersion what etcd's clients are told
  */
 public record ServerConfig(
     NodeId self,
@@ -57,7 +59,8 @@ public record ServerConfig(
     List<String> httpHosts,
     @Nullable Tls tls,
     @Nullable Secret secret,
-    Duration tokenTtl) {
+    Duration tokenTtl,
+    EtcdVersion etcdVersion) {
   static final int DEFAULT_UPGRADE_DELAY_SECONDS = 600;
 
   /** Copies the map, and checks the delay. */

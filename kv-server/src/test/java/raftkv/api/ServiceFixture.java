@@ -25,6 +25,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.etcd.EtcdServices;
+import raftkv.api.etcd.EtcdVersion;
 import raftkv.api.kv.KvServices;
 import raftkv.boot.RequestLayer;
 import raftkv.errors.Outcome;
@@ -109,7 +110,7 @@ final class ServiceFixture implements AutoCloseable {
         new ApiServer.Shared(service, errors, watches, layer.locks(), users(service));
     api = KvServices.of(node, shared);
     List<ServerServiceDefinition> services = new ArrayList<>(api.services());
-    services.addAll(EtcdServices.of(node, shared).services());
+    services.addAll(EtcdServices.of(node, shared, new EtcdVersion(EtcdVersion.DEFAULT)).services());
     GuardedMethods methods = new GuardedMethods(node, shared, log, List.of(), services);
     String name = InProcessServerBuilder.generateName();
     try {

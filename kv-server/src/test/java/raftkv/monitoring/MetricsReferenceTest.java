@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import raftkv.api.CallMetrics;
+import raftkv.api.etcd.EtcdVersion;
 import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.ClusterHealth;
 import raftkv.monitoring.health.HealthState;
@@ -143,7 +144,9 @@ class MetricsReferenceTest {
             certificateEndMillis,
             0);
     DurationHistogram forces = new DurationHistogram();
-    return new Metrics(new NodeId(1), calls, forces, () -> 0, () -> health, forces).text(facts);
+    EtcdVersion version = new EtcdVersion(EtcdVersion.DEFAULT);
+    NodeId self = new NodeId(1);
+    return new Metrics(self, version, calls, forces, () -> 0, () -> health, forces).text(facts);
   }
 
   private static List<MatchResult> matches(String regex, String text) {

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.CallMetrics;
+import raftkv.api.etcd.EtcdVersion;
 import raftkv.monitoring.health.ClusterHealth;
 import raftkv.node.contract.Condition;
 import raftkv.node.contract.ConfigurationStatus;
@@ -100,6 +101,7 @@ final class StatusFixture {
   static Metrics metrics(DurationHistogram forces, long freeDiskBytes) {
     return new Metrics(
         SELF,
+        new EtcdVersion(EtcdVersion.DEFAULT),
         new CallMetrics(() -> 0),
         forces,
         () -> freeDiskBytes,

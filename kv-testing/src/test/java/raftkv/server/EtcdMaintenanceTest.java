@@ -2,16 +2,23 @@ package raftkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.proto.etcd.AlarmRequest;
 import raftkv.proto.etcd.AlarmRequest.AlarmAction;
 import raftkv.proto.etcd.AlarmResponse;
@@ -37,7 +44,7 @@ class EtcdMaintenanceTest {
 
   @BeforeAll
   static void start() {
-    cluster = Internals.clusterIn(directory, 1).start();
+    cluster = Internals.clusterIn(directory, 1).options("--etcd-version", "3.9.2").start();
     channel = ManagedChannelBuilder.forAddress("127.0.0.1", cluster.port(1)).usePlaintext().build();
     // The first request to a new cluster waits for its format level.
     KVGrpc.newBlockingStub(channel)
@@ -51,6 +58,38 @@ class EtcdMaintenanceTest {
   static void stop() {
     channel.shutdownNow();
     cluster.close();
+  }
+
+  @Test
+  void theConfiguredVersionIsReportedEverywhere() throws IOException {
+    assertThat(emptyStatus.getVersion()).isEqualTo("3.9.2");
+    assertThat(emptyStatus.getStorageVersion()).isEqualTo("3.9.0");
+    assertThat(page("/version")).isEqualTo("{\"etcdserver\":\"3.9.2\",\"etcdcluster\":\"3.9.0\"}");
+    assertThat(page("/metrics")).contains("etcd_server_version{server_version=\"3.9.2\"} 1");
+  }
+
+  @Test
+  void statusHasTheQuotaOfTheMetricsAndNoDowngrade() throws IOException {
+    String metric = page("/metrics").split("\netcd_server_quota_backend_bytes ", -1)[1];
+    double quota = Double.parseDouble(metric.lines().findFirst().orElseThrow());
+
+    assertThat((double) emptyStatus.getDbSizeQuota()).isCloseTo(quota, withinPercentage(10));
+    assertThat(emptyStatus.hasDowngradeInfo()).isTrue();
+    assertThat(emptyStatus.getDowngradeInfo().getEnabled()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"3.7", "v3.7.0", "3.7.0-rc.1", "3.07.0", ""})
+  void versionThatClientsCannotParseIsRejected(String version) {
+    String[] words = {"--id=1", "--port=9001", "--etcd-version", version};
+    assertThatThrownBy(() -> OptionParser.parse(words, Map.of(), "test"))
+        .hasMessageStartingWith("invalid --etcd-version '" + version + "': use three numbers");
+  }
+
+  private static String page(String path) throws IOException {
+    try (InputStream body = cluster.uris().get(0).resolve(path).toURL().openStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    }
   }
 
   @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import raftkv.api.etcd.EtcdServices;
+import raftkv.api.etcd.EtcdVersion;
 import raftkv.testing.Internals;
 import raftkv.testing.KvCluster;
 
@@ -151,7 +151,7 @@ class EtcdMetricsTest {
   @Test
   void membersNameThemselvesAsInStatus() {
     assertThat(sum(2, "etcd_server_id server_id=\"2\"")).isOne();
-    assertThat(sum(2, "etcd_server_version server_version=\"" + EtcdServices.VERSION)).isOne();
+    assertThat(sum(2, "etcd_server_version server_version=\"" + EtcdVersion.DEFAULT)).isOne();
   }
 
   @Test

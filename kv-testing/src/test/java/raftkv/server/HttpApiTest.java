@@ -113,7 +113,9 @@ class HttpApiTest {
       textBlock =
           """
           POST /v3beta/cluster/member/list  |                 | 200 | "clientURLs":["http://
-          POST /v3alpha/maintenance/status  |                 | 200 | "version":"3.5.30"
+          POST /v3alpha/maintenance/status  |                 | 200 | "version":"3.7.0"
+          POST /v3/maintenance/status       |                 | 200 | "downgradeInfo":{}
+          POST /v3/kv/put                   | {}              | 400 | "error":"etcdserver: key is not provided"
           POST /v3/auth/user/get            | {"name":"a"}    | 400 | "code":9
           POST /v3/kv/put                   | {key:1}         | 400 | "code":3
           POST /v3/watch                    | {}{             | 400 | "code":3
@@ -131,7 +133,7 @@ class HttpApiTest {
           OPTIONS /health                   |                 | 200 | ''
           GET *                             |                 | 400 | "code":3
           GET /                             |                 | 404 | "code":5
-          GET /version                      |                 | 200 | {"etcdserver":"3.5.30","etcdcluster":"3.5.0"}
+          GET /version                      |                 | 200 | {"etcdserver":"3.7.0","etcdcluster":"3.7.0"}
           GET /health                       |                 | 200 | {"health":"true","reason":""}
           GET /health?%zz                   |                 | 400 | "code":3
           GET /livez                        |                 | 200 | ok

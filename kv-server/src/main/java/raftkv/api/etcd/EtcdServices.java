@@ -8,13 +8,11 @@ import raftkv.api.ApiServer;
 
 /** All services of etcd's API on one node. */
 public final class EtcdServices {
-  /** The version of etcd whose API is served. kubeadm 1.34 rejects any below 3.5.24. */
-  public static final String VERSION = "3.5.30";
-
   private EtcdServices() {}
 
   /** Creates the services. */
-  public static ApiServer.Api of(ApiServer.Node server, ApiServer.Shared shared) {
+  public static ApiServer.Api of(
+      ApiServer.Node server, ApiServer.Shared shared, EtcdVersion version) {
     EtcdNode node = new EtcdNode(server, shared);
     List<ServerServiceDefinition> services =
         guarded(
@@ -23,8 +21,7 @@ public final class EtcdServices {
             new WatchCalls(node, shared).bindService(),
             new LeaseCalls(node).bindService(),
             new ClusterCalls(node, server.endpoints()).bindService(),
-            new MaintenanceCalls(
-                    node, server.loop(), server.health().local().backups()::backupCompleted)
+            new MaintenanceCalls(node, server.loop(), server.health().local(), version)
                 .bindService(),
             new AuthCalls(node, shared.users()).bindService(),
             new LockCalls(node, shared.locks()).bindService(),

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import raftkv.api.BackupStream;
 import raftkv.api.Call;
+import raftkv.monitoring.health.LocalFacts;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.TransferRequest;
 import raftkv.ports.EventLoop;
@@ -15,6 +16,7 @@ import raftkv.proto.etcd.AlarmResponse;
 import raftkv.proto.etcd.AlarmType;
 import raftkv.proto.etcd.DefragmentRequest;
 import raftkv.proto.etcd.DefragmentResponse;
+import raftkv.proto.etcd.DowngradeInfo;
 import raftkv.proto.etcd.HashKVRequest;
 import raftkv.proto.etcd.HashKVResponse;
 import raftkv.proto.etcd.HashRequest;
@@ -30,23 +32,26 @@ import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
 import raftkv.service.Draft;
 import raftkv.service.auth.Permit;
+import raftkv.state.KvStateMachine;
 import raftkv.state.ReadView;
 import raftkv.state.model.Rejection;
 import raftkv.state.store.KvView;
 
 /** etcd's service Maintenance. */
 final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
-  /** Tools divide by the size, because etcd's file is never empty. */
+  /** Tools divide by the size and by the quota, which are never 0 in etcd. */
   private static final long MIN_DB_SIZE = 1;
 
   private final EtcdNode node;
   private final EventLoop loop;
-  private final Runnable onBackup;
+  private final LocalFacts local;
+  private final EtcdVersion version;
 
-  MaintenanceCalls(EtcdNode node, EventLoop loop, Runnable onBackup) {
+  MaintenanceCalls(EtcdNode node, EventLoop loop, LocalFacts local, EtcdVersion version) {
     this.node = node;
     this.loop = loop;
-    this.onBackup = onBackup;
+    this.local = local;
+    this.version = version;
   }
 
   /** Sends a backup, from which {@code kv-server restore} makes a new cluster. */
@@ -58,7 +63,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
         observer,
         new SnapshotMessages(node::header),
         EtcdErrors::of,
-        onBackup);
+        local.backups()::backupCompleted);
   }
 
   @Override
@@ -72,7 +77,10 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(node.header())
-            .setVersion(EtcdServices.VERSION)
+            .setVersion(version.server())
+            .setStorageVersion(version.cluster())
+            .setDowngradeInfo(DowngradeInfo.getDefaultInstance())
+            .setDbSizeQuota(quotaBytes(status))
             .setDbSize(bytes)
             .setDbSizeInUse(bytes)
             .setRaftIndex(raft.commitIndex())
@@ -87,6 +95,18 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
       response.addErrors(status.condition().text());
     }
     return response.build();
+  }
+
+  private long quotaBytes(NodeStatus status) {
+    KvStateMachine machine = node.machine;
+    long projected =
+        BackendQuota.project(
+            status,
+            machine.onlineLimits(),
+            machine.liveBytes(),
+            machine.dataBytes(),
+            local.freeDiskBytes());
+    return Math.max(MIN_DB_SIZE, projected);
   }
 
   /**

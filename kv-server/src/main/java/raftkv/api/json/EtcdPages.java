@@ -1,7 +1,7 @@
 package raftkv.api.json;
 
 import com.google.gson.JsonObject;
-import raftkv.api.etcd.EtcdServices;
+import raftkv.api.etcd.EtcdVersion;
 import raftkv.net.http.Content;
 import raftkv.net.http.Exchange;
 import raftkv.net.http.Head;
@@ -14,12 +14,11 @@ final class EtcdPages {
 
   private EtcdPages() {}
 
-  /** The version that {@code Status} reports too. Patroni accepts only digits and dots. */
-  static void version(Exchange exchange) {
-    String server = EtcdServices.VERSION;
+  /** The version that {@code Status} reports too. */
+  static void version(EtcdVersion reported, Exchange exchange) {
     JsonObject version = new JsonObject();
-    version.addProperty("etcdserver", server);
-    version.addProperty("etcdcluster", server.substring(0, server.lastIndexOf('.')) + ".0");
+    version.addProperty("etcdserver", reported.server());
+    version.addProperty("etcdcluster", reported.cluster());
     exchange.respond(new Head(200, JsonError.JSON), Content.of(version.toString()));
   }
 

@@ -9,6 +9,7 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.api.CallMetrics;
 import raftkv.api.GuardedMethods;
+import raftkv.api.etcd.EtcdVersion;
 import raftkv.net.http.Content;
 import raftkv.net.http.Exchange;
 import raftkv.net.http.Head;
@@ -46,7 +47,8 @@ public final class Gateway implements HttpHandler {
       InboundControl inbound,
       Worker worker,
       CallMetrics metrics,
-      HttpHandler monitoring) {}
+      HttpHandler monitoring,
+      EtcdVersion etcdVersion) {}
 
   /** Creates the gateway. */
   public Gateway(Node node) {
@@ -113,7 +115,7 @@ public final class Gateway implements HttpHandler {
       return;
     }
     switch (request.path()) {
-      case "/version" -> EtcdPages.version(exchange);
+      case "/version" -> EtcdPages.version(node.etcdVersion(), exchange);
       case "/health" -> EtcdPages.health(node.requests(), request, exchange);
       default -> node.monitoring().handle(request, exchange);
     }
