@@ -25,6 +25,7 @@ record UnreachedMembers(List<Member> members, boolean isComplete) {
         list.getMembersList().stream()
             .filter(member -> !current.hasStatusOf(member.getNodeId()))
             .filter(member -> !current.endpoints().contains(member.getEndpoint()))
+            .filter(member -> !current.endpoints().contains(member.getClientEndpoint()))
             .toList();
     return new UnreachedMembers(missing, missing.isEmpty());
   }

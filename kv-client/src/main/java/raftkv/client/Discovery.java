@@ -100,8 +100,8 @@ final class Discovery {
     responses.values().removeIf(CompletableFuture::isCompletedExceptionally);
     List<MembersResponse> lists = responses.values().stream().map(CompletableFuture::join).toList();
     keepNewest(lists);
-    Map<Integer, String> needed = new TreeMap<>();
-    newest.getMembersList().forEach(member -> needed.put(member.getNodeId(), member.getEndpoint()));
+    Map<Integer, List<String>> needed = new TreeMap<>();
+    newest.getMembersList().forEach(member -> needed.put(member.getNodeId(), addressesOf(member)));
     for (NodeChannel node : configured) {
       CompletableFuture<MembersResponse> response = responses.get(node);
       if (response != null && isFromCurrentMember(response.join())) {
@@ -109,12 +109,12 @@ final class Discovery {
       }
     }
     for (int id : List.copyOf(discovered.keySet())) {
-      if (!String.valueOf(discovered.get(id)).equals(needed.get(id))) {
+      if (!needed.getOrDefault(id, List.of()).contains(String.valueOf(discovered.get(id)))) {
         drop(id);
       }
     }
     List<CompletableFuture<?>> checks = new ArrayList<>();
-    needed.forEach((id, address) -> checks.add(connect(id, address)));
+    needed.forEach((id, addresses) -> checks.add(connectToAny(id, addresses)));
     whenAllEnd(checks, () -> endRound(discovered.keySet().containsAll(needed.keySet())));
   }
 
@@ -149,6 +149,23 @@ final class Discovery {
         .map(Member::getEndpoint)
         .findAny()
         .orElse("");
+  }
+
+  /** A client inside the peers' network may be unable to reach the address for clients. */
+  private static List<String> addressesOf(Member member) {
+    String forClients = member.getClientEndpoint();
+    return forClients.isEmpty() || forClients.equals(member.getEndpoint())
+        ? List.of(member.getEndpoint())
+        : List.of(forClients, member.getEndpoint());
+  }
+
+  private CompletableFuture<?> connectToAny(int id, List<String> addresses) {
+    CompletableFuture<?> first = connect(id, addresses.get(0));
+    return addresses.size() == 1
+        ? first
+        : first
+            .handle((done, failure) -> addresses.subList(1, addresses.size()))
+            .thenComposeAsync(rest -> connectToAny(id, rest), engine.loop()::executeIfOpen);
   }
 
   /** Verifies a member's address, unless it is in use already. */

@@ -98,6 +98,20 @@ class DiscoveryTest {
   }
 
   @Test
+  void memberIsFoundAtEitherOfItsAddresses() {
+    FakeNode unreachable = cluster.startNode();
+    unreachable.stop();
+    String forClients = cluster.node(2).endpoint();
+    membership.report(
+        2, two -> two.setEndpoint(unreachable.endpoint()).setClientEndpoint(forClients));
+    membership.report(3, three -> three.setClientEndpoint(unreachable.endpoint()));
+
+    connect(1);
+
+    assertThat(endpoints()).isEqualTo(endpointsOf(1, 2, 3));
+  }
+
+  @Test
   void internalAddressDoesNotDisplaceOneThatWorks() {
     FakeNode unreachable = cluster.startNode();
     unreachable.stop();

@@ -86,6 +86,8 @@ final class MemberAddressesTest {
     awaitUrls(3, 1, 2, 3);
     assertThat(ReflectionClient.of(cluster, 3).call("kv.v1.KvService/Get", "{\"key\":\"k\"}"))
         .contains(forClients.get(leader - 1));
+    assertThat(ReflectionClient.of(cluster, 3).call("kv.v1.ClusterService/Members", "{}"))
+        .contains(forClients);
 
     int follower = 3 - leader;
     cluster.stop(follower);

@@ -87,7 +87,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   ClusterCalls(ApiServer.Node node, DataRequests data) {
     this.data = data;
     this.requests = node.requests();
-    this.members = new MemberCalls(node.requests(), data);
+    this.members = new MemberCalls(node.requests(), data, new MemberMessages(node.endpoints()));
     this.logs = new LogStreams(node, data);
     this.activity = new ActivityCalls(data);
     this.machine = node.machine();

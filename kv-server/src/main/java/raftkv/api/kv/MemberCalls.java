@@ -27,8 +27,10 @@ import raftkv.raft.NodeId;
 final class MemberCalls {
   private final Requests requests;
   private final DataRequests data;
+  private final MemberMessages messages;
 
-  MemberCalls(Requests requests, DataRequests data) {
+  MemberCalls(Requests requests, DataRequests data, MemberMessages messages) {
+    this.messages = messages;
     this.requests = requests;
     this.data = data;
   }
@@ -38,10 +40,10 @@ final class MemberCalls {
     if (request.getAskLeader()) {
       requests.listMembers(
           Call.answerBy(requests.nowNanos()),
-          call.responding(list -> MemberMessages.ofLeader(list, data.header())));
+          call.responding(list -> messages.ofLeader(list, data.header())));
     } else {
       requests.status(
-          status -> call.run(() -> call.succeed(MemberMessages.ofNode(status, data.header()))));
+          status -> call.run(() -> call.succeed(messages.ofNode(status, data.header()))));
     }
   }
 
@@ -125,7 +127,6 @@ final class MemberCalls {
             requests.changeMembers(
                 request.get(),
                 data.asWrite(call)
-                    .responding(
-                        result -> response.apply(data.header(), MemberMessages.result(result)))));
+                    .responding(result -> response.apply(data.header(), messages.result(result)))));
   }
 }

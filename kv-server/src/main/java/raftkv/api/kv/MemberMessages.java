@@ -1,6 +1,7 @@
 package raftkv.api.kv;
 
 import java.util.List;
+import raftkv.api.Endpoints;
 import raftkv.node.contract.Condition;
 import raftkv.node.contract.ConfigurationStatus;
 import raftkv.node.contract.MemberList;
@@ -16,21 +17,19 @@ import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.raft.NodeView;
 
 /** Translates members and their roles to messages. */
-final class MemberMessages {
-  private MemberMessages() {}
-
+record MemberMessages(Endpoints endpoints) {
   /** The leader's view. */
-  static MembersResponse ofLeader(MemberList list, ResponseHeader header) {
+  MembersResponse ofLeader(MemberList list, ResponseHeader header) {
     return response(list, true, header);
   }
 
   /** This node's own view. */
-  static MembersResponse ofNode(NodeStatus status, ResponseHeader header) {
+  MembersResponse ofNode(NodeStatus status, ResponseHeader header) {
     boolean leads = status.raft().role() == NodeView.RoleName.LEADER;
     return response(new MemberList(status.configuration(), status.members()), leads, header);
   }
 
-  static MemberChangeResult result(MemberResult result) {
+  MemberChangeResult result(MemberResult result) {
     return MemberChangeResult.newBuilder()
         .setChanged(result.changed())
         .setConfigurationIndex(result.list().configuration().index())
@@ -50,8 +49,7 @@ final class MemberMessages {
     return role == null ? MemberRole.MEMBER_ROLE_UNSPECIFIED : role(role);
   }
 
-  private static MembersResponse response(
-      MemberList list, boolean fromLeader, ResponseHeader header) {
+  private MembersResponse response(MemberList list, boolean fromLeader, ResponseHeader header) {
     ConfigurationStatus configuration = list.configuration();
     MembersResponse.Builder response =
         MembersResponse.newBuilder()
@@ -66,16 +64,17 @@ final class MemberMessages {
     return response.build();
   }
 
-  private static List<Member> members(MemberList list, boolean fromLeader) {
+  private List<Member> members(MemberList list, boolean fromLeader) {
     return list.members().stream().map(member -> member(member, fromLeader)).toList();
   }
 
-  private static Member member(MemberStatus member, boolean fromLeader) {
+  private Member member(MemberStatus member, boolean fromLeader) {
     // The node whose view this is has no link to itself.
     boolean isViewer = member.linkState().isEmpty();
     return Member.newBuilder()
         .setNodeId(member.node().value())
         .setEndpoint(member.address())
+        .setClientEndpoint(endpoints.forClients(member))
         .setIsLeader(member.isLeader())
         .setReachable(isViewer || member.linkState().equals(Transport.CONNECTED))
         .setMatchIndex(member.matchIndex())
