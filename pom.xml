@@ -48,6 +48,8 @@
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <gson.version>2.14.0</gson.version>
+    <!-- Of kv-server alone. It is not managed, so that Spring Boot's modules keep Boot's version. -->
+    <snakeyaml.version>2.7</snakeyaml.version>
     <!-- Of the module bench alone, for its results. -->
     <xchart.version>4.0.3</xchart.version>
     <!-- Of kv-spring-boot-starter and examples alone. Spring Integration is the version that Boot manages. -->

@@ -31,6 +31,10 @@
           <groupId>info.picocli</groupId>
           <artifactId>picocli</artifactId>
         </exclusion>
+        <exclusion>
+          <groupId>org.yaml</groupId>
+          <artifactId>snakeyaml</artifactId>
+        </exclusion>
       </exclusions>
     </dependency>
     <dependency>

@@ -51,7 +51,7 @@ record EtcdSource(
     }
   }
 
-  private static DiskFile open(Path source, Progress progress) throws IOException {
+  static DiskFile open(Path source, Progress progress) throws IOException {
     Path file = source.toAbsolutePath();
     return progress.reading(file.getRoot()).open(file.toString());
   }

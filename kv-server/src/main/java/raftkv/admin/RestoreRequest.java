@@ -150,6 +150,8 @@ record RestoreRequest(
                 + " members. When you restore a backup again, raise it so that the new cluster"
                 + " starts above all indexes and fencing tokens of the previous restore")
     String gap = Long.toString(DEFAULT_GAP);
+
+    @Mixin DryRun.Words dryRun = new DryRun.Words();
   }
 
   static Object options() {
@@ -160,6 +162,8 @@ record RestoreRequest(
   static RestoreRequest parse(List<String> arguments, long nowMillis) throws Wrong {
     Options options = ToolArguments.parse(new Options(), arguments);
     String source = ToolArguments.onePath(options.sources, "FILE");
+    check(!options.dryRun.isDryRun, DryRun.OPTION + " takes no value");
+    check(options.dryRun.etcdConfig == null, "--etcd-config needs " + DryRun.OPTION);
     check(!options.id.isBlank(), "--id is required");
     check(!options.members.isBlank(), "--members is required");
     check(!options.directory.isBlank(), "--data-dir is required");

@@ -46,6 +46,10 @@ final class RestoreTool {
 
   /** Runs the tool; an error is one sentence. */
   ExitCode run(List<String> arguments, long nowMillis) {
+    if (DryRun.isAsked(arguments)) {
+      DryRun check = new DryRun(out, this::note, progress);
+      return Tools.reporting(this::note, DryRun.USAGE, () -> check.run(arguments));
+    }
     return Tools.reporting(
         this::note,
         RestoreRequest.USAGE,

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
 import raftkv.admin.Tools;
+import raftkv.admin.migration.EtcdFlags;
 import raftkv.tls.CertTool;
 
 /** Parses the command line and the environment, which are both parameters. */

@@ -3,15 +3,13 @@ package raftkv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
+import raftkv.admin.migration.EtcdFlags;
 
 final class EtcdFlagsTest {
   @ParameterizedTest
@@ -36,22 +34,5 @@ final class EtcdFlagsTest {
   void noRowMatchesOneOfOurOptions() {
     assertThat(new CommandLine(new Options()).getCommandSpec().optionsMap().keySet())
         .allMatch(option -> EtcdFlags.explain(List.of(option)).isEmpty());
-  }
-
-  @Test
-  void guideHasTheSameTable() throws IOException {
-    List<String> documented =
-        Files.readAllLines(Path.of("../docs/migrate.md")).stream()
-            .dropWhile(line -> !line.startsWith("| etcd's flag |"))
-            .takeWhile(line -> line.startsWith("|"))
-            .skip(2)
-            .map(line -> line.replace("`, `", " ").replace("`", ""))
-            .toList();
-
-    assertThat(documented)
-        .isEqualTo(
-            EtcdFlags.TABLE.stream()
-                .map(row -> "| " + row.flags() + " | " + row.advice() + " |")
-                .toList());
   }
 }

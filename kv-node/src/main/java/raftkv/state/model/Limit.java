@@ -48,6 +48,15 @@ public enum Limit {
     return field;
   }
 
+  /** The value in a new cluster. */
+  public long initial() {
+    return initial;
+  }
+
+  public long max() {
+    return max;
+  }
+
   public boolean allows(long value) {
     return value >= min && value <= max;
   }

@@ -2,14 +2,18 @@ package raftkv.admin.etcd;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.DiskFile;
 import raftkv.raft.Bytes;
+import raftkv.raft.NodeId;
 import raftkv.state.auth.AuthState;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.KvEntry;
@@ -57,28 +61,78 @@ public final class EtcdSnapshot {
    * @param notes takes warnings for the operator
    */
   public Contents read(Options options, ObjLongConsumer<String> phases, Consumer<String> notes) {
-    long size = file.databaseBytes();
-    phases.accept("verifying the checksum", size);
+    BoltFile database = open(options, phases);
+    AuthState auth = options.withoutUsers ? AuthState.NONE : ImportedUsers.read(database, notes);
+    ImportedState state = new ImportedState(options.heapBytes, auth.heapBytes());
+    long revision = convert(database, state, options, phases);
+    state.check(notes);
+    // The revision of an empty etcd is 1.
+    return new Contents(Math.max(1, revision), state.sortedEntries(), state.leases(), auth);
+  }
+
+  /** Makes the passes of {@link #read}, but keeps no keys, and goes on after an exceeded limit. */
+  public EtcdSurvey survey(Options options, ObjLongConsumer<String> phases) {
+    BoltFile database = open(options, phases);
+    List<EtcdMember> members = new ArrayList<>();
+    database.scan(
+        "members",
+        (id, member) -> {
+          Damage.unless(members.size() < NodeId.MAX, member.offset(), "too many members");
+          members.add(EtcdMember.parse(member));
+        });
+    List<String> blockers = new ArrayList<>();
+    List<String> warnings = new ArrayList<>();
+    AuthState auth =
+        options.withoutUsers
+            ? AuthState.NONE
+            : unlessBlocked(() -> ImportedUsers.read(database, warnings::add), blockers);
+    ImportedState state = new ImportedState(0, auth == null ? 0 : auth.heapBytes());
+    boolean isRead =
+        unlessBlocked(() -> convert(database, state, options, phases), blockers) != null;
+    state.excess().forEach(what -> blockers.add("change these in etcd: " + what));
+    state.reportOrphans(warnings::add);
+    boolean hasAuthentication = auth == null || auth.isEnabled();
+    return new EtcdSurvey(
+        members, hasAuthentication, isRead ? state.size() : null, blockers, warnings);
+  }
+
+  private static <T> @Nullable T unlessBlocked(Supplier<T> step, List<String> blockers) {
+    try {
+      return step.get();
+    } catch (StorageFailure failure) {
+      if (failure.exitCode() != ExitCode.USAGE) {
+        throw failure;
+      }
+      blockers.add(String.valueOf(failure.getMessage()));
+      return null;
+    }
+  }
+
+  private BoltFile open(Options options, ObjLongConsumer<String> phases) {
+    phases.accept("verifying the checksum", file.databaseBytes());
     verify(options);
     BoltFile database = new BoltFile(file);
     for (String bucket : List.of(KeyRecord.BUCKET, "lease", "meta", "auth")) {
       Damage.unless(database.hasBucket(bucket), 0, "bucket '" + bucket + "' is missing");
     }
-    AuthState auth = options.withoutUsers ? AuthState.NONE : ImportedUsers.read(database, notes);
+    return database;
+  }
+
+  /** Adds the leases and the live keys to the state, and returns etcd's revision. */
+  private long convert(
+      BoltFile database, ImportedState state, Options options, ObjLongConsumer<String> phases) {
+    long size = file.databaseBytes();
     LiveRecords live =
         LiveRecords.find(
             database, options.heapBytes / 2, () -> phases.accept("scanning the history", size));
     phases.accept("reading keys", size);
-    ImportedState state = new ImportedState(options.heapBytes, auth.heapBytes());
     database.scan("lease", (id, lease) -> state.addLease(lease));
     live.forEach(state::addKey);
     long revision = Math.max(live.lastRevision(), compactedRevision(database));
     if (database.hasChanged()) {
       throw changed();
     }
-    state.check(notes);
-    // The revision of an empty etcd is 1.
-    return new Contents(Math.max(1, revision), state.sortedEntries(), state.leases(), auth);
+    return revision;
   }
 
   /** Reads a large value of {@link Contents#entries}, whose handle has not been moved yet. */

@@ -53,6 +53,9 @@ final class ImportedState {
   private final CharBuffer decoded = CharBuffer.allocate(4_096);
   private long leasedKeys;
   private long entryBytes;
+  private long keys;
+  private long liveBytes;
+  private long storedBytes;
 
   private static final class LeaseUse {
     final Lease lease;
@@ -96,6 +99,9 @@ final class ImportedState {
     } else {
       KvEntry entry = convert(key, record);
       entryBytes += Footprint.indexBytes(entry);
+      keys++;
+      liveBytes += key.length + entry.valueLength();
+      storedBytes += entry.handle() == null ? 0 : entry.valueLength();
       if (fitsHeap()) {
         entries.add(entry);
       }
@@ -146,12 +152,22 @@ final class ImportedState {
     return indexBytes() <= MemoryPlan.index(heapBytes);
   }
 
-  /** Throws if anything exceeded a limit, and reports the keys that were dropped. */
-  void check(Consumer<String> notes) {
+  EtcdSurvey.Data size() {
+    return new EtcdSurvey.Data(keys, liveBytes, indexBytes(), storedBytes);
+  }
+
+  /** Names what has exceeded each limit. */
+  List<String> excess() {
     List<String> excess = new ArrayList<>();
     describe(longKeys, "keys longer than " + SIZES.maxKeyBytes() + " bytes", excess);
     describe(longValues, "keys with values over " + SIZES.maxValueBytes() + " bytes", excess);
     describe(fullLeases, "leases with more than " + LIMITS.maxLeaseKeys() + " keys", excess);
+    return excess;
+  }
+
+  /** Throws if anything exceeded a limit, and reports the keys that were dropped. */
+  void check(Consumer<String> notes) {
+    List<String> excess = excess();
     if (!excess.isEmpty()) {
       throw beyondLimits(excess);
     }
@@ -162,6 +178,10 @@ final class ImportedState {
           ("the keys, small values and leases need " + mebibytes + " MiB, more than this heap")
               + (" allows: set KV_HEAP=" + 2 * mebibytes + "m or more, here and on the nodes"));
     }
+    reportOrphans(notes);
+  }
+
+  void reportOrphans(Consumer<String> notes) {
     if (!orphans.isEmpty()) {
       notes.accept(orphans.describe("warning: dropping keys whose lease no longer exists"));
     }

@@ -25,6 +25,7 @@ final class DatabaseBuilder {
   private final List<Element> auth = new ArrayList<>();
   private final List<Element> users = new ArrayList<>();
   private final List<Element> roles = new ArrayList<>();
+  private final List<Element> members = new ArrayList<>();
   private long revision = 1;
 
   private record Element(ByteString key, ByteString value) {}
@@ -73,6 +74,15 @@ final class DatabaseBuilder {
   /** Records a compaction under that name in the bucket {@code meta}. */
   DatabaseBuilder compaction(String name, long atRevision) {
     meta.add(new Element(ByteString.copyFromUtf8(name), id(atRevision, "")));
+    return this;
+  }
+
+  /** Takes the record as JSON, with single quotes. At most ten. */
+  DatabaseBuilder member(String json) {
+    members.add(
+        new Element(
+            ByteString.copyFromUtf8("a" + members.size()),
+            ByteString.copyFromUtf8(json.replace('\'', '"'))));
     return this;
   }
 
@@ -146,6 +156,7 @@ final class DatabaseBuilder {
                 bucket("authUsers", tree(users)),
                 bucket("key", keyRoot.applyAsLong(tree(keys))),
                 bucket("lease", tree(leases)),
+                bucket("members", leaf(members)),
                 bucket("meta", leaf(meta))));
     ByteBuffer file = ByteBuffer.wrap(pages.toByteArray()).order(LITTLE_ENDIAN);
     file.putInt(16, 0xED0CDAED).putInt(20, 2).putInt(24, PAGE_BYTES);

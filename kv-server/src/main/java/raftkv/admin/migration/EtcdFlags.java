@@ -1,10 +1,10 @@
-package raftkv.server;
+package raftkv.admin.migration;
 
 import java.util.List;
 import java.util.Optional;
 
 /** What replaces each of etcd's server flags. docs/migrate.md has the same table. */
-final class EtcdFlags {
+public final class EtcdFlags {
   /**
    * Flags that share their advice.
    *
@@ -103,16 +103,20 @@ final class EtcdFlags {
   private EtcdFlags() {}
 
   /** Returns the error message for the first of these unknown arguments that is a flag of etcd. */
-  static Optional<String> explain(List<String> unknown) {
+  public static Optional<String> explain(List<String> unknown) {
     for (String argument : unknown) {
       // etcd accepts one dash as well as two.
       String flag = argument.replaceFirst("^--?", "--").replaceFirst("(?s)=.*", "");
-      for (Row row : TABLE) {
-        if (row.matches(flag)) {
-          return Optional.of(flag + " is a flag of etcd: " + row.advice);
-        }
+      Optional<String> advice = advice(flag);
+      if (advice.isPresent()) {
+        return Optional.of(flag + " is a flag of etcd: " + advice.get());
       }
     }
     return Optional.empty();
+  }
+
+  /** Returns what replaces a flag, which begins with two dashes. */
+  static Optional<String> advice(String flag) {
+    return TABLE.stream().filter(row -> row.matches(flag)).findFirst().map(Row::advice);
   }
 }

@@ -1,0 +1,188 @@
+package raftkv.admin.migration;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import raftkv.address.NodeAddress;
+import raftkv.admin.etcd.EtcdMember;
+
+/**
+ * Translates members and addresses. Each node takes over its member's host and client port, so that
+ * clients keep their endpoints.
+ *
+ * <p>The members come from the snapshot, because {@code --initial-cluster} is outdated after any
+ * membership change. They are numbered by name, voters first, so the checks of all members agree.
+ */
+final class Network {
+  private static final String CLIENT_URLS = "listen-client-urls";
+  private static final String PEER_URLS = "listen-peer-urls";
+  private static final String DEFAULT_CLIENT_URL = "http://localhost:2379";
+
+  private final EtcdConfig etcd;
+  private final Plan plan;
+  private final List<EtcdMember> all;
+  private final List<EtcdMember> members;
+  private final EtcdMember self;
+  private final List<Url> clientUrls;
+  private final List<Url> peerUrls;
+  private final NodeAddress advertised;
+  private final int port;
+
+  Network(EtcdConfig etcd, List<EtcdMember> all, Plan plan) {
+    this.etcd = etcd;
+    this.plan = plan;
+    this.all = all;
+    this.members =
+        all.stream()
+            .filter(member -> !member.name().isEmpty())
+            .sorted(Comparator.comparing(EtcdMember::isLearner).thenComparing(EtcdMember::name))
+            .toList();
+    this.self = findSelf(etcd.text("name", "default"));
+    this.clientUrls = new ArrayList<>(clientListeners(CLIENT_URLS, DEFAULT_CLIENT_URL));
+    clientUrls.addAll(clientListeners("listen-client-http-urls", ""));
+    this.peerUrls = Url.parse(PEER_URLS, etcd.list(PEER_URLS, "http://localhost:2380"));
+    this.advertised = clientAddress(self);
+    List<Integer> ports = clientUrls.stream().map(url -> url.address().port()).toList();
+    this.port =
+        ports.isEmpty() || ports.contains(advertised.port()) ? advertised.port() : ports.get(0);
+    etcd.skip("advertise-client-urls", "initial-advertise-peer-urls", "initial-cluster");
+    etcd.skip("initial-cluster-state", "initial-cluster-token");
+  }
+
+  private EtcdMember findSelf(String name) {
+    List<EtcdMember> named = members.stream().filter(each -> each.name().equals(name)).toList();
+    if (named.size() != 1) {
+      throw EtcdConfig.error(
+          "the configuration is for the member '%s', but the snapshot's members are %s"
+              .formatted(name, members.stream().map(EtcdMember::name).toList()));
+    }
+    return named.get(0);
+  }
+
+  private List<Url> clientListeners(String name, String otherwise) {
+    List<String> urls = etcd.list(name, otherwise);
+    urls.stream()
+        .filter(Url::isSocket)
+        .forEach(
+            url ->
+                plan.block("Nodes have no Unix socket. Move the clients of " + url + " to TCP."));
+    return Url.parse(name, urls);
+  }
+
+  /** Containers often advertise 0.0.0.0, which no other machine can dial. */
+  private static NodeAddress clientAddress(EtcdMember member) {
+    NodeAddress listed = best(member, member.clientUrls());
+    return NodeAddress.isWildcard(listed.host())
+        ? new NodeAddress(best(member, member.peerUrls()).host(), listed.port())
+        : listed;
+  }
+
+  /** The first address that other machines can reach, or else the first. */
+  private static NodeAddress best(EtcdMember member, List<String> urls) {
+    return Url.parse("member " + member.name(), urls).stream()
+        .map(Url::address)
+        .min(Comparator.comparing(NodeAddress::isLoopback))
+        .orElse(NodeAddress.parse(DEFAULT_CLIENT_URL));
+  }
+
+  /** Behind a port mapping, the others' ports are unknown, and are taken to be like this one's. */
+  private NodeAddress peerAddress(EtcdMember member) {
+    int its = port == advertised.port() ? clientAddress(member).port() : port;
+    return new NodeAddress(best(member, member.peerUrls()).host(), its);
+  }
+
+  int id() {
+    return members.indexOf(self) + 1;
+  }
+
+  boolean hasPeers() {
+    return members.size() > 1;
+  }
+
+  /** The hosts that the node's certificate must name. */
+  List<String> hosts() {
+    NodeAddress forPeers = hasPeers() ? peerAddress(self) : advertised;
+    return Stream.of(forPeers.host(), advertised.host()).distinct().toList();
+  }
+
+  List<Url> clientUrls() {
+    return clientUrls;
+  }
+
+  boolean encryptsPeerTraffic() {
+    return hasPeers() && peerUrls.stream().anyMatch(Url::isSecure);
+  }
+
+  /** Whether only local clients could reach etcd, but any can reach the node. */
+  boolean exposesLocalPort() {
+    return clientUrls.stream().allMatch(url -> url.address().isLoopback())
+        && !new NodeAddress(listenHost(), port).isLoopback();
+  }
+
+  private String listenHost() {
+    return Url.commonHost(
+        Stream.concat(clientUrls.stream(), hasPeers() ? peerUrls.stream() : Stream.empty())
+            .toList());
+  }
+
+  void translate() {
+    plan.set("id", id());
+    plan.set("port", port);
+    plan.set("listen", listenHost());
+    if (!hasPeers() || self.isLearner() || !advertised.equals(peerAddress(self))) {
+      plan.set("advertise", self.isLearner() ? peerAddress(self) : advertised);
+    }
+    if (hasPeers()) {
+      translateMembers();
+    }
+    checkListeners();
+    if (all.size() > members.size()) {
+      plan.change("Members that were added to etcd but never started are left out.");
+    }
+  }
+
+  private void translateMembers() {
+    List<EtcdMember> voters = members.stream().filter(member -> !member.isLearner()).toList();
+    List<String> peers = new ArrayList<>();
+    for (EtcdMember voter : voters) {
+      peers.add((self.isLearner() ? "" : (peers.size() + 1) + "=") + peerAddress(voter));
+    }
+    plan.set(self.isLearner() ? "join" : "peers", String.join(",", peers));
+    if (self.isLearner()) {
+      plan.set("replica", "yes");
+      plan.change(
+          "This member is a learner. Restore nothing on it: it joins as a read replica, at the"
+              + " address in advertise.");
+    }
+    if (port != advertised.port()) {
+      plan.change(
+          "etcd advertises port %d but listens on %d. Check that the nodes reach each other on %d."
+              .formatted(advertised.port(), port, port));
+    }
+    plan.change("Peers connect to the client port, so firewalls must allow that between members.");
+  }
+
+  private void checkListeners() {
+    for (Url url : clientUrls) {
+      if (url.address().port() != port) {
+        plan.block("A node has one port. Move the clients of " + url + " to port " + port + ".");
+      }
+    }
+    if (clientUrls.stream().noneMatch(url -> NodeAddress.isWildcard(url.address().host()))
+        && NodeAddress.isWildcard(listenHost())) {
+      plan.change(
+          "A node listens on one address or on all. etcd used several, so the node accepts clients"
+              + " on every interface.");
+    }
+  }
+
+  /** Says which member becomes which node, such as {@code infra1 is node 1}. */
+  String numbering() {
+    return String.join(
+        ", ",
+        members.stream()
+            .map(each -> each.name() + " is node " + (members.indexOf(each) + 1))
+            .toList());
+  }
+}
