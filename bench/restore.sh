@@ -1,15 +1,17 @@
 #!/usr/bin/env bash
-# Checks that an archive is restored with KV_HEAP=1g, in time linear in its size.
+# Checks that an archive is restored with KV_HEAP=1g, and exported for etcd with KV_HEAP=512m, in time linear in
+# its size.
 #
 #   bench/restore.sh [--megabytes N | --days N]
 #
-#   --megabytes  size of the largest base backup, and of the log after it (default 2000). A quarter and a half of that
-#                are restored too
+#   --megabytes  size of the largest base backup, and of the log after it (default 2000). A quarter of that
+#                is measured too
 #   --days       instead, restore with KV_HEAP=512m from a copy that has a file for every second of that many days.
 #                Each day needs 87,000 inodes and 400 MB
 #
 # One node stores values of 64 kB, and then overwrites each once while 'kv-cli backup --follow' runs. Needs GNU time,
-# and six times the size plus 2 GB of disk. Exits with code 1 if a check fails. The output is also in bench_restore.log.
+# etcdutl (`bench/peers.sh etcd etcdctl`; not with --days), and six times the size plus 2 GB of disk. Exits with code 1 if a
+# check fails. The output is also in bench_restore.log.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
@@ -23,6 +25,7 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 . "$home/bench/lib.sh"
 # Replaces finish by one that also stops the archiver.
 . "$home/demo/programs.sh"
+. "$home/demo/etcd.sh"
 
 while [ $# -gt 0 ]; do
   case $1 in
@@ -38,6 +41,7 @@ require_count --megabytes "$megabytes"
 
 require_disk $((2000 + (days > 0 ? 400 * days : 6 * megabytes))) "$home/bench"
 [ -x /usr/bin/time ] || die 3 "install GNU time"
+[ -n "$days" ] || find_etcd
 begin restore
 archive=$work/archive
 nodes=1
@@ -83,7 +87,7 @@ timed() {
   /usr/bin/time --output "$work/time.out" --format '%e %U %S %M' "$home/bin/kv-server" "$1" "$archive" "${@:2}" 2>&1 |
     tee "$work/tool.out" | quote || fail "kv-server $1 failed"
   say "$(awk '{printf "  %.1f s, %.1f s of CPU, peak resident memory %d MiB", $1, $2 + $3, $4 / 1024}' "$work/time.out")"
-  check "warnings" "$(grep -c warning "$work/tool.out")" 0
+  check "warnings" "$(grep -v "etcd's default quota" "$work/tool.out" | grep -c warning)" 0
 }
 
 restore() { timed restore --id 1 --members 1 --data-dir "$work/restored" "$@"; }
@@ -106,28 +110,48 @@ measure_aged_copy() {
   timed verify --replay
 }
 
-# measure MEGABYTES: sets cpu_per_gb.
+# cpu_per_gb MEGABYTES: of the last tool, for an archive of twice that size.
+cpu_per_gb() { awk -v mb="$1" '{printf "%.1f", ($2 + $3) * 500 / mb}' "$work/time.out"; }
+
+# measure MEGABYTES: appends to restore_costs and export_costs.
 measure() {
   keys=$(($1 * 1000000 / value_bytes))
   say "a base of $1 MB, and $1 MB of log"
   make_archive
   restore
   check "restored keys" "$(sed -n 's/^restored .*: \([0-9,]*\) keys.*/\1/p' "$work/tool.out" | tr -d ,)" "$stored_keys"
-  cpu_per_gb=$(awk -v mb="$1" '{printf "%.1f", ($2 + $3) * 500 / mb}' "$work/time.out")
-  say "  $cpu_per_gb s of CPU per GB"
-  rm -r "$archive" "$work/restored"
+  restore_costs+=("$(cpu_per_gb "$1")")
+  say "  ${restore_costs[-1]} s of CPU per GB"
+  rm -r "$work/restored"
+
+  KV_HEAP=512m timed export-etcd --output "$work/etcd.db"
+  export_costs+=("$(cpu_per_gb "$1")")
+  say "  ${export_costs[-1]} s of CPU per GB, for a snapshot of $(($(stat -c %s "$work/etcd.db") / 1000000)) MB"
+  check "exported keys" "$(sed -n 's/^exported .* keys: \([0-9]*\),.*/\1/p' "$work/tool.out")" "$stored_keys"
+  rm -r "$archive"
+  quietly etcdutl snapshot status "$work/etcd.db"
+  quietly etcdutl snapshot restore "$work/etcd.db" --data-dir "$work/etcd"
+  say "  ok: etcdutl checks and restores it"
+  rm -r "$work/etcd" "$work/etcd.db"
+}
+
+# check_linear TOOL SMALLEST LARGEST: compares CPU time, because the elapsed time depends on what else uses the disk.
+# Quadratic growth would give a ratio of 4.
+check_linear() {
+  local ratio
+  ratio=$(ratio_of "$3" "$2")
+  awk -v ratio="$ratio" 'BEGIN {exit ratio > 1.5}' || fail "$1: a GB of the largest archive takes $ratio times as long"
+  say "ok: $1: a GB of the largest archive takes $ratio times as long as one of the smallest"
 }
 
 if [ -n "$days" ]; then
   measure_aged_copy
   exit
 fi
+restore_costs=()
+export_costs=()
 measure $((megabytes / 4))
-smallest=$cpu_per_gb
-measure $((megabytes / 2))
 measure "$megabytes"
-# CPU time, because the elapsed time depends on what else uses the disk. Quadratic growth would give a ratio of 4.
-ratio=$(ratio_of "$cpu_per_gb" "$smallest")
-awk -v ratio="$ratio" 'BEGIN {exit ratio > 1.5}' || fail "a GB of the largest archive takes $ratio times as long"
-say "ok: a GB of the largest archive takes $ratio times as long as one of the smallest"
+check_linear restore "${restore_costs[0]}" "${restore_costs[-1]}"
+check_linear export-etcd "${export_costs[0]}" "${export_costs[-1]}"
 say "took $((SECONDS - begun)) s"

@@ -99,31 +99,14 @@ start_apiserver_on() {
 # on_nodes ARGUMENT...: runs etcdctl with the nodes as its endpoints.
 on_nodes() { ETCDCTL_ENDPOINTS=$(endpoint_urls https) etcdctl "$@"; }
 
-# field NAME: prints a field from the output of `etcdctl --write-out fields` on stdin.
-field() { sed -n "s/^\"$1\" : //p"; }
-
-# count_keys CLIENT
-count_keys() { "$1" get '' --prefix --count-only --write-out fields | field Count; }
-
-mirror_is_complete() { [ "$(count_keys etcdctl)" = "$(count_keys on_nodes)" ]; }
-
 move_back_to_etcd() {
-  local revision
-  start_stacked_etcd "$work/etcd-mirror"
-  ETCDCTL_ENDPOINTS=$(endpoint_urls https) component_start_as mirror etcdctl make-mirror "$etcd_url" \
-    --dest-cacert "$ETCDCTL_CACERT" --dest-cert "$ETCDCTL_CERT" --dest-key "$ETCDCTL_KEY"
-  eventually "etcd has as many keys as the nodes" mirror_is_complete
-  component_kill mirror
-  quietly etcdctl del --prefix /registry/events/
-  quietly etcdctl del --prefix /registry/masterleases/
-  quietly etcdctl snapshot save "$work/mirror.db"
-  component_kill etcd
-  revision=$(on_nodes get any-key --write-out fields | field Revision)
+  quietly cli backup "$work/final.snap"
+  quietly "$home/bin/kv-server" export-etcd "$work/final.snap" --output "$work/rollback.db"
+  quote <"$work/command.out"
   cluster_stop
   pids=()
-  quietly etcdutl snapshot restore "$work/mirror.db" --bump-revision "$revision" --mark-compacted \
-    --data-dir "$work/etcd-restored" --initial-cluster "default=$etcd_peer_url" \
-    --initial-advertise-peer-urls "$etcd_peer_url"
+  quietly etcdutl snapshot restore "$work/rollback.db" --data-dir "$work/etcd-restored" \
+    --name default --initial-cluster "default=$etcd_peer_url" --initial-advertise-peer-urls "$etcd_peer_url"
   start_stacked_etcd "$work/etcd-restored"
 }
 
@@ -139,6 +122,11 @@ END
 }
 
 pod_versions() { kubectl get pods --output 'jsonpath={range .items[*]}{.metadata.uid}@{.metadata.resourceVersion} {end}'; }
+
+check_pods_are_unchanged() {
+  [ "$(pod_versions)" = "$pods_before" ] || fail "the pods were $pods_before, and are $(pod_versions)"
+  say "  ok: the pods have the same uids and resource versions"
+}
 
 # Unlike an empty list, a failed request does not count.
 events_are_gone() {
@@ -176,8 +164,7 @@ title 3 "start kube-apiserver on the nodes, and restart nothing else"
 start_apiserver_on "$(endpoint_urls https)"
 say "  the API was down for $((SECONDS - stopped)) s"
 create_event after-the-move
-[ "$(pod_versions)" = "$pods_before" ] || fail "the pods were $pods_before, and are $(pod_versions)"
-say "  ok: the pods have the same uids and resource versions"
+check_pods_are_unchanged
 scale_deployment 6
 
 title 4 "run kubeadm's preflight checks, and wait for events to expire"
@@ -186,10 +173,11 @@ eventually "the events from before and after the move have expired" events_are_g
 
 if [ $rollback = yes ]; then
   title 5 "go back to etcd, and again restart only kube-apiserver"
+  pods_before=$(pod_versions)
   component_kill kube-apiserver
   move_back_to_etcd
   start_apiserver_on "$etcd_url"
-  await_pods 6
+  check_pods_are_unchanged
   scale_deployment 9
 fi
 say "  ok: the controller manager and the scheduler were never restarted"

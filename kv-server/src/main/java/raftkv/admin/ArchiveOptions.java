@@ -24,7 +24,7 @@ record ArchiveOptions(
   static final String SCRATCH = "--scratch-dir";
   static final String CLUSTER = "--from-cluster";
 
-  /** The options that both tools have, as typed. */
+  /** The options of all tools that read an archive, as typed. */
   static final class Words {
     @Option(
         names = UNTIL,

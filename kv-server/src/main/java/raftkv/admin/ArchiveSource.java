@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.archive.Archive;
 import raftkv.archive.Chain;
@@ -34,6 +35,9 @@ final class ArchiveSource implements RestoreSource {
   private final List<String> report = new ArrayList<>();
   private StateHash hash = StateHash.EMPTY;
 
+  /** The target's state, if it is exported. The machine may be past the target. */
+  private @Nullable KvCapture taken;
+
   private ArchiveSource(RestorePoint point, ArchiveReplay replay, AuthState auth) {
     this.point = point;
     this.replay = replay;
@@ -47,16 +51,7 @@ final class ArchiveSource implements RestoreSource {
         RestorePoint.choose(request.source(), request.archive(), withUsers, progress, notes);
     long highest = point.archive().highestIndex();
     requireNewIndexes(point, request.indexGap());
-    List<String> users = new ArrayList<>();
-    if (withUsers) {
-      UserChanges.describeGap(point, users::add);
-    }
-    ArchiveSource source = replay(point, withUsers, scratchDirectory(request), progress);
-    point.report(source.replay, notes);
-    if (withUsers) {
-      UserChanges.describe(point, source.replay.targetAuth(), source.auth, source.report::add);
-      source.report.addAll(users);
-    }
+    ArchiveSource source = read(point, withUsers, scratchDirectory(request), progress, notes);
     if (point.end() < highest) {
       source.report.add(
           ("warning: ignored entries " + (point.end() + 1) + " to " + highest + " after ")
@@ -66,6 +61,27 @@ final class ArchiveSource implements RestoreSource {
       source.report.add(
           ("restore the other members with " + ArchiveOptions.UNTIL + " " + point.target())
               + (" " + ArchiveOptions.END + " " + point.end()));
+    }
+    return source;
+  }
+
+  /** Replays the archive up to the point, with its large values in the scratch directory. */
+  static ArchiveSource read(
+      RestorePoint point,
+      boolean withUsers,
+      Path scratch,
+      Progress progress,
+      Consumer<String> notes)
+      throws IOException {
+    List<String> users = new ArrayList<>();
+    if (withUsers) {
+      UserChanges.describeGap(point, users::add);
+    }
+    ArchiveSource source = replay(point, withUsers, scratch, progress);
+    point.report(source.replay, notes);
+    if (withUsers) {
+      UserChanges.describe(point, source.replay.targetAuth(), source.auth, source.report::add);
+      source.report.addAll(users);
     }
     return source;
   }
@@ -147,6 +163,18 @@ final class ArchiveSource implements RestoreSource {
   }
 
   @Override
+  public KvCapture takeState() {
+    taken = replay.takeState();
+    machine().release();
+    return taken;
+  }
+
+  @Override
+  public AuthState auth() {
+    return auth;
+  }
+
+  @Override
   public StateHash hash() {
     return hash;
   }
@@ -173,9 +201,9 @@ final class ArchiveSource implements RestoreSource {
 
   @Override
   public void copyValues(BiConsumer<ValueHandle, byte[]> target, Progress progress) {
-    progress.begin("copying values", machine().storedValueBytes());
-    machine()
-        .now()
+    progress.begin(
+        "copying values", taken == null ? machine().storedValueBytes() : taken.currentValueBytes());
+    (taken == null ? machine().now() : taken.entries())
         .scan(
             entry -> {
               ValueHandle handle = entry.handle();

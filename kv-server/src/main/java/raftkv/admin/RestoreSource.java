@@ -12,6 +12,7 @@ import raftkv.errors.StorageFailure;
 import raftkv.ports.StateHash;
 import raftkv.raft.LogPosition;
 import raftkv.state.KvStateMachine;
+import raftkv.state.auth.AuthState;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.NewBeginning;
 import raftkv.state.model.KvEntry;
@@ -71,6 +72,16 @@ interface RestoreSource extends AutoCloseable {
         (KvCapture) machine().captureState(), entry -> selection.select(entry, level));
   }
 
+  /** Returns the state as it is, for an export. Called once, instead of {@link #beginning}. */
+  default KvCapture takeState() {
+    return (KvCapture) machine().captureState();
+  }
+
+  /** The users and roles that go with {@link #takeState}. */
+  default AuthState auth() {
+    return machine().auth();
+  }
+
   /** The position of the last entry that is restored. */
   LogPosition last();
 
@@ -92,7 +103,10 @@ interface RestoreSource extends AutoCloseable {
   /** Whether the entry is to be skipped because its value is damaged. */
   boolean isLost(KvEntry entry);
 
-  /** Passes on the large values of the machine's current entries, verified and in key order. */
+  /**
+   * Passes on the large values of the machine's current entries, or of the state that was taken,
+   * verified and in key order.
+   */
   void copyValues(BiConsumer<ValueHandle, byte[]> target, Progress progress);
 
   @Override

@@ -20,8 +20,9 @@ import raftkv.storage.io.IoCause;
 public final class Tools {
   private static final String RESTORE = "restore";
   private static final String EXTRACT = "extract";
+  private static final String EXPORT_ETCD = "export-etcd";
   private static final List<String> NAMES =
-      List.of("wal-dump", "snapshot-dump", "verify", RESTORE, EXTRACT);
+      List.of("wal-dump", "snapshot-dump", "verify", RESTORE, EXTRACT, EXPORT_ETCD);
 
   private Tools() {}
 
@@ -80,7 +81,7 @@ public final class Tools {
     List<String> rest = List.of(arguments).subList(1, arguments.length);
     if (rest.contains("--help") || rest.contains("-h")) {
       out.println(usage(name));
-      if (name.equals(RESTORE) || name.equals(EXTRACT)) {
+      if (List.of(RESTORE, EXTRACT, EXPORT_ETCD).contains(name)) {
         out.print(ToolArguments.help(options(name)));
       }
       return ExitCode.CLEAN;
@@ -92,6 +93,9 @@ public final class Tools {
     }
     if (name.equals(EXTRACT)) {
       return new ExtractTool(out, err, progress).run(rest, nowMillis);
+    }
+    if (name.equals(EXPORT_ETCD)) {
+      return new ExportEtcdTool(out, err, progress, atExit).run(rest, nowMillis);
     }
     try {
       Options options = ToolArguments.parse((Options) options(name), rest);
@@ -181,6 +185,7 @@ public final class Tools {
     return switch (name) {
       case RESTORE -> RestoreRequest.options();
       case EXTRACT -> ExtractTool.options();
+      case EXPORT_ETCD -> ExportEtcdTool.options();
       case "verify" -> new VerifyOptions();
       default -> new Options();
     };
@@ -190,6 +195,7 @@ public final class Tools {
     return switch (name) {
       case RESTORE -> RestoreRequest.USAGE;
       case EXTRACT -> ExtractTool.USAGE;
+      case EXPORT_ETCD -> ExportEtcdTool.USAGE;
       case "wal-dump" -> "kv-server wal-dump [--json] DIR";
       case "snapshot-dump" -> "kv-server snapshot-dump [--json] FILE";
       default -> "kv-server verify [--replay [--scratch-dir DIR]] [--json] DIR|FILE";

@@ -11,6 +11,7 @@
  *   kv-server verify --replay ARCHIVE        and whether its end gives the right state
  *   kv-server restore FILE ...               a data directory of a new cluster, from a backup
  *   kv-server extract FILE ...               a prefix of a backup or an archive, as text
+ *   kv-server export-etcd SOURCE ...         a snapshot for etcd, from what restore reads
  * </pre>
  *
  * <p>{@code verify} runs the code of a start over a disk that keeps changes in memory, so that it

@@ -42,6 +42,7 @@ import raftkv.api.etcd.EtcdVersion;
       "  kv-server health ...            check whether a local node is ready",
       "  kv-server restore FILE ...      restore a backup, archive or etcd snapshot",
       "  kv-server extract FILE ...      export a prefix of a backup or an archive",
+      "  kv-server export-etcd FILE ...  convert a backup or an archive for etcd",
       "  kv-server verify DIR|FILE       check a data directory, a backup or an archive",
       "  kv-server wal-dump DIR          print every WAL record (read-only)",
       "  kv-server snapshot-dump FILE    print a snapshot's contents (read-only)",

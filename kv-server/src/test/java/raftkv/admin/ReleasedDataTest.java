@@ -217,8 +217,8 @@ class ReleasedDataTest {
     return found;
   }
 
-  private void unpack(String archive, Path target) throws IOException {
-    try (InputStream file = getClass().getResourceAsStream("/released/" + archive);
+  static void unpack(String archive, Path target) throws IOException {
+    try (InputStream file = ReleasedDataTest.class.getResourceAsStream("/released/" + archive);
         ZipInputStream zip = new ZipInputStream(file)) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         Files.copy(zip, target.resolve(entry.getName()));

@@ -326,56 +326,6 @@ final class ExamplesIT extends ExamplesFixture {
   }
 
   @Test
-  void migration() throws IOException {
-    shell.install(EtcdPrograms.etcd());
-    shell.install(EtcdPrograms.etcdctl());
-    shell.install(EtcdPrograms.etcdctl().resolveSibling("etcdutl"));
-    shell.install("openssl");
-    Job etcd = startEtcd();
-
-    // etcdctl rejects a flag if its variable is set too.
-    shell.run(block("migrate#steps").with("etcdctl", "env -u ETCDCTL_ENDPOINTS etcdctl"));
-    for (int id = 1; id <= 3; id++) {
-      shell.run(block("migrate#steps/2").with("/var/lib/raftkv", "data/node1").onNode(id));
-    }
-    etcd.stop();
-    createOwnCertificate();
-    startThree(block("migrate#steps/3").with("/var/lib/raftkv", "data/node1"));
-
-    assertThat(shell.run("etcdctl --cacert ca.crt --cert server.crt --key server.key get origin"))
-        .isEqualTo("origin\netcd\n");
-    Block rollback = block("migrate#rollback-to-etcd").with("NEW_DIR", "etcd-again");
-    shell.run(rollback.with("REVISION", "1000000100"));
-  }
-
-  private Job startEtcd() throws IOException {
-    addresses.add("etcd1:2379");
-    addresses.add("etcd1:2380");
-    Job etcd =
-        shell.start(
-            """
-            etcd --data-dir etcd --initial-cluster default=http://etcd1:2380 \\
-              --listen-client-urls http://etcd1:2379 --advertise-client-urls http://etcd1:2379 \\
-              --listen-peer-urls http://etcd1:2380 --initial-advertise-peer-urls http://etcd1:2380
-            """);
-    etcd.awaitOutput("serving client traffic");
-    shell.run("ETCDCTL_ENDPOINTS=etcd1:2379 etcdctl put origin etcd");
-    return etcd;
-  }
-
-  private void createOwnCertificate() throws IOException {
-    shell.run(
-        """
-        key='-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes'
-        openssl req -x509 $key -subj /CN=ca -keyout ca.key -out ca.crt
-        openssl req $key -subj /CN=server -keyout server.key -out server.csr
-        printf 'subjectAltName=IP:127.0.0.1\\nextendedKeyUsage=serverAuth,clientAuth\\n' >server.ext
-        openssl x509 -req -in server.csr -extfile server.ext -CA ca.crt -CAkey ca.key \\
-          -set_serial 1 -out server.crt
-        """);
-  }
-
-  @Test
   void prometheus() throws IOException {
     shell.install("promtool");
     Path alerts = Installation.home().resolve("monitoring/alerts.yml");

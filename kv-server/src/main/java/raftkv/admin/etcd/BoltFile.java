@@ -26,12 +26,12 @@ final class BoltFile {
   /** A branch has at least two children, and a file fewer than 2^31 pages. */
   static final int MAX_DEPTH = 32;
 
-  private static final int BRANCH = 1;
-  private static final int LEAF = 2;
-  private static final int HEADER_BYTES = 16;
-  private static final int ELEMENT_BYTES = 16;
-  private static final int BUCKET_BYTES = 16;
-  private static final int FIRST_DATA_PAGE = 2;
+  static final int BRANCH = 1;
+  static final int LEAF = 2;
+  static final int HEADER_BYTES = 16;
+  static final int ELEMENT_BYTES = 16;
+  static final int BUCKET_BYTES = 16;
+  static final int FIRST_DATA_PAGE = 2;
 
   private final SnapshotBytes file;
   private final BoltMeta meta;

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *       20     4  version, 2
  *       24     4  page size
  *       32     8  root page of the bucket that holds all others
+ *       48     8  page of the freelist; -1 if there is none
  *       56     8  number of pages
  *       64     8  transaction
  *       72     8  FNV-1a of offsets 16 to 71
@@ -25,6 +26,7 @@ record BoltMeta(int pageBytes, long rootPage, int pages, long transaction) {
   private static final int VERSION_OFFSET = 20;
   private static final int PAGE_SIZE_OFFSET = 24;
   private static final int ROOT_OFFSET = 32;
+  private static final int FREELIST_OFFSET = 48;
   private static final int PAGES_OFFSET = 56;
   private static final int TRANSACTION_OFFSET = 64;
   private static final int CHECKSUM_OFFSET = 72;
@@ -70,6 +72,18 @@ record BoltMeta(int pageBytes, long rootPage, int pages, long transaction) {
         ? new BoltMeta(
             pageBytes, page.getLong(ROOT_OFFSET), (int) pages, page.getLong(TRANSACTION_OFFSET))
         : null;
+  }
+
+  /** Writes the fields after the header of a little-endian page, without a freelist. */
+  void encode(ByteBuffer page) {
+    page.putInt(MAGIC_OFFSET, MAGIC)
+        .putInt(VERSION_OFFSET, VERSION)
+        .putInt(PAGE_SIZE_OFFSET, pageBytes)
+        .putLong(ROOT_OFFSET, rootPage)
+        .putLong(FREELIST_OFFSET, -1)
+        .putLong(PAGES_OFFSET, pages)
+        .putLong(TRANSACTION_OFFSET, transaction);
+    page.putLong(CHECKSUM_OFFSET, checksum(page));
   }
 
   static long checksum(ByteBuffer page) {

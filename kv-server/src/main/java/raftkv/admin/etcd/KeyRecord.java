@@ -50,6 +50,34 @@ final class KeyRecord {
     return revision;
   }
 
+  /** Encodes a revision, and a position within it. */
+  static byte[] id(long revision, long position) {
+    return ByteBuffer.allocate(REVISION_BYTES)
+        .putLong(revision)
+        .put((byte) '_')
+        .putLong(position)
+        .array();
+  }
+
+  /** Encodes the put of an entry whose value is in memory. */
+  static byte[] encode(KvEntry entry) {
+    return withoutValue(entry).bytes(VALUE, entry.valueArray()).toArray();
+  }
+
+  /** Encodes the put of an entry up to the bytes of its value, which come last. */
+  static byte[] head(KvEntry entry) {
+    return withoutValue(entry).lengthOf(VALUE, entry.valueLength()).toArray();
+  }
+
+  private static ProtoWriter withoutValue(KvEntry entry) {
+    return new ProtoWriter()
+        .bytes(KEY, entry.keyArray())
+        .number(CREATE_REVISION, entry.createIndex())
+        .number(MOD_REVISION, entry.modIndex())
+        .number(VERSION, entry.version())
+        .number(LEASE, entry.lease());
+  }
+
   long revision() {
     return revision;
   }

@@ -13,8 +13,8 @@ final class ProtoFields {
   /** Higher field numbers are skipped. */
   private static final int MAX_FIELD = 6;
 
-  private static final int VARINT = 0;
-  private static final int LENGTH_DELIMITED = 2;
+  static final int VARINT = 0;
+  static final int LENGTH_DELIMITED = 2;
 
   private final Extent message;
   private final long[] numbers = new long[MAX_FIELD + 1];

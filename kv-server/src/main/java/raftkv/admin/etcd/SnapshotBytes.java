@@ -64,7 +64,7 @@ final class SnapshotBytes {
     return buffer.clear();
   }
 
-  private static MessageDigest sha256() {
+  static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException impossible) {

@@ -1,0 +1,159 @@
+package raftkv.admin;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import raftkv.admin.etcd.EtcdExport;
+import raftkv.archive.Archive;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
+import raftkv.state.image.KvCapture;
+import raftkv.state.image.ModelCapture;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.Shortages;
+
+/**
+ * {@code export-etcd SOURCE --output FILE}: writes the state of a backup, an archive or a data
+ * directory as a snapshot for {@code etcdutl snapshot restore}.
+ */
+final class ExportEtcdTool {
+  static final String USAGE = "kv-server export-etcd SOURCE --output FILE";
+
+  private final PrintStream out;
+  private final PrintStream err;
+  private final Progress progress;
+  private final Consumer<Runnable> atExit;
+
+  @Command(sortOptions = false)
+  private static final class Options {
+    @Parameters(
+        paramLabel = "SOURCE",
+        hideParamSyntax = true,
+        description =
+            "a backup, an archive from 'kv-cli backup --follow', or the data directory of a stopped"
+                + " node")
+    List<String> sources = new ArrayList<>();
+
+    @Option(
+        names = "--output",
+        paramLabel = "FILE",
+        description = "the snapshot to create, for 'etcdutl snapshot restore'; it must not exist")
+    String output = "";
+
+    @Mixin ArchiveOptions.Words archive = new ArchiveOptions.Words();
+  }
+
+  ExportEtcdTool(PrintStream out, PrintStream err, Progress progress, Consumer<Runnable> atExit) {
+    this.out = out;
+    this.err = err;
+    this.progress = progress;
+    this.atExit = atExit;
+  }
+
+  static Object options() {
+    return new Options();
+  }
+
+  ExitCode run(List<String> arguments, long nowMillis) {
+    return Tools.reporting(
+        this::note, USAGE, () -> run(ToolArguments.parse(new Options(), arguments), nowMillis));
+  }
+
+  private ExitCode run(Options options, long nowMillis) throws IOException, ToolArguments.Wrong {
+    Path input = ToolArguments.path(ToolArguments.onePath(options.sources, "SOURCE"));
+    ToolArguments.check(!options.output.isBlank(), "--output is required");
+    Path path = ToolArguments.path(options.output);
+    ArchiveOptions archive = options.archive.parse(0, nowMillis);
+    try (OutputFile output = new OutputFile(path)) {
+      atExit.accept(() -> interrupt(output));
+      try (RestoreSource source = read(input, archive, output.directory())) {
+        progress.begin("sorting keys", 0);
+        KvCapture state = source.takeState();
+        EtcdExport export = new EtcdExport(state, source.auth(), newestRevision(source, state));
+        write(export, source, output, path);
+        export.warn(Files.size(path), this::note);
+        note("the history, sessions and limits are not exported, and TTLs start again");
+        out.println(
+            "exported the state at index "
+                + state.index()
+                + " to "
+                + path
+                + ": "
+                + export.summary());
+      }
+    }
+    return ExitCode.CLEAN;
+  }
+
+  private RestoreSource read(Path input, ArchiveOptions options, Path defaultScratch)
+      throws IOException, ToolArguments.Wrong {
+    ForeignInput.reject(input, progress);
+    if (EtcdSource.recognizes(input, progress)) {
+      throw new StorageFailure(
+          ExitCode.IDENTITY, input + " is already an etcd snapshot: give it to etcdutl as it is");
+    }
+    if (Archive.isArchive(input)) {
+      RestorePoint point = RestorePoint.choose(input, options, true, progress, this::note);
+      Path scratch = Objects.requireNonNullElse(options.scratch(), defaultScratch);
+      RestoreSource archive = ArchiveSource.read(point, true, scratch, progress, this::note);
+      archive.report().forEach(this::note);
+      return archive;
+    }
+    options.rejectPoints(input);
+    if (!Files.isDirectory(input)) {
+      return BackupSource.read(input, progress);
+    }
+    // Entries that a node does not know to be committed can include acknowledged writes.
+    RestoreSource node = DirectorySource.read(input, true, false, progress, this::note);
+    note(
+        ("the node's log ends at term " + node.last().term() + ", index " + node.last().index())
+            + "; of several nodes, export the one with the highest term, then index");
+    return node;
+  }
+
+  /**
+   * Going back in an archive counts as a change after its end, so that no revision is issued twice,
+   * and clients that have seen the end list the keys again.
+   */
+  private static long newestRevision(RestoreSource source, KvCapture state) {
+    if (source.endIndex() > state.index()) {
+      return source.endIndex() + 1;
+    }
+    ModelCapture model = state.model();
+    return model == null ? state.index() : model.history().newest();
+  }
+
+  private void write(EtcdExport export, RestoreSource source, OutputFile output, Path path) {
+    try {
+      FileChannel file = output.create(export.estimatedBytes());
+      export.write(
+          file, target -> source.copyValues(target, progress), progress::begin, progress::advance);
+      output.complete(file);
+    } catch (IOException failure) {
+      throw new StorageFailure(
+          Shortages.of(failure) == null ? ExitCode.WRITE_FAILED : ExitCode.UNAVAILABLE,
+          "cannot write " + path + ": " + IoCause.of(failure),
+          failure);
+    }
+  }
+
+  private void interrupt(OutputFile output) {
+    if (output.abandon()) {
+      note(OutputFile.INTERRUPTED);
+    }
+  }
+
+  private void note(String line) {
+    err.println("kv-server export-etcd: " + line);
+  }
+}
