@@ -15,6 +15,7 @@ days=10
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
 . "$home/bench/lib.sh"
+. "$home/demo/programs.sh"
 
 while [ $# -gt 0 ]; do
   case $1 in
