@@ -270,10 +270,15 @@ public final class AnswerChecker {
   void unknown(SentRequest asked, @Nullable Named name) {
     unknown++;
     if (name != null && new PlannedWrite(asked.key, asked.call).isShared()) {
-      undecided.put(name, asked);
+      decideByLog(asked, name);
     } else {
       history.add(asked.key, Operation.unknown(asked.client, asked.call, asked.sinceNanos));
     }
+  }
+
+  /** Records a write that enters the history only if the log shows that it took effect. */
+  void decideByLog(SentRequest asked, Named name) {
+    undecided.put(name, asked);
   }
 
   /**

@@ -153,6 +153,11 @@ final class ClientWrites {
 
     @Override
     public void openSession(long sessionStart) {
+      AnswerChecker.Named abandoned = identity.name();
+      if (extraCopies && abandoned != null) {
+        // One of them may have taken effect before the session was evicted.
+        client.shared().answers().decideByLog(asked, abandoned);
+      }
       identity.settle(true);
       // Another request may have opened a new session already; a further one does no harm.
       client.sessions().open(sessionStart);
