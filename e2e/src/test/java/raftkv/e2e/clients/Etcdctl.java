@@ -160,11 +160,6 @@ final class Etcdctl {
       return !process.isAlive() || read(out).contains(text);
     }
 
-    /** The same for its standard error. */
-    boolean hasWarnedOrEnded(String text) {
-      return !process.isAlive() || read(err).contains(text);
-    }
-
     /** What the command has said until now. */
     String said() {
       return read(out);
