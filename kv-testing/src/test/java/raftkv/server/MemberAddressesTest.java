@@ -3,6 +3,7 @@ package raftkv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.StatusRuntimeException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -113,7 +114,9 @@ final class MemberAddressesTest {
                         .formatted(address(id), id == 3 ? address(id) : forClients.get(id - 1)))
             .toList();
     for (int node : nodes) {
-      patiently().untilAsserted(() -> assertThat(urls(node)).isEqualTo(expected));
+      patiently()
+          .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
+          .untilAsserted(() -> assertThat(urls(node)).isEqualTo(expected));
     }
   }
 
