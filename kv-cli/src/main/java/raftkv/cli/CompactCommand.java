@@ -51,7 +51,7 @@ final class CompactCommand implements Callable<Integer> {
       throw new UsageError("INDEX must be at most " + newest + ", the index of the newest change");
     }
     String question = "drop the history before index " + oldest + " for good? [y/N] ";
-    if (!yes && shared.terminal().isInteractive() && !shared.terminal().confirm(question)) {
+    if (!yes && shared.terminal().needsConfirmation() && !shared.terminal().confirm(question)) {
       printer.note("nothing was dropped");
       return ExitCode.NOT_MET;
     }

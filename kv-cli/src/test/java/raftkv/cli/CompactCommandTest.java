@@ -75,6 +75,17 @@ class CompactCommandTest {
     assertThat(fixture.call(terminal, "compact", "--yes").code()).isEqualTo(ExitCode.DONE);
   }
 
+  @Test
+  void refusesIfAPersonWouldNotSeeTheQuestion() {
+    Map<String, String> piped = Map.of("KV_ENDPOINTS", endpoint(), "KV_STDIN_TTY", "1");
+
+    Call refused = fixture.call(piped, "compact");
+
+    assertThat(refused.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(refused.err()).contains("add --yes");
+    assertThat(call("get k --at " + first).out()).isEqualTo("one\n");
+  }
+
   private Call call(String command) {
     return fixture.call(Map.of("KV_ENDPOINTS", endpoint()), command.split(" "));
   }
