@@ -133,6 +133,16 @@ class MemberCommandTest {
     assertThat(again.code()).isZero();
   }
 
+  /** Node 2 stands for an earlier release, which reports only one address. */
+  @Test
+  void removePrintsTheAddressesForClients() {
+    membership.report(1, one -> one.setEndpoint("private1:1").setClientEndpoint("public1:1"));
+    membership.report(2, two -> two.setEndpoint("kv2:2"));
+
+    assertThat(fixture.call("member", "remove", "3").out())
+        .endsWith("endpoints: public1:1,kv2:2\n");
+  }
+
   @Test
   void removalWhoseResponseIsLostIsReportedAsDone() {
     cluster.node(1).next(Treatment.applyAndCrash());

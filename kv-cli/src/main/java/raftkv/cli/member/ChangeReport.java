@@ -19,7 +19,8 @@ record ChangeReport(CommandContext context, int nodeId, boolean changed) {
         MemberText.find(members, nodeId)
             .map(member -> MemberText.role(member.getRole()))
             .orElse(REMOVED);
-    String endpoints = members.stream().map(Member::getEndpoint).collect(Collectors.joining(","));
+    String endpoints =
+        members.stream().map(ChangeReport::forClients).collect(Collectors.joining(","));
     context.print(
         "node " + nodeId + sentence(role, endpoints),
         new Json()
@@ -30,6 +31,11 @@ record ChangeReport(CommandContext context, int nodeId, boolean changed) {
             .with("voters", MemberText.voters(members))
             .with("endpoints", endpoints));
     warnIfEven(members);
+  }
+
+  /** Releases before 1.3.0 report only the address for peers. */
+  private static String forClients(Member member) {
+    return member.getClientEndpoint().isEmpty() ? member.getEndpoint() : member.getClientEndpoint();
   }
 
   private String sentence(String role, String endpoints) {
