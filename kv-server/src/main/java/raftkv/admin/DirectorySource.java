@@ -28,7 +28,8 @@ import raftkv.values.ValueUnavailable;
 /** The data directory of a stopped node: its newest valid snapshot, and the log after it. */
 final class DirectorySource implements RestoreSource {
   private static final String REMEDY =
-      "; use another node's directory, or salvage the rest with " + RestoreRequest.SKIP_DAMAGED;
+      "; use another node's directory, or salvage the rest with kv-server restore "
+          + RestoreRequest.SKIP_DAMAGED;
 
   private final DataDirectory directory;
   private final DirectoryRecovery contents;

@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,6 +29,8 @@ import raftkv.storage.io.Shortages;
  */
 final class ExportEtcdTool {
   static final String USAGE = "kv-server export-etcd SOURCE --output FILE";
+
+  private static final String LOCK_FILE = "lock";
 
   private final PrintStream out;
   private final PrintStream err;
@@ -113,12 +116,30 @@ final class ExportEtcdTool {
     if (!Files.isDirectory(input)) {
       return BackupSource.read(input, progress);
     }
+    if (isInUse(input)) {
+      throw new StorageFailure(
+          ExitCode.IDENTITY, input + " is in use: stop its node, or export a backup instead");
+    }
     // Entries that a node does not know to be committed can include acknowledged writes.
     RestoreSource node = DirectorySource.read(input, true, false, progress, this::note);
     note(
         ("the node's log ends at term " + node.last().term() + ", index " + node.last().index())
             + "; of several nodes, export the one with the highest term, then index");
     return node;
+  }
+
+  /**
+   * Whether a node holds the directory's lock, and so may acknowledge writes that the export would
+   * miss. A shared lock needs no write access. A copy may have no lock file.
+   */
+  private static boolean isInUse(Path directory) {
+    try (FileChannel file = FileChannel.open(directory.resolve(LOCK_FILE))) {
+      return file.tryLock(0, Long.MAX_VALUE, true) == null;
+    } catch (OverlappingFileLockException heldByThisProcess) {
+      return true;
+    } catch (IOException cannotTell) {
+      return false;
+    }
   }
 
   /**

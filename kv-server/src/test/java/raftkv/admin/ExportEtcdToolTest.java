@@ -31,6 +31,7 @@ import raftkv.errors.ExitCode;
 import raftkv.ports.DiskFile;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
+import raftkv.raft.NodeId;
 import raftkv.state.auth.User;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.Access;
@@ -44,6 +45,8 @@ import raftkv.state.model.RevokeLease;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
+import raftkv.storage.DataDirectory;
+import raftkv.storage.FileDisk;
 
 /** {@code export-etcd}, read back by the import. {@code EtcdExportIT} asks a real etcd. */
 final class ExportEtcdToolTest extends ArchiveFixture {
@@ -127,6 +130,29 @@ final class ExportEtcdToolTest extends ArchiveFixture {
       assertThat(expected).allMatch(entry -> entry.modIndex() < revision());
       assertThat(exported().auth().isEnabled()).isEqualTo(source.auth().isEnabled());
     }
+  }
+
+  @Test
+  void aDirectoryIsRefusedUntilItsNodeHasStopped() throws IOException {
+    Path node = Files.createDirectory(temporary.resolve("node"));
+    ReleasedDataTest.unpack("49de96e2.zip", node);
+
+    DataDirectory running = DataDirectory.open(FileDisk.open(node), new NodeId(1), note -> {});
+    ToolRun refused = export(node);
+    running.close();
+
+    assertThat(refused.expect(IDENTITY).err()).contains("is in use", "stop");
+    assertThat(outputs).isEmptyDirectory();
+    export(node).expect(CLEAN);
+  }
+
+  @Test
+  void aDamagedDirectoryNamesTheCommandThatSalvages() throws IOException {
+    Path node = Files.createDirectory(temporary.resolve("node"));
+    ReleasedDataTest.unpack("22489280.zip", node);
+    Files.delete(node.resolve("values-0000000002.dat"));
+
+    assertThat(export(node).expect(DAMAGED).err()).contains("kv-server restore --skip-damaged");
   }
 
   /** etcd does not tell text from bytes. */
