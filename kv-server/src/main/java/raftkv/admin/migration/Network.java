@@ -13,6 +13,8 @@ import raftkv.admin.etcd.EtcdMember;
  *
  * <p>The members come from the snapshot, because {@code --initial-cluster} is outdated after any
  * membership change. They are numbered by name, voters first, so the checks of all members agree.
+ * If the cluster was ever restored with etcd 3.4 or older, its snapshots also list the members from
+ * before that restore, and nothing marks them.
  */
 final class Network {
   private static final String CLIENT_URLS = "listen-client-urls";
@@ -36,6 +38,7 @@ final class Network {
     this.members =
         all.stream()
             .filter(member -> !member.name().isEmpty())
+            .distinct()
             .sorted(Comparator.comparing(EtcdMember::isLearner).thenComparing(EtcdMember::name))
             .toList();
     this.self = findSelf(etcd.text("name", "default"));
@@ -52,7 +55,7 @@ final class Network {
 
   private EtcdMember findSelf(String name) {
     List<EtcdMember> named = members.stream().filter(each -> each.name().equals(name)).toList();
-    if (named.size() != 1) {
+    if (named.isEmpty()) {
       throw EtcdConfig.error(
           "the configuration is for the member '%s', but the snapshot's members are %s"
               .formatted(name, members.stream().map(EtcdMember::name).toList()));
@@ -137,12 +140,18 @@ final class Network {
       translateMembers();
     }
     checkListeners();
-    if (all.size() > members.size()) {
+    if (all.stream().anyMatch(member -> member.name().isEmpty())) {
       plan.change("Members that were added to etcd but never started are left out.");
     }
   }
 
   private void translateMembers() {
+    if (members.stream().map(EtcdMember::name).distinct().count() < members.size()
+        || members.stream().map(this::peerAddress).distinct().count() < members.size()) {
+      plan.block(
+          "Several members have the same name or address. The snapshot may list members from before"
+              + " a restore. Correct id, peers and advertise to match 'etcdctl member list'.");
+    }
     List<EtcdMember> voters = members.stream().filter(member -> !member.isLearner()).toList();
     List<String> peers = new ArrayList<>();
     for (EtcdMember voter : voters) {

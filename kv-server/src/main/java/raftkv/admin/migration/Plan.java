@@ -95,7 +95,9 @@ public final class Plan {
 
   private static String describe(String flag, String value) {
     String advice = EtcdFlags.advice(flag).orElse("unknown to this check; look it up in etcd");
-    return flag + "=" + value + ": " + advice;
+    // The output is a configuration file, which more users can read than etcd's secrets.
+    boolean isSecret = flag.matches(".*(password|secret).*") || value.contains("@");
+    return flag + (isSecret ? "" : "=" + value) + ": " + advice;
   }
 
   private void writeSize(EtcdSurvey snapshot) {

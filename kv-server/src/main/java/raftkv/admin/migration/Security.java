@@ -63,6 +63,14 @@ record Security(EtcdConfig etcd, Network network, boolean hasAuthentication, Pla
                 .formatted(name, EtcdFlags.advice("--" + name).orElseThrow()));
       }
     }
+    if (etcd.text("tls-min-version").equals("TLS1.3")) {
+      plan.block("--tls-min-version is TLS1.3, but nodes also accept TLS 1.2.");
+    }
+    if (needsCertificate && etcd.text("listen-metrics-urls").contains("https://")) {
+      plan.block(
+          "The monitoring port serves metrics without a client certificate, even with TLS. Restrict"
+              + " it with a firewall, or scrape the client port.");
+    }
     return needsCertificate;
   }
 

@@ -68,7 +68,7 @@ record Tuning(EtcdConfig etcd, Plan plan) {
     }
     String retention = etcd.text(RETENTION, "0");
     String consequence = " A watch that resumes from before that fails with 'compacted'.";
-    if (retention.matches("0+[smh]?")) {
+    if (retention.matches("0[0smh]*")) {
       plan.change(
           "etcd keeps its history until a client compacts it. Nodes may drop it after ten minutes"
               + (" ('kv-cli limits --history-age'), or when space is short." + consequence));
@@ -116,6 +116,13 @@ record Tuning(EtcdConfig etcd, Plan plan) {
       Url first = urls.get(0);
       plan.set("http-port", first.address().port());
       plan.set("http-listen", Url.commonHost(urls));
+      for (Url url : urls) {
+        if (url.address().port() != first.address().port()) {
+          plan.block(
+              "A node has one monitoring port. Move the clients of %s to port %d."
+                  .formatted(url, first.address().port()));
+        }
+      }
       if (first.isSecure() && plan.has("tls-cert")) {
         plan.set("http-tls", "yes");
       }

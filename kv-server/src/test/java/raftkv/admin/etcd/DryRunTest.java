@@ -74,6 +74,35 @@ final class DryRunTest extends DryRunFixture {
     assertThat(run.section("Changed")).contains("never started");
   }
 
+  /** A restore with etcd 3.4 adds the new members to the snapshot's, under new ids. */
+  @Test
+  void memberThatWasRestoredInPlaceCountsOnce() throws IOException {
+    DatabaseBuilder etcd = three().member(member("b", "http://10.0.0.2:2380", "http://kv2:2379"));
+
+    assertThat(withFlags(etcd, MEMBER_B)).isEqualTo(withFlags(three(), MEMBER_B));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"b, 10.0.0.9", "z, 10.0.0.2"})
+  void formerMemberWithTheSameNameOrAddressIsABlocker(String name, String host) throws IOException {
+    DatabaseBuilder etcd =
+        three().member(member(name, "http://" + host + ":2380", "http://z:2379"));
+
+    Run run = withFlags(etcd, MEMBER_B);
+
+    assertThat(run.section("Blockers: 1")).contains("etcdctl member list");
+  }
+
+  @Test
+  void passwordsAreNotPrinted() throws IOException {
+    Run run =
+        withFlags(single(), "--discovery-password hunter2 --discovery-proxy http://u:hunter2@h");
+
+    assertThat(run.out())
+        .contains("--discovery-password", "--discovery-proxy")
+        .doesNotContain("hunter2");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -83,6 +112,7 @@ final class DryRunTest extends DryRunFixture {
           --quota-backend-bytes 8589934592          | # kv-cli limits --data-quota 8589934592
           --quota-backend-bytes -1                  | # The defaults.
           --max-request-bytes=1835008               | # kv-cli limits --value-size 1835008
+          --auto-compaction-retention 0h0m0s        | # The defaults.
           --auto-compaction-retention 8             | # kv-cli limits --history-age 8h
           --auto-compaction-retention 1h30m         | # kv-cli limits --history-age 5400s
           --auto-compaction-mode revision --auto-compaction-retention 8 | # The defaults.
@@ -108,6 +138,7 @@ final class DryRunTest extends DryRunFixture {
           """
           --max-txn-ops 129                                      | at most 128 operations
           --max-request-bytes 1835009                            | at most 1835008 bytes
+          --listen-metrics-urls http://a:2381,http://b:2382      | clients of http://b:2382 to port 2381
           --enable-v2                                            | The v2 API is enabled
           --cors https://example.com                             | requests from web pages
           --listen-client-urls http://0.0.0.0:2379,unix://s:0    | no Unix socket
@@ -139,6 +170,17 @@ final class DryRunTest extends DryRunFixture {
     String weaker = "--client-crl-file=crl --listen-client-http-urls=http://127.0.0.1:2379";
     assertThat(withTls(Usage.BOTH, weaker, "dns:kv2", "ip:10.0.0.2").section("Blockers: 2"))
         .contains("revocation lists", "accepts no plaintext");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--tls-min-version=TLS1.3, also accept TLS 1.2",
+    "--listen-metrics-urls=https://0.0.0.0:2381, metrics without a client certificate"
+  })
+  void weakerTlsIsABlocker(String flag, String blocker) throws IOException {
+    Run run = withTls(Usage.BOTH, flag, "dns:kv2", "ip:10.0.0.2");
+
+    assertThat(run.section("Blockers: 1")).contains(blocker);
   }
 
   private Run withTls(Usage usage, String flags, String... hosts) throws IOException {
