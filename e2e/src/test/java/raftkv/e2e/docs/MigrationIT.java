@@ -21,7 +21,7 @@ final class MigrationIT extends ExamplesFixture {
     shell.install("openssl");
     addresses.add("etcd1:2379");
     addresses.add("etcd1:2380");
-    Job etcd = startEtcd("etcd");
+    Job etcd = startEtcd();
     shell.run("ETCDCTL_ENDPOINTS=etcd1:2379 etcdctl put origin etcd");
 
     // etcdctl rejects a flag if its variable is set too.
@@ -43,27 +43,27 @@ final class MigrationIT extends ExamplesFixture {
     String tls = "--tls-ca ca.crt --tls-cert server.crt --tls-key server.key";
     shell.run(block("migrate#rollback-to-etcd").with("kv-cli", "kv-cli " + tls));
     nodes.forEach(Job::kill);
+    shell.run("mv etcd etcd.old");
     shell.run(
         block("migrate#rollback-to-etcd/2")
-            .with("NEW_DIR", "etcd-again")
+            .with("ETCD_DATA_DIR", "etcd")
             .with("NAME", "default")
             .with("MEMBERS", "default=http://etcd1:2380")
             .with("PEER_URL", "http://etcd1:2380"));
-    startEtcd("etcd-again");
+    startEtcd();
 
     assertThat(shell.run("ETCDCTL_ENDPOINTS=etcd1:2379 etcdctl get origin"))
         .isEqualTo("origin\nraft-kv\n");
   }
 
-  private Job startEtcd(String dataDirectory) throws IOException {
+  private Job startEtcd() throws IOException {
     Job etcd =
         shell.start(
             """
-            etcd --data-dir %s --initial-cluster default=http://etcd1:2380 \\
+            etcd --data-dir etcd --initial-cluster default=http://etcd1:2380 \\
               --listen-client-urls http://etcd1:2379 --advertise-client-urls http://etcd1:2379 \\
               --listen-peer-urls http://etcd1:2380 --initial-advertise-peer-urls http://etcd1:2380
-            """
-                .formatted(dataDirectory));
+            """);
     etcd.awaitOutput("serving client traffic");
     return etcd;
   }
