@@ -245,9 +245,19 @@ public final class ValueChecker implements DiskObserver {
   @Override
   public void missing(String name) {
     long id = ValueNames.idOf(name);
-    if (id > 0 && !lostFiles.contains(id) && !files.names().containsKey(id)) {
+    if (id > 0 && !lostFiles.contains(id) && !files.names().containsKey(id) && !servesPeer()) {
       throw violated("reads " + name + ", which it has deleted");
     }
+  }
+
+  /**
+   * Whether the read is for a peer's repair. It may use a location that a search found in an older
+   * checkpoint. That location is not pinned, so that a peer cannot keep a full disk from being
+   * freed; if the file is gone, the peer gets no value.
+   */
+  private static boolean servesPeer() {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(".ValueServer")));
   }
 
   private void checkPublished(String checkpoint, List<ValueHandle> handles) {
