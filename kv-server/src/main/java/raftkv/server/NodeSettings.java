@@ -138,7 +138,8 @@ final class NodeSettings {
     try {
       own = tls.files().read(config.self(), config.joining().address().host());
     } catch (TlsFault fault) {
-      throw new StartFailure(ExitCode.USAGE, fault.sentence());
+      throw new StartFailure(
+          fault.isTemporary() ? ExitCode.UNAVAILABLE : ExitCode.USAGE, fault.sentence());
     }
     if (!own.isExternal() && tls.callers().listsNames()) {
       throw new StartFailure(

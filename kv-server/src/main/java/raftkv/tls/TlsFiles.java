@@ -7,6 +7,7 @@ import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Causes;
 import raftkv.identity.Identity;
@@ -98,6 +99,10 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
     if (keyUsage != null && !keyUsage[DIGITAL_SIGNATURE]) {
       throw new TlsFault(certificate + " lacks the key usage digitalSignature, which TLS needs");
     }
+    // Asked first, because a certificate may become valid during the check.
+    boolean hasEarlyCa =
+        Stream.concat(read.chain().stream(), read.authorities().stream())
+            .anyMatch(TlsFiles::isNotValidYet);
     try {
       read.callers().recheck(chain, true);
       // A node is also a client of its peers.
@@ -111,7 +116,19 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
       }
       throw new TlsFault(
           "%s cannot be used with %s: %s"
-              .formatted(certificate, authorities, Causes.rootMessage(untrusted)));
+              .formatted(certificate, authorities, Causes.rootMessage(untrusted)),
+          untrusted instanceof Rejected rejected
+              && rejected.reason() == Rejected.Reason.VALIDITY
+              && hasEarlyCa);
+    }
+  }
+
+  private static boolean isNotValidYet(X509Certificate certificate) {
+    try {
+      certificate.checkValidity();
+      return false;
+    } catch (CertificateException invalid) {
+      return invalid instanceof CertificateNotYetValidException;
     }
   }
 
@@ -126,7 +143,8 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
           certificate
               + " is not valid before "
               + own.getNotBefore().toInstant()
-              + ": check this machine's clock");
+              + ": check this machine's clock",
+          true);
     }
   }
 }

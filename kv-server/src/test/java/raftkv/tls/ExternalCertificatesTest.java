@@ -2,12 +2,14 @@ package raftkv.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +49,25 @@ final class ExternalCertificatesTest {
     assertRefused(CA.issue("CN=a", Usage.CLIENT, "dns:kv1"), "serverAuth and clientAuth");
     assertRefused(CA.issue("CN=a", Usage.BOTH, "dns:kv2"), "valid for kv2, but not for this node");
     assertRefused(CA.issue("CN=kv1", Usage.BOTH), "valid for no host");
+  }
+
+  @Test
+  void onlyACertificateThatIsNotValidYetIsATemporaryFault() {
+    Instant past = Instant.parse("2021-01-01T00:00:00Z");
+    Supplier<Template> leaf = () -> Template.leaf("CN=a", Usage.BOTH, "dns:kv1");
+
+    assertThat(isTemporary(CA.issue(leaf.get().from(SOON)))).isTrue();
+    assertThat(isTemporary(CA.intermediate(Template.ca("x").from(SOON)).issue(leaf.get())))
+        .isTrue();
+    assertThat(isTemporary(ExternalCa.root(Template.ca("x").from(SOON)).issue(leaf.get())))
+        .isTrue();
+    assertThat(isTemporary(CA.issue(leaf.get().until(past)))).isFalse();
+    assertThat(isTemporary(ExternalCa.root(Template.ca("x").until(past)).issue(leaf.get())))
+        .isFalse();
+  }
+
+  private boolean isTemporary(Issued issued) {
+    return catchThrowableOfType(TlsFault.class, () -> read(issued.write(directory))).isTemporary();
   }
 
   @Test
