@@ -103,6 +103,20 @@ find_archive() {
   archive=
 }
 
+# Whether this file descriptor leads to systemd's journal. The variable alone may be inherited from a service.
+is_journal() {
+  [ -n "${JOURNAL_STREAM:-}" ] && [ "$JOURNAL_STREAM" = "$(stat -Lc %d:%i "/proc/$$/fd/$1" 2>/dev/null)" ]
+}
+
+# Java exits with code 1 for an unknown option, which systemd would retry forever. So under systemd, the Java in $1
+# first parses KV_JAVA_OPTS without starting a JVM.
+check_java_options() {
+  [ -n "${NOTIFY_SOCKET:-}" ] && [ -n "${KV_JAVA_OPTS:-}" ] || return 0
+  # shellcheck disable=SC2086 # several options in one variable
+  "$1" -XX:+UnlockDiagnosticVMOptions -XX:+UnlockExperimentalVMOptions $KV_JAVA_OPTS -Xinternalversion >/dev/null ||
+    die "KV_JAVA_OPTS is '$KV_JAVA_OPTS', which Java does not accept"
+}
+
 # Whether both programs have a valid class archive.
 has_archives() (
   for program in kv-server kv-cli; do

@@ -149,6 +149,7 @@ final class BackupCommand implements Callable<Integer> {
               Runtime.getRuntime().halt(code.join());
             });
     try {
+      reportStarted(shared);
       archiver.run();
       code.complete(ExitCode.DONE);
     } catch (IOException failed) {
@@ -160,6 +161,20 @@ final class BackupCommand implements Callable<Integer> {
       atExit.forget();
     }
     return code.join();
+  }
+
+  /** Lets {@code systemctl start} return, whether or not the cluster is up (ADR 102). */
+  private static void reportStarted(RootCommand shared) {
+    if (!shared.terminal().environment().containsKey("NOTIFY_SOCKET")) {
+      return;
+    }
+    try {
+      new ProcessBuilder("systemd-notify", "--ready").inheritIO().start();
+    } catch (IOException failed) {
+      new ResultPrinter(shared)
+          .note(
+              "backup: cannot tell systemd that the archiver has started: " + failed.getMessage());
+    }
   }
 
   private int notWritten(RootCommand shared, IOException cause) {

@@ -74,7 +74,7 @@ public final class EmbeddedNode {
             settings.wallMillis(),
             new NodeMemory(settings.memoryBytes(), settings.memoryBytes()),
             WAL);
-    return new EmbeddedNode(Server.start(config(settings), dependencies, () -> {}));
+    return new EmbeddedNode(Server.start(config(settings), dependencies, () -> {}, () -> {}));
   }
 
   private static ServerConfig config(Settings settings) {

@@ -3,7 +3,9 @@ package raftkv.server;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.core.LoggerContext;
@@ -12,6 +14,7 @@ import org.apache.logging.log4j.core.config.builder.api.AppenderComponentBuilder
 import org.apache.logging.log4j.core.config.builder.api.ComponentBuilder;
 import org.apache.logging.log4j.core.config.builder.api.ConfigurationBuilder;
 import org.apache.logging.log4j.core.config.builder.api.ConfigurationBuilderFactory;
+import org.apache.logging.log4j.core.config.builder.api.LayoutComponentBuilder;
 import org.apache.logging.log4j.core.config.builder.api.RootLoggerComponentBuilder;
 import org.apache.logging.log4j.core.config.builder.impl.BuiltConfiguration;
 import org.apache.logging.log4j.core.layout.PatternLayout;
@@ -35,10 +38,12 @@ final class LogSetup {
 
   private final String level;
   private final LogTarget target;
+  private final boolean consoleIsJournal;
 
-  LogSetup(String level, LogTarget target) {
+  LogSetup(String level, LogTarget target, boolean consoleIsJournal) {
     this.level = level;
     this.target = target;
+    this.consoleIsJournal = consoleIsJournal;
   }
 
   /** Logs only to the console, until the data directory is locked. */
@@ -109,11 +114,35 @@ final class LogSetup {
         PatternLayout.newBuilder().setPattern(PATTERN).setCharset(StandardCharsets.UTF_8).build());
   }
 
-  private static AppenderComponentBuilder console(ConfigurationBuilder<?> builder) {
+  private AppenderComponentBuilder console(ConfigurationBuilder<?> builder) {
+    LayoutComponentBuilder layout = builder.newLayout("PatternLayout");
     return builder
         .newAppender("console", "Console")
         .addAttribute("target", "SYSTEM_OUT")
-        .add(builder.newLayout("PatternLayout").addAttribute("pattern", PATTERN));
+        .add(
+            consoleIsJournal
+                ? layout.addComponent(journalPatterns(builder))
+                : layout.addAttribute("pattern", PATTERN));
+  }
+
+  /** The journal reads a syslog priority, such as {@code <4>}, from the start of each line. */
+  private static ComponentBuilder<?> journalPatterns(ConfigurationBuilder<?> builder) {
+    IntFunction<String> pattern =
+        priority -> "%replace{" + PATTERN + "}{(?md)^}{<" + priority + ">}";
+    ComponentBuilder<?> selector =
+        builder
+            .newComponent("LevelPatternSelector")
+            .addAttribute("alwaysWriteExceptions", false)
+            .addAttribute("defaultPattern", pattern.apply(7));
+    Map.of("FATAL", 2, "ERROR", 3, "WARN", 4, "INFO", 6)
+        .forEach(
+            (name, priority) ->
+                selector.addComponent(
+                    builder
+                        .newComponent("PatternMatch")
+                        .addAttribute("key", name)
+                        .addAttribute("pattern", pattern.apply(priority))));
+    return selector;
   }
 
   private static AppenderComponentBuilder file(ConfigurationBuilder<?> builder, Path file) {

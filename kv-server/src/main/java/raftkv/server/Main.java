@@ -75,7 +75,10 @@ public final class Main {
   }
 
   private static void serve(ServerConfig config) {
-    LogSetup logs = new LogSetup(config.logLevel(), config.logTarget());
+    Systemd systemd = new Systemd(System.getenv());
+    // The launcher sets this property.
+    boolean toJournal = Boolean.getBoolean("raftkv.journal");
+    LogSetup logs = new LogSetup(config.logLevel(), config.logTarget(), toJournal);
     logs.toConsole();
     Thread.setDefaultUncaughtExceptionHandler(Main::threadFailed);
     ProcessEnd.whenAsked("kv-" + config.self() + "-stop", Main::stop);
@@ -90,22 +93,27 @@ public final class Main {
     try {
       ForeignInput.rejectEtcdDirectory(config.dataDirectory());
       Server server =
-          Server.start(config, dependencies, () -> logs.toDirectory(config.dataDirectory()));
+          Server.start(
+              config,
+              dependencies,
+              () -> logs.toDirectory(config.dataDirectory()),
+              systemd::reportStarted);
       RUNNING.set(server);
+      systemd.reportStarted();
       server.releaseUnusedHeap();
     } catch (StorageFailure failure) {
-      refuse(failure.exitCode(), failure);
+      refuse(failure.exitCode(), systemd.explain(Causes.message(failure), config));
     } catch (StartFailure failure) {
-      refuse(failure.exitCode(), failure);
+      refuse(failure.exitCode(), systemd.explain(Causes.message(failure), config));
     } catch (OutOfMemoryError failure) {
-      refuse(ExitCode.MEMORY, failure);
+      refuse(ExitCode.MEMORY, Causes.message(failure));
     }
   }
 
   /** Ends a start that has failed, with one line on standard error. */
-  private static void refuse(ExitCode code, Throwable failure) {
+  private static void refuse(ExitCode code, String sentence) {
     if (PHASE.compareAndSet(Phase.RUNNING, Phase.FAILED)) {
-      reportAndHalt(code, Causes.message(failure));
+      reportAndHalt(code, sentence);
     }
   }
 

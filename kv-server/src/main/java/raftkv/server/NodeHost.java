@@ -146,6 +146,7 @@ final class NodeHost implements Platform.Host {
     api = newApi(layer, none, () -> RebuildMonitor.Phase.EMPTY);
     listen();
     startup.health().follow(loop, layer.requests());
+    startup.whenRepairing().run();
   }
 
   @Override

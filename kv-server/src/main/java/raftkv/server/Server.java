@@ -92,10 +92,13 @@ public final class Server {
    * Starts a node: opens the directory, reads the log, opens the port, and starts the loop.
    *
    * @param whenLocked called when the data directory is locked and known to be this node's
+   * @param whenRepairing called when the port is open but the log is damaged. This method then
+   *     returns only after other members have repaired the log
    * @throws StorageFailure if the directory cannot be used
    * @throws StartFailure if the port or the options cannot be used
    */
-  static Server start(ServerConfig config, Dependencies dependencies, Runnable whenLocked) {
+  static Server start(
+      ServerConfig config, Dependencies dependencies, Runnable whenLocked, Runnable whenRepairing) {
     NodeSettings.listenAddress(config);
     NettyLoop.Security security = NodeSettings.security(config);
     ClusterSecret secret = NodeSettings.secret(config);
@@ -106,7 +109,7 @@ public final class Server {
             dependencies.version(),
             FileDisk.open(config.dataDirectory(), config.snapshots().diskQuotaBytes()));
     try {
-      return start(config, dependencies, whenLocked, monitoring, secret);
+      return start(config, dependencies, whenLocked, whenRepairing, monitoring, secret);
     } catch (StorageFailure | StartFailure failure) {
       monitoring.close();
       throw failure;
@@ -117,6 +120,7 @@ public final class Server {
       ServerConfig config,
       Dependencies dependencies,
       Runnable whenLocked,
+      Runnable whenRepairing,
       Monitoring monitoring,
       @Nullable ClusterSecret secret) {
     DataDirectory directory = DataDirectory.open(monitoring.disk, config.self(), LOG::warn);
@@ -134,7 +138,8 @@ public final class Server {
     try {
       TimeMarks marks = openTimeMarks(config, directory, healthWorker);
       Startup startup =
-          new Startup(config, dependencies, directory, health, marks, monitoring, secret);
+          new Startup(
+              config, dependencies, directory, health, marks, monitoring, secret, whenRepairing);
       server = new Server(startup, new RealPlatform(startup).open());
     } catch (StorageFailure | StartFailure failure) {
       health.close();

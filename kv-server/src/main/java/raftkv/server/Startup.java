@@ -13,4 +13,5 @@ record Startup(
     HealthFile health,
     TimeMarks timeMarks,
     Monitoring monitoring,
-    @Nullable ClusterSecret secret) {}
+    @Nullable ClusterSecret secret,
+    Runnable whenRepairing) {}

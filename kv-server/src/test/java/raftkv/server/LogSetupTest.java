@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.apache.logging.log4j.Level;
+import org.apache.logging.log4j.core.Appender;
+import org.apache.logging.log4j.core.LogEvent;
 import org.apache.logging.log4j.core.LoggerContext;
 import org.apache.logging.log4j.core.appender.RollingFileAppender;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
@@ -13,6 +17,7 @@ import org.apache.logging.log4j.message.SimpleMessage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LogSetupTest {
@@ -22,7 +27,7 @@ class LogSetupTest {
   @ValueSource(strings = {"plain", "100%", "my%20data", "%d%i", "${sys:user.name}", "a\\tb"})
   void logIsRotatedWithinADirectoryOfAnyName(String name) throws IOException {
     Path data = Files.createDirectory(directory.resolve(name));
-    LogSetup setup = new LogSetup("info", ServerConfig.LogTarget.FILE);
+    LogSetup setup = new LogSetup("info", ServerConfig.LogTarget.FILE, false);
 
     try (LoggerContext context = new LoggerContext("rotation")) {
       context.start(setup.configuration(data.resolve(LogSetup.FILE)));
@@ -35,6 +40,32 @@ class LogSetupTest {
 
     assertThat(directory.toFile().list()).containsExactly(name);
     assertThat(data.toFile().list()).containsOnly("node.log", "node.log.1", "node.log.2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ERROR, <3>", "WARN, <4>", "INFO, <6>", "DEBUG, <7>"})
+  void everyLineForTheJournalHasItsPriority(String level, String priority) {
+    LogEvent event =
+        Log4jLogEvent.newBuilder()
+            .setLevel(Level.valueOf(level))
+            .setMessage(new SimpleMessage("costs $1\nsecond line"))
+            .setThrown(new IOException("cause"))
+            .build();
+
+    List<String> plain = consoleLines(event, false);
+
+    assertThat(plain).contains("second line", "java.io.IOException: cause");
+    assertThat(consoleLines(event, true))
+        .isEqualTo(plain.stream().map(line -> priority + line).toList());
+  }
+
+  private static List<String> consoleLines(LogEvent event, boolean isJournal) {
+    try (LoggerContext context = new LoggerContext("console")) {
+      context.start(
+          new LogSetup("info", ServerConfig.LogTarget.BOTH, isJournal).configuration(null));
+      Appender console = context.getConfiguration().getAppender("console");
+      return console.getLayout().toSerializable(event).toString().lines().toList();
+    }
   }
 
   @Test

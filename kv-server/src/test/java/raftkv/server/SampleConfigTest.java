@@ -69,7 +69,7 @@ class SampleConfigTest {
         new Server.Dependencies(
             "test", 1, failures::add, () -> 0, NodeMemory.ofThisProcess(), WalConfig.DEFAULT);
 
-    Server server = Server.start(config, dependencies, () -> {});
+    Server server = Server.start(config, dependencies, () -> {}, () -> {});
     try {
       Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> isServing(server));
     } finally {

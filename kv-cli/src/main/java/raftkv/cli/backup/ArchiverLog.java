@@ -11,6 +11,9 @@ import java.util.Map;
 final class ArchiverLog {
   private static final long REPEAT_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /** Set by the launcher. The journal reads a syslog priority from the start of each line. */
+  private static final boolean TO_JOURNAL = Boolean.getBoolean("raftkv.journal");
+
   private final PrintStream err;
   private final ArchiverClock clock;
   private final Map<String, Long> lastWarningNanos = new HashMap<>();
@@ -21,11 +24,11 @@ final class ArchiverLog {
   }
 
   void info(String message) {
-    write("INFO ", message);
+    write("<6>", "INFO ", message);
   }
 
   void warn(String message) {
-    write("WARN ", message);
+    write("<4>", "WARN ", message);
   }
 
   /** Warns, unless there was a warning about this subject within the last minute. */
@@ -42,9 +45,10 @@ final class ArchiverLog {
     return lastWarningNanos.remove(subject) != null;
   }
 
-  private synchronized void write(String level, String message) {
+  private synchronized void write(String priority, String level, String message) {
     err.println(
-        Instant.ofEpochMilli(clock.wallMillis()).truncatedTo(ChronoUnit.SECONDS)
+        (TO_JOURNAL ? priority : "")
+            + Instant.ofEpochMilli(clock.wallMillis()).truncatedTo(ChronoUnit.SECONDS)
             + " "
             + level
             + " "
