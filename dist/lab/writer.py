@@ -2,8 +2,8 @@
 """writer.py FILE URL [CERTIFICATE_DIRECTORY] ...: writes five keys a second until it is killed.
 
 Each put is a new HTTP connection, and is tried at the URLs in turn until one acknowledges it. An https URL is followed by
-a directory with ca.crt, tls.crt and tls.key. Appends each acknowledged key, lab/NUMBER, to FILE. Prints the length of
-each outage when it ends.
+a directory with ca.crt, tls.crt and tls.key. Appends each acknowledged key, lab/NUMBER, to FILE. Prints how long a put
+took if that was over a second.
 """
 import http.client
 import itertools
@@ -41,12 +41,11 @@ def main() -> None:
     all_targets = targets(sys.argv[2:])
     with open(sys.argv[1], "a", buffering=1) as acknowledged:
         for number in itertools.count(time.time_ns() // 1_000_000):
-            key, start, failed = f"lab/{number}", time.monotonic(), False
+            key, start = f"lab/{number}", time.monotonic()
             while not any(put(key, *target) for target in all_targets):
-                failed = True
                 time.sleep(0.2)
             print(key, file=acknowledged)
-            if failed:
+            if time.monotonic() - start > 1:
                 print(f"{time.monotonic() - start:.1f} s without writes, until {time.strftime('%T')}", flush=True)
             time.sleep(0.2)
 

@@ -33,6 +33,8 @@ clusterSecret: ""
 
 tls:
   enabled: false
+  # Also accepts connections without TLS. A running cluster needs this stage while you turn TLS on or off.
+  optional: false
   # A Secret with ca.crt, and nodeN.crt and nodeN.key for each pod. Defaults to NAME-nodes.
   nodesSecret: ""
   # For backups: a Secret with an operator's ca.crt, tls.crt and tls.key. Defaults to NAME-operator.
@@ -55,6 +57,13 @@ backup:
 
 # The pods mount their volumes but run no node, so that you can restore a backup.
 maintenance: false
+
+# OnDelete changes no running pod, so that you can give a change to a broken pod first.
+updateStrategy: RollingUpdate
+
+# Makes Kubernetes itself refuse a rolling update while a pod is down. Needs Kubernetes 1.30, and the permission to
+# create a ValidatingAdmissionPolicy.
+admissionPolicy: false
 
 # required: one pod per machine. preferred: pods may share a machine, whose failure can then stop the cluster.
 # Either way, pods prefer different zones.

@@ -2,7 +2,7 @@
 {{ .Values.backup.existingClaim | default (print .Release.Name "-backup") }}
 {{- end }}
 
-{{- /* The pod of the nightly job, or of the archiver. */}}
+{{- /* The pod of the nightly job, or of the archiver. In maintenance mode, it only lets `kubectl exec` reach the backups. */}}
 {{- define "raftkv.backupPod" -}}
 metadata:
   labels:
@@ -10,11 +10,13 @@ metadata:
     app.kubernetes.io/component: backup
 spec:
   {{- include "raftkv.pod" . | nindent 2 }}
-  restartPolicy: {{ if .Values.backup.follow }}Always{{ else }}Never{{ end }}
+  restartPolicy: {{ if or .Values.backup.follow .Values.maintenance }}Always{{ else }}Never{{ end }}
   containers:
     - name: backup
       {{- include "raftkv.container" . | nindent 6 }}
-      {{- if .Values.backup.follow }}
+      {{- if .Values.maintenance }}
+      command: {{ include "raftkv.idle" . }}
+      {{- else if .Values.backup.follow }}
       command: [kv-cli, backup, --follow, /backups/archive, --keep, {{ quote .Values.backup.keep }}]
       {{- else }}
       command: [kv-cli, backup, --keep, {{ quote .Values.backup.keep }}, /backups]
@@ -47,14 +49,14 @@ spec:
 {{- if or .Values.backup.enabled .Values.backup.follow }}
 {{- $name := print .Release.Name "-backup" }}
 {{- $claim := include "raftkv.backupClaim" . }}
-{{- if .Values.backup.follow }}
+{{- if or .Values.backup.follow .Values.maintenance }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
   labels: {{- include "raftkv.labels" . | nindent 4 }}
 spec:
-  replicas: {{ if .Values.maintenance }}0{{ else }}1{{ end }}
+  replicas: 1
   # Two archivers cannot share a directory.
   strategy: {type: Recreate}
   selector:
@@ -70,7 +72,6 @@ metadata:
   labels: {{- include "raftkv.labels" . | nindent 4 }}
 spec:
   schedule: {{ quote .Values.backup.schedule }}
-  suspend: {{ .Values.maintenance }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
@@ -94,25 +95,5 @@ spec:
   storageClassName: {{ quote . }}
   {{- end }}
   resources: {requests: {storage: {{ .Values.backup.size }}}}
-{{- end }}
-{{- if .Values.maintenance }}
----
-# Lets `kubectl exec` read the backups.
-apiVersion: v1
-kind: Pod
-metadata:
-  name: {{ $name }}
-  labels: {{- include "raftkv.labels" . | nindent 4 }}
-spec:
-  {{- include "raftkv.pod" . | nindent 2 }}
-  containers:
-    - name: backup
-      {{- include "raftkv.container" . | nindent 6 }}
-      command: {{ include "raftkv.idle" . }}
-      resources: {{- toYaml .Values.backup.resources | nindent 8 }}
-      volumeMounts:
-        - {name: backups, mountPath: /backups, readOnly: true}
-  volumes:
-    - {name: backups, persistentVolumeClaim: {claimName: {{ quote $claim }}}}
 {{- end }}
 {{- end }}

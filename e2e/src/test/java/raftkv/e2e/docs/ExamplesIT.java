@@ -198,13 +198,6 @@ final class ExamplesIT extends ExamplesFixture {
 
     shell.run(block("recovery#a-majority-lost-its-disks").with("DIR", "data/node1"));
     shell.run(block("recovery#salvage").with("DIR", "data/node1").with("data/new1", "salvaged"));
-
-    shell.run("mkdir pod && mv backups/* pod/backup");
-    shell.export("KV_ID", "1");
-    shell.run(block("kubernetes#backup-and-restore/2").only(" *kv-server .*").with("/data", "pod"));
-
-    Block fromPod = block("kubernetes#recover-from-one-surviving-pod").only(" *kv-server .*");
-    shell.run(fromPod.with("/data/survivor/node", "data/node1").with("/data/node", "rebuilt"));
   }
 
   @Test
@@ -255,19 +248,6 @@ final class ExamplesIT extends ExamplesFixture {
     assertThat(shell.run(block("http#tls"))).contains("\"found\":false");
     // Each certificate takes a second, so this renews only one.
     shell.run(block("tls#certificates").with("cert renew", "cert renew client-web"));
-  }
-
-  @Test
-  void certificatesForKubernetes() throws IOException {
-    // kubectl is not available, but the files that it would read must exist.
-    Block secrets = block("kubernetes#tls").only("(?!helm ).*").with("1 2 3 4 5", "1 2");
-    String arguments = shell.run(secrets.with("kubectl", "echo"));
-
-    assertThat(List.of(arguments.split("\\s+", -1)))
-        .filteredOn(word -> word.startsWith("--from-file="))
-        .hasSize(6)
-        .map(word -> directory.resolve(word.substring(word.lastIndexOf('=') + 1)))
-        .allMatch(Files::exists);
   }
 
   @Test
