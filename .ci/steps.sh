@@ -3,6 +3,14 @@
 ci_started=$(date +%s)
 step_name=
 
+# Changes are those since CI_BASE. That defaults to the upstream branch, or to the previous commit if there is no
+# upstream or this commit is already in it.
+base=${CI_BASE:-$(git merge-base HEAD '@{upstream}' 2>/dev/null || true)}
+if [ -z "$base" ] || [ "$base" = "$(git rev-parse HEAD)" ]; then base=HEAD~1; fi
+
+# has_changed PATH...
+has_changed() { ! git diff --quiet "$base" -- "$@" 2>/dev/null; }
+
 # Prints the time since the given second as M:SS.
 time_since() {
   set -- $(($(date +%s) - $1))
