@@ -1,4 +1,5 @@
 # Sourced by the CI scripts, not run.
+# shellcheck shell=sh
 
 ci_started=$(date +%s)
 step_name=

@@ -55,7 +55,7 @@ finish() {
   calm_down
   cluster_stop
   clear_work
-  exit $code
+  exit "$code"
 }
 trap finish EXIT
 trap 'exit 130' INT TERM
@@ -109,7 +109,7 @@ end_leader() {
 }
 
 # follows_again ID: it has said so since it was ended.
-follows_again() { [ -n "$(log_since "$1" "$ended_at" | grep -E 'following leader|elected leader')" ]; }
+follows_again() { [[ $(log_since "$1" "$ended_at") =~ (following|elected)\ leader ]]; }
 
 build_if_missing
 for ((id = 1; id <= nodes; id++)); do ports[id]=$((port + id - 1)); done

@@ -132,7 +132,7 @@ client_up() {
   local pipe=$root/client-$1 to from
   rm -f "$pipe.in" "$pipe.out"
   mkfifo "$pipe.in" "$pipe.out"
-  BENCH_PEER=$(peer_of "$1") BENCH_JAVA_OPTS=$(case $1 in rheakv*) echo $(rheakv_java_opts) ;; esac) \
+  BENCH_PEER=$(peer_of "$1") BENCH_JAVA_OPTS=$(case $1 in rheakv*) rheakv_java_opts | xargs ;; esac) \
     "$home/bench/run.sh" --stdin <"$pipe.in" >"$pipe.out" 2>&1 &
   client_pid[$1]=$!
   # Opened for reading too, so that a write to a dead client raises no SIGPIPE.
@@ -165,9 +165,9 @@ load() {
 
 # fill SYSTEM: all keys once; then the servers are warmed by each way in which they will be asked.
 fill() {
-  local attempt target
+  local target
   if [ "$1" = echo ]; then return; fi
-  for attempt in 1 2; do
+  for _ in 1 2; do
     if load "$1" --operation put --ops "$keys" --warm-up 0 --in-flight 256 >"$work/fill.out" 2>&1; then
       for target in $(targets_of "$1"); do heat "$target"; done
       return
@@ -317,7 +317,7 @@ for system in $systems; do
 done
 
 for ((round = 1; round <= rounds; round++)); do
-  # shellcheck disable=SC2086 # a list of words
+  # shellcheck disable=SC2046,SC2086 # a list of words
   measure_part matrix "$round" $(rotated $((round - 1)) $systems)
 done
 # shellcheck disable=SC2086 # a list of words

@@ -97,9 +97,10 @@ echo "machine: $(sed -n 's/^model name.*: //p' /proc/cpuinfo | sed -n 1p), $(npr
 finish() {
   local code=$?
   trap '' INT TERM
+  # shellcheck disable=SC2031 # it is set in this shell
   if [ -n "${program:-}" ]; then kill "$program" 2>/dev/null || true; wait "$program" 2>/dev/null || true; fi
   rm -rf "$data"
-  exit $code
+  exit "$code"
 }
 trap finish EXIT
 trap 'exit 130' INT TERM

@@ -1,5 +1,6 @@
 # Sourced, not run, by measurements of this system alone: a cluster that stays up while several loads run on it,
 # one after the other. Expects: home, keys and value_bytes.
+# shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
 
 . "$home/demo/lib.sh"
 keep=no

@@ -25,7 +25,6 @@ die() {
 find_suites() {
   local archive suite lists=$peers_home/apt keys=/usr/share/keyrings/debian-archive-keyring.gpg
   apt_options=()
-  # shellcheck disable=SC2016 # apt's variables, not the shell's
   archive=$(apt-get indextargets --format '$(ORIGIN) $(REPO_URI)' 'Created-By: Packages' | sed -n 's/^Debian //p' | sed -n 1p)
   if [ -z "$archive" ] || [ ! -e $keys ]; then return; fi
   mkdir -p "$lists/state/partial" "$lists/cache/archives/partial"

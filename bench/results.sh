@@ -1,4 +1,5 @@
 # Sourced, not run, by measurements that write lines of JSON. Expects home and run.
+# shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
 # open_results FILE: results is the directory of this run, out the file in it.
 open_results() {

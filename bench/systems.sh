@@ -3,6 +3,8 @@
 #
 # Expects home (the source tree). For system_up also: work, a fresh directory. Sets endpoints and
 # server_pids, each a list with commas, and system_pids and client_ports, of node 1 first.
+# shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
+# shellcheck disable=SC2030,SC2031 # the subshells are meant to keep their ports to themselves
 
 . "$home/demo/launch.sh"
 nodes=${nodes:-3}
@@ -72,8 +74,8 @@ free_ports() {
   local port=${first_port:-9201}
   ports=()
   while [ ${#ports[@]} -lt "$1" ]; do
-    if [ $port -gt 9999 ]; then echo "no free ports below 10000" >&2; return 1; fi
-    if is_port_free $port; then ports[${#ports[@]} + 1]=$port; fi
+    if [ "$port" -gt 9999 ]; then echo "no free ports below 10000" >&2; return 1; fi
+    if is_port_free "$port"; then ports[${#ports[@]} + 1]=$port; fi
     port=$((port + 1))
   done
 }

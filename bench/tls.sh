@@ -67,13 +67,12 @@ measure() {
   tell "$1" "$1"
 }
 
-ratios=
+ratios=()
 for ((pair = 1; pair <= pairs; pair++)); do
   if ((pair % 2)); then order='plain tls'; else order='tls plain'; fi
   for name in $order; do measure "$name"; done
-  ratio=$(awk -v a="$(rate_of tls)" -v b="$(rate_of plain)" 'BEGIN {printf "%.3f", a / b}')
-  ratios="$ratios $ratio"
+  ratio=$(ratio_of "$(rate_of tls)" "$(rate_of plain)")
+  ratios+=("$ratio")
   say "pair $pair: with TLS $ratio of the puts"
 done
-# shellcheck disable=SC2086 # a list
-say "median $(printf '%s\n' $ratios | sort -n | awk '{all[NR] = $1} END {print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2}')"
+say "median $(median "${ratios[@]}")"

@@ -70,6 +70,6 @@ for name in this other; do
 done
 
 for operation in "${operations[@]}"; do
-  compare_in_pairs "${operation}s" this other --operation $operation
+  compare_in_pairs "${operation}s" this other --operation "$operation"
 done
 say "took $((SECONDS - begun)) s"

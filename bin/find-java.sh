@@ -1,5 +1,7 @@
 # Sourced by the launchers, not run. Finds Java and refuses a version that is too old. Sets java (its path),
 # java_major (such as 17 or 25) and java_build (the full version, as in the name of the class archive).
+# shellcheck shell=sh disable=SC2154 # shares variables with its callers
+# shellcheck disable=SC3013 # dash, bash and BusyBox all compare files
 
 die() {
   printf '%s: %s\n' "${0##*/}" "$1" >&2

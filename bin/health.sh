@@ -2,6 +2,7 @@
 # directory every second (class raftkv.server.HealthFile). This script reads the file with shell builtins
 # only. Starting Java for each check would take half a second of processor time, and the check would fail on a
 # busy machine.
+# shellcheck shell=sh
 
 health_usage() {
   cat <<'END'
@@ -110,8 +111,8 @@ read_health() {
   [ ! -d "${1%/*}" ] || [ -x "${1%/*}" ] || not_serving "${1%/*} cannot be read: run this as the node's user"
   [ -e "$1" ] || not_serving "no node has started in ${1%/*} ($1 is missing)"
   [ -r "$1" ] || not_serving "$1 cannot be read: run this as the node's user"
-  for attempt in 1 2 3; do
-    boot= state= again=
+  for _ in 1 2 3; do
+    boot='' state='' again=''
     { read -r boot seconds && read -r state && read -r again; } <"$1" || continue
     if [ "$boot $seconds" = "$again" ]; then return; fi
   done

@@ -1,5 +1,6 @@
 # Sourced after lib.sh, not run. Installs and runs a Kubernetes control plane on the nodes in KV_ENDPOINTS.
 # Expects the variables home, keep and timeout_seconds (the limit of each wait).
+# shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
 . "$home/demo/programs.sh"
 

@@ -2,6 +2,7 @@
 # of lib.sh that start and signal processes. Nodes get only the variables that docker-compose.yml passes through, not
 # node_options. kv-cli runs on this machine and uses the published ports. A separate project name keeps the containers
 # apart from a cluster that already runs, but the ports are those of docker-compose.yml.
+# shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
 project=kv-demo-$$
 compose_file=docker-compose.yml

@@ -1,5 +1,6 @@
 # Sourced after programs.sh, not run. Finds etcd's programs, runs a real etcd with one member, and moves its data
 # to the nodes.
+# shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
 # Puts etcd, etcdctl and etcdutl on the PATH. Exits with code 3 if they are not available.
 find_etcd() {

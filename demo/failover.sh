@@ -135,12 +135,12 @@ step2() {
   check_keys "$hung" 1 50
 
   say "-- a leader whose process ends, by SIG$signal"
-  end_leader $signal
+  end_leader "$signal"
   old=$ended
   old_term=$(term_led_by "$old")
-  watch_failover $signal "$old"
+  watch_failover "$signal" "$old"
   node_wait "$old" && code=0 || code=$?
-  if [ $signal = TERM ]; then check "exit code of the leader" "$code" 0; fi
+  if [ "$signal" = TERM ]; then check "exit code of the leader" "$code" 0; fi
   say "leader $old killed at $(stamp_of_ms "$killed_at") by SIG$signal, in term $old_term; its process is gone"
   tell_followers "$old"
   say "  $detected"
@@ -272,4 +272,4 @@ step6b
 
 printf '\nAll steps hold. '
 printf 'Hung leader: noticed after %s ms, replaced after %s ms. SIG%s: noticed after %s ms, replaced after %s ms.\n' \
-  "$hang_detection" "$hang_election" $signal "$detection" "$election"
+  "$hang_detection" "$hang_election" "$signal" "$detection" "$election"

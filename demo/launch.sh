@@ -2,6 +2,7 @@
 # benchmarks. Expects the variables home (the source tree), work (a directory), nodes and ports.
 #
 # Nodes are numbered from 1. With cluster_size=3, nodes 4 to 6 are a second cluster, in which their ids are 1 to 3.
+# shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
 
 is_port_free() { ! (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 

@@ -1,6 +1,7 @@
 # Sourced by the demonstrations, not run. Functions that start nodes, read their logs and status, and check
 # claims. Expects the variables home (the source tree), work (an empty directory) and keep (yes or no). Nodes
 # are numbered from 1.
+# shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
 . "${BASH_SOURCE[0]%/*}/launch.sh"
 nodes=3

@@ -1,6 +1,7 @@
 # Sourced, not run. Gives node N the network namespace nodeN, with the virtual cable cableN to a
 # common switch. The script must first restart itself by the command in `isolated`, so that it changes no
 # settings and uses no ports of this machine.
+# shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
 isolated=(unshare --net --mount)
 if [ "$(id -u)" != 0 ]; then isolated+=(--user --map-root-user); fi

@@ -184,7 +184,7 @@ leader_cut_off() {
   elected=$(first_line "$cut_at" "elected leader for term" $(others_of "$old"))
   say "  $elected"
   say "  a new leader $(millis_until "$cut_at" "$elected") ms after the cut"
-  successor=$(sed 's/^node \([0-9]*\):.*/\1/' <<<"$elected")
+  successor=$(sed -E 's/^node ([0-9]*):.*/\1/' <<<"$elected")
   at "$successor" put witness "after-$how" | quote
   put_hundred "$how-leader" "$successor"
   if [ "$how" = network ]; then

@@ -1,5 +1,6 @@
 # Sourced after lib.sh, not run. Finds, runs and checks other programs next to the nodes.
 # Expects the variables home, keep and timeout_seconds (the limit of each wait).
+# shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
 
 declare -A components=()
 
@@ -151,7 +152,7 @@ eventually() {
   local start=$SECONDS
   until "${@:2}" 2>"$work/attempt.out"; do
     require_running
-    [ $((SECONDS - start)) -lt $timeout_seconds ] ||
+    [ $((SECONDS - start)) -lt "$timeout_seconds" ] ||
       fail "not true after $timeout_seconds s: $1. $(tail -n 1 "$work/attempt.out")"
     sleep 0.5
   done

@@ -45,6 +45,7 @@ docker_block() { sed -n '/^docker compose up/,/^```/{/^```/q;p}' "$1"; }
 
 # follow SCRIPT: runs commands as a reader would, and prints the last line of their output.
 follow() {
+  # shellcheck disable=SC2094 # both append
   bash -O expand_aliases -euxc "$1" </dev/null 2>>"$work/docker.out" | tee -a "$work/docker.out" | tail -n 1 ||
     fail "$(tail -n 3 "$work/docker.out")"
 }

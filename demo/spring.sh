@@ -177,17 +177,17 @@ eventually "one instance runs the job" find_holder Ahoy
 say "  it is the $holder, with token $token"
 paused_at=$(now_ms)
 kill -s STOP "${components[$holder]}"
-eventually "the $other instance takes over" leads_after $other "$token"
-new_token=$(token_of $other)
-took=$(($(time_of $other "Leading with token $new_token") - paused_at))
+eventually "the $other instance takes over" leads_after "$other" "$token"
+new_token=$(token_of "$other")
+took=$(($(time_of "$other" "Leading with token $new_token") - paused_at))
 say "  its token is $new_token, $took ms after the pause; the TTL is 10 s"
 eventually "it runs the job" has_output "Ahoy from token $new_token"
 
 title 5 "let the first holder continue"
 continued_at=$(now_ms)
 kill -s CONT "${components[$holder]}"
-eventually "the $holder instance learns that it lost the lock" logged $holder "No longer leading with token $token"
-say "  that took $(($(time_of $holder "No longer leading with token $token") - continued_at)) ms"
+eventually "the $holder instance learns that it lost the lock" logged "$holder" "No longer leading with token $token"
+say "  that took $(($(time_of "$holder" "No longer leading with token $token") - continued_at)) ms"
 change_greeting Goodbye
 eventually "the $other instance still runs the job" has_output "Goodbye from token $new_token"
 tokens=$(cli history example/last-greeting --diff | sed -n 's/^  +.* from token //p' | uniq)

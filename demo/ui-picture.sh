@@ -34,7 +34,7 @@ cli put shop/primary db-2.internal --ttl 1h >/dev/null
 launch ui "$home/bin/kv-cli" ui
 pids[2]=$! nodes=2 # so that it is stopped like a node
 wait_until 60 "the key browser's link" grep -q http "$work/ui.out"
-page=$(curl -sS -o /dev/null -w '%{redirect_url}' "$(grep -o -m 1 'http.*' "$work/ui.out")")?prefix=shop/
+page=$(curl -sS -o /dev/null -w '%{redirect_url}' "$(grep -o -m 1 'http.*' "$work/ui.out")")'?prefix=shop/'
 is_complete() { curl -sS "$page" | tr -d '\n' | grep '>Healthy<.*KiB' >/dev/null; }
 wait_until 60 "the health and the sizes of the folders" is_complete
 

@@ -45,6 +45,7 @@ if [ $run = TlsUpgradeRun ] && [ $# -gt 1 ]; then
   exit 2
 fi
 released=
+# shellcheck disable=SC2048 # each is one word
 for revision in ${*:-$revisions}; do
   released=${released:+$released:}$(demo/build-release.sh "$revision")
 done

@@ -1,4 +1,5 @@
 # Sourced by make-manual and check, not run.
+# shellcheck shell=sh
 
 # Prints the local files that a Markdown page links to, one per line, each preceded by the page's directory.
 links_of() {

@@ -67,9 +67,9 @@ volumes() {
     "metadata": {"name": "lab", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}}'
   for number in $(seq 40); do
     mkdir -p "$work/shared/volumes/$number" && mkdir -m 700 "$work/shared/volumes/$number/lost+found"
-    echo '{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "volume-'$number'"}, "spec": {
+    echo '{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "volume-'"$number"'"}, "spec": {
       "storageClassName": "lab", "capacity": {"storage": "100Gi"}, "accessModes": ["ReadWriteOnce"],
-      "local": {"path": "/shared/volumes/'$number'"}, "nodeAffinity": {"required": {"nodeSelectorTerms": [
+      "local": {"path": "/shared/volumes/'"$number"'"}, "nodeAffinity": {"required": {"nodeSelectorTerms": [
         {"matchExpressions": [{"key": "kubernetes.io/os", "operator": "Exists"}]}]}}}}'
   done
 }
