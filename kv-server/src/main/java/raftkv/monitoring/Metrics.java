@@ -71,7 +71,7 @@ public record Metrics(
         .durations(forces)
         .histogram(
             "etcd_disk_backend_commit_duration_seconds",
-            "Latency of fsyncs outside the WAL, such as those of snapshots. They are rare, so graphs have gaps.")
+            "Latency of fsyncs outside the WAL, such as those of checkpoints. They are rare, so graphs have gaps.")
         .durations(checkpointForces);
     text.gauge("raftkv_disk_free_bytes", "Free space on the data directory's disk.")
         .value(freeDiskBytes.getAsLong());
@@ -198,12 +198,13 @@ public record Metrics(
   private static void addLog(PrometheusText text, NodeStatus status) {
     NodeStatus.SnapshotStatus snapshots = status.snapshots();
     text.gauge("raftkv_log_bytes", "Size of the WAL files.").value(snapshots.storedLogBytes());
-    text.gauge("raftkv_snapshot_bytes", "Size of the latest snapshot.")
+    text.gauge("raftkv_snapshot_bytes", "Size of the latest checkpoint.")
         .value(snapshots.lastBytes());
-    text.gauge("raftkv_snapshot_index", "Last log index in the latest snapshot.")
+    text.gauge("raftkv_snapshot_index", "Last log index in the latest checkpoint.")
         .value(snapshots.lastIndex());
     text.counter(
-            "raftkv_snapshots_damaged_total", "Snapshots found damaged or missing since the start.")
+            "raftkv_snapshots_damaged_total",
+            "Checkpoints found damaged or missing since the start.")
         .value(snapshots.damaged());
     text.counter("raftkv_loop_turns_total", "Iterations of the event loop.")
         .value(status.turns().turns());
