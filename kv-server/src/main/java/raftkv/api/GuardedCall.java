@@ -108,10 +108,18 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
     this.gate = gate;
   }
 
-  /** gRPC invokes the handler of a stream of requests here. */
+  /**
+   * gRPC invokes the handler of a stream of requests here. If it throws, the transport gets no
+   * listener to which it could report the call's end.
+   */
   @Override
   public void start(ServerCallHandler<Q, A> next, Metadata headers) {
-    context.run(() -> super.start(next, headers));
+    try {
+      context.run(() -> super.start(next, headers));
+    } catch (RuntimeException failure) {
+      end();
+      throw failure;
+    }
   }
 
   /** Passes on the end of the requests, at which gRPC invokes the handler of a single request. */

@@ -72,7 +72,19 @@ final class ServiceFixture implements AutoCloseable {
 
   final ManagedChannel channel;
 
-  private final Server server;
+  private final ApiServer.Node node;
+  private final ApiServer.Shared shared;
+  private final RefusalLog log = new RefusalLog(loop);
+  private final Authenticator authenticator =
+      new Authenticator(
+          machine,
+          () -> RebuildMonitor.Phase.DONE,
+          loop,
+          Runnable::run,
+          line -> {},
+          new TokenExpiries(Duration.ofHours(1), () -> 0),
+          new Random(1));
+  private final List<Runnable> closers = new ArrayList<>();
 
   final LocalFacts local = new LocalFacts("", () -> 0, () -> 0, () -> 1_000);
 
@@ -96,7 +108,6 @@ final class ServiceFixture implements AutoCloseable {
     addresses.put(new NodeId(2), "two:9002");
     addresses.put(new NodeId(3), "three:9003");
     Endpoints endpoints = new Endpoints(addresses, advertised::get, false);
-    RefusalLog log = new RefusalLog(loop);
     Errors errors = new Errors(endpoints, ELECTION_NANOS, log);
     RequestLayer.Limits limits =
         RequestLayer.Limits.of(1 << 30, 32 << 20).withWatches(WatchLimits.forHeap(64 << 20));
@@ -105,38 +116,40 @@ final class ServiceFixture implements AutoCloseable {
     KvService service = layer.service();
     budget = service.budget();
     watches = layer.watches();
-    ApiServer.Node node = node(endpoints);
-    ApiServer.Shared shared =
-        new ApiServer.Shared(service, errors, watches, layer.locks(), users(service));
+    node = node(endpoints);
+    UserService users = new UserService(service, machine, authenticator, () -> null);
+    shared = new ApiServer.Shared(service, errors, watches, layer.locks(), users);
     api = KvServices.of(node, shared);
     List<ServerServiceDefinition> services = new ArrayList<>(api.services());
     services.addAll(
         EtcdServices.of(node, shared, new EtcdVersion(EtcdVersion.DEFAULT), 300_000_000L)
             .services());
-    GuardedMethods methods = new GuardedMethods(node, shared, log, List.of(), services);
-    String name = InProcessServerBuilder.generateName();
-    try {
-      server = methods.serve(InProcessServerBuilder.forName(name).directExecutor()).start();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    channel = InProcessChannelBuilder.forName(name).directExecutor().build();
+    channel = serve(List.of(), services);
     KvServiceGrpc.KvServiceBlockingStub stub = KvServiceGrpc.newBlockingStub(channel);
     kv = mode == CallMode.UNARY ? stub : stub.withInterceptors(new PipelineInterceptor());
     cluster = ClusterServiceGrpc.newBlockingStub(channel);
   }
 
-  private UserService users(KvService service) {
-    Authenticator authenticator =
-        new Authenticator(
-            machine,
-            () -> RebuildMonitor.Phase.DONE,
-            loop,
-            Runnable::run,
-            line -> {},
-            new TokenExpiries(Duration.ofHours(1), () -> 0),
-            new Random(1));
-    return new UserService(service, machine, authenticator, () -> null);
+  /** Serves a test's own handlers behind the {@link AccessGuard}, which the others run without. */
+  ManagedChannel serveWithAccessGuard(ServerServiceDefinition service) {
+    AccessGuard guard = new AccessGuard(node, shared, List.of(api), authenticator, log);
+    return serve(List.of(guard), List.of(service));
+  }
+
+  private ManagedChannel serve(
+      List<GuardedMethods.Guard> guards, List<ServerServiceDefinition> services) {
+    GuardedMethods methods = new GuardedMethods(node, shared, log, guards, services);
+    String name = InProcessServerBuilder.generateName();
+    Server server = methods.serve(InProcessServerBuilder.forName(name).directExecutor());
+    try {
+      server.start();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    ManagedChannel opened = InProcessChannelBuilder.forName(name).directExecutor().build();
+    closers.add(opened::shutdownNow);
+    closers.add(server::shutdownNow);
+    return opened;
   }
 
   private void runOnWorker(Runnable task) {
@@ -186,8 +199,7 @@ final class ServiceFixture implements AutoCloseable {
 
   @Override
   public void close() {
-    channel.shutdownNow();
-    server.shutdownNow();
+    closers.forEach(Runnable::run);
   }
 
   /** An error as the client receives it. */
