@@ -3,7 +3,6 @@ package raftkv.storage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.GatheringByteChannel;
 import raftkv.ports.DiskFile;
 
 /**
@@ -16,8 +15,10 @@ import raftkv.ports.DiskFile;
  * fails like any failed write, and the node ends.
  */
 final class ChannelFile implements DiskFile {
-  /** The operating system takes at most this many buffers in one call. */
-  private static final int MAX_GATHER = 1024;
+  /** pwrite, which needs no seek. Returns the number of bytes written. */
+  interface PositionalWrite {
+    int at(ByteBuffer source, long position) throws IOException;
+  }
 
   /**
    * Java reads into a heap buffer through a direct buffer of the same size; this limits that size.
@@ -32,21 +33,20 @@ final class ChannelFile implements DiskFile {
 
   @Override
   public void write(ByteBuffer[] buffers, long offset) throws IOException {
-    channel.position(offset);
-    writeFully(channel, buffers);
+    writeFully(channel::write, buffers, offset);
   }
 
-  /** Writes all buffers: one call of a gathering write may write only a part. */
-  static void writeFully(GatheringByteChannel channel, ByteBuffer[] buffers) throws IOException {
-    int first = 0;
-    while (first < buffers.length) {
-      if (!buffers[first].hasRemaining()) {
-        first++;
-        continue;
-      }
-      int count = Math.min(buffers.length - first, MAX_GATHER);
-      if (channel.write(buffers, first, count) == 0) {
-        throw new IOException("short write: no bytes were written");
+  /** Writes all buffers: one call may write only a part. */
+  static void writeFully(PositionalWrite write, ByteBuffer[] buffers, long offset)
+      throws IOException {
+    long position = offset;
+    for (ByteBuffer buffer : buffers) {
+      while (buffer.hasRemaining()) {
+        int count = write.at(buffer, position);
+        if (count == 0) {
+          throw new IOException("short write: no bytes were written");
+        }
+        position += count;
       }
     }
   }

@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.GatheringByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -115,20 +115,27 @@ final class FileDiskTest implements DiskConformance {
   /** A channel may write only a part of the buffers. */
   @Test
   void continuesShortWrites() throws IOException {
-    StingyChannel channel = new StingyChannel(3);
+    List<String> calls = new ArrayList<>();
     ByteBuffer[] buffers = {buffer("ab"), buffer(""), buffer("cdefgh"), buffer("i"), buffer("")};
 
-    ChannelFile.writeFully(channel, buffers);
+    ChannelFile.writeFully(
+        (source, position) -> {
+          byte[] taken = new byte[Math.min(4, source.remaining())];
+          source.get(taken);
+          calls.add(position + " " + new String(taken, StandardCharsets.UTF_8));
+          return taken.length;
+        },
+        buffers,
+        10);
 
-    assertThat(channel.written()).isEqualTo("abcdefghi");
-    assertThat(channel.calls).isEqualTo(3);
+    assertThat(calls).containsExactly("10 ab", "12 cdef", "16 gh", "18 i");
   }
 
   @Test
   void failsOnAChannelThatWritesNothing() {
-    StingyChannel channel = new StingyChannel(0);
+    ByteBuffer[] buffers = {buffer("a")};
 
-    assertThatThrownBy(() -> ChannelFile.writeFully(channel, new ByteBuffer[] {buffer("a")}))
+    assertThatThrownBy(() -> ChannelFile.writeFully((source, position) -> 0, buffers, 0))
         .isInstanceOf(IOException.class)
         .hasMessage("short write: no bytes were written");
   }
@@ -154,52 +161,6 @@ final class FileDiskTest implements DiskConformance {
 
   private static ByteBuffer buffer(String text) {
     return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** Writes at most this many bytes per call. */
-  private static final class StingyChannel implements GatheringByteChannel {
-    private final ByteArrayOutputStream taken = new ByteArrayOutputStream();
-    private final int bytesPerCall;
-    private int calls;
-
-    StingyChannel(int bytesPerCall) {
-      this.bytesPerCall = bytesPerCall;
-    }
-
-    String written() {
-      return taken.toString(StandardCharsets.UTF_8);
-    }
-
-    @Override
-    public long write(ByteBuffer[] sources, int offset, int length) {
-      calls++;
-      int count = 0;
-      for (int i = offset; i < offset + length; i++) {
-        while (count < bytesPerCall && sources[i].hasRemaining()) {
-          taken.write(sources[i].get());
-          count++;
-        }
-      }
-      return count;
-    }
-
-    @Override
-    public long write(ByteBuffer[] sources) {
-      return write(sources, 0, sources.length);
-    }
-
-    @Override
-    public int write(ByteBuffer source) {
-      return (int) write(new ByteBuffer[] {source});
-    }
-
-    @Override
-    public boolean isOpen() {
-      return true;
-    }
-
-    @Override
-    public void close() {}
   }
 
   @Test

@@ -26,9 +26,13 @@ final class Segments {
    */
   static final int PIECE_BYTES = 1 << 20;
 
-  /** Read-only, so all threads share it. */
+  /**
+   * Read-only, so all threads share it. Its size is that of one write call. Smaller calls make a
+   * segment slower to fill. Larger ones can give it larger folios in the page cache, and each
+   * commit then takes more CPU time.
+   */
   private static final ByteBuffer ZEROS =
-      ByteBuffer.allocateDirect(PIECE_BYTES / 16).asReadOnlyBuffer();
+      ByteBuffer.allocateDirect(PIECE_BYTES / 4).asReadOnlyBuffer();
 
   private Segments() {}
 
