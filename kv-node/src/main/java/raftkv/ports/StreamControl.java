@@ -5,6 +5,9 @@ public interface StreamControl {
   /** Runs the action whenever the client reports that it has consumed data of the stream. */
   void onProgress(Runnable action);
 
+  /** Starts to send what has been serialized so far. gRPC would wait for the end of the message. */
+  void flush();
+
   /** Cancels the stream and frees its unsent data at once. Closing a call would queue behind it. */
   void reset();
 }

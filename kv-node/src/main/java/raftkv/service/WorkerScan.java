@@ -31,8 +31,8 @@ final class WorkerScan<H, A> {
   private final ReadScheduler scheduler;
   private final Responder<A> responder;
   private final ValueStore.Pin pin;
-  private final LoadedValues values = new LoadedValues(KEPT_BYTES);
 
+  private LoadedValues values = new LoadedValues(KEPT_BYTES);
   private @Nullable ReadView scanned;
 
   WorkerScan(PendingScan<H, A> read) {
@@ -65,7 +65,11 @@ final class WorkerScan<H, A> {
     if (draft.bytes() <= KEPT_BYTES || draft.entries().isEmpty()) {
       return build(draft);
     }
-    return () -> read.reserve(draft.bytes()) && continueOnWorker(() -> build(draft));
+    return () -> {
+      // A kept value would be dropped before its turn, after the collector has had to copy it.
+      values = new LoadedValues(0);
+      return read.reserve(draft.bytes()) && continueOnWorker(() -> build(draft));
+    };
   }
 
   private LoopStep build(Draft<A> draft) {

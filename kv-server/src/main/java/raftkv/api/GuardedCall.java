@@ -32,6 +32,9 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   private static final Context.Key<GuardedCall<?, ?>> CURRENT = Context.key("raftkv.call");
   private static final Logger LOG = LogManager.getLogger(GuardedCall.class);
 
+  /** The worker serializes about a megabyte in this time. */
+  private static final long FLUSH_NANOS = 1_000_000;
+
   /**
    * A connection, and its shares of the outbound budget. Streams have their own, so that they never
    * block its calls.
@@ -200,6 +203,9 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
    */
   public void sendOn(Worker worker, Runnable send, Runnable done) {
     onWorker = true;
+    if (!streaming) {
+      loop.schedule(this::flushWhileOnWorker, FLUSH_NANOS);
+    }
     worker.execute(
         () -> {
           try {
@@ -209,6 +215,14 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
           }
           loop.execute(() -> backOnLoop(done));
         });
+  }
+
+  /** The client receives a large response while it is serialized, so its buffers are reused. */
+  private void flushWhileOnWorker() {
+    if (onWorker && !ended && control != null) {
+      control.flush();
+      loop.schedule(this::flushWhileOnWorker, FLUSH_NANOS);
+    }
   }
 
   private void backOnLoop(Runnable done) {

@@ -53,6 +53,10 @@ public final class Http1Call implements StartingCall {
     onProgress.run();
   }
 
+  /** A JSON response is sent only when it is complete. */
+  @Override
+  public void flush() {}
+
   @Override
   public void reset() {
     reset.run();

@@ -228,6 +228,11 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   }
 
   @Override
+  public void flush() {
+    connection.flushResponses();
+  }
+
+  @Override
   public void reset() {
     connection.reset(stream);
   }

@@ -172,6 +172,10 @@ final class InboundConnection extends Http2FrameListenerDecorator {
     flushLater();
   }
 
+  void flushResponses() {
+    GrpcWriteQueue.flush(handler);
+  }
+
   /** An immediate flush could close streams, and so reenter the budget. */
   private void flushLater() {
     context.executor().execute(context.channel()::flush);

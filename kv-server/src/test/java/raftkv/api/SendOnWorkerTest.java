@@ -1,0 +1,133 @@
+package raftkv.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.io.ByteStreams;
+import io.grpc.CallOptions;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import raftkv.net.NettyLoop;
+import raftkv.server.runtime.ExecutorEventLoop;
+
+/** A response that a worker serializes, over a real socket. A message is that many zeros. */
+@Timeout(60)
+class SendOnWorkerTest {
+  private static final int RESPONSE_BYTES = 3 << 20;
+
+  @AutoClose private final NettyLoop netty = new NettyLoop("kv-test-worker");
+  private final CompletableFuture<Void> firstPartArrived = new CompletableFuture<>();
+  private final MethodDescriptor<Integer, Integer> method =
+      MethodDescriptor.newBuilder(new Zeros(), new Zeros())
+          .setType(MethodDescriptor.MethodType.UNARY)
+          .setFullMethodName("test/List")
+          .build();
+
+  @Test
+  void sendsTheFirstPartBeforeTheLastIsSerialized() throws Exception {
+    var service =
+        ServerServiceDefinition.builder("test").addMethod(method, (call, headers) -> respond(call));
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    Server server = netty.server(address).get().addService(service.build()).build().start();
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();
+    try {
+      CallOptions options =
+          CallOptions.DEFAULT
+              .withStreamTracerFactory(new Arrivals())
+              .withDeadlineAfter(40, TimeUnit.SECONDS);
+
+      assertThat(ClientCalls.blockingUnaryCall(channel, method, options, 0))
+          .isEqualTo(RESPONSE_BYTES);
+    } finally {
+      firstPartArrived.cancel(false);
+      channel.shutdownNow();
+      server.shutdownNow();
+    }
+  }
+
+  private ServerCall.Listener<Integer> respond(ServerCall<Integer, Integer> started) {
+    var loop =
+        new ExecutorEventLoop(
+            netty.executor(), (thread, failure) -> firstPartArrived.completeExceptionally(failure));
+    var call = new GuardedCall<>(started, method, netty.connections().startingStream(), loop);
+    call.request(1);
+    return new ServerCall.Listener<>() {
+      @Override
+      public void onHalfClose() {
+        call.sendHeaders(new Metadata());
+        call.sendOn(
+            task -> new Thread(task).start(),
+            () -> call.sendMessage(RESPONSE_BYTES),
+            () -> call.close(Status.OK, new Metadata()));
+      }
+    };
+  }
+
+  private final class Zeros implements MethodDescriptor.Marshaller<Integer> {
+    @Override
+    public InputStream stream(Integer bytes) {
+      return new HeldBack(bytes);
+    }
+
+    @Override
+    public Integer parse(InputStream stream) {
+      try {
+        return (int) ByteStreams.exhaust(stream);
+      } catch (IOException failure) {
+        throw new UncheckedIOException(failure);
+      }
+    }
+  }
+
+  /** Serializes its last byte only when the client has received a part of the others. */
+  private final class HeldBack extends ByteArrayInputStream implements KnownLength, Drainable {
+    HeldBack(int bytes) {
+      super(new byte[bytes]);
+    }
+
+    @Override
+    public int drainTo(OutputStream target) throws IOException {
+      if (count > 0) {
+        target.write(buf, 0, count - 1);
+        firstPartArrived.join();
+        target.write(0);
+      }
+      return count;
+    }
+  }
+
+  private final class Arrivals extends ClientStreamTracer.Factory {
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      return new ClientStreamTracer() {
+        @Override
+        public void inboundMessage(int number) {
+          firstPartArrived.complete(null);
+        }
+      };
+    }
+  }
+}
