@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Measures everything in docs/benchmarks.md, in about two and a quarter hours. Run it on an otherwise idle machine.
+# Measures everything in docs/benchmarks.md, in about two hours. Run it on an otherwise idle machine.
 #
 #   bench/all.sh [PART...]    default: all parts, in the order below
 #
-#   control-plane  Kubernetes-style load on 100 MB, against etcd
-#   warm           the same on clusters that stay up and take turns, with an unpaged list; memory at equal rates
+#   warm           Kubernetes-style load on 100 MB, against etcd, on clusters that take turns; memory at equal rates
+#   control-plane  the same on new clusters: the first writes, a planned restart, and an idle cluster
 #   small-values   puts and gets against etcd, ZooKeeper and RheaKV
 #   failover       a killed leader and a lost machine, against etcd
 #   overload       a bystander beside clients that overload a node
@@ -13,9 +13,6 @@
 #   cold-starts    elections in 20 starts under full load
 #   attribution    the cost of the counters behind kv-cli top and the slow-request log
 #   key-browser    the pages of kv-cli ui with a million keys
-#   tls            puts with TLS against puts without
-#   access         the cost of authentication, and JSON against etcd's gateway
-#   follow         the cost of a continuous backup
 #   large          the control-plane load on 2 GB, against etcd
 #
 # Each part replaces its files in bench/results. bench/peers.sh must have fetched the other systems.
@@ -25,26 +22,24 @@ set -euo pipefail
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 bench=$home/bench
 results=$bench/results
-all=(control-plane warm small-values failover overload flood bystander cold-starts attribution key-browser tls access
-  follow large)
+all=(warm control-plane small-values failover overload flood bystander cold-starts attribution key-browser large)
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
 measure() {
   case $1 in
     control-plane)
-      "$bench/control-plane.sh" --rounds 3 --compact-seconds 10 --seconds 15 \
-        --phases cold,load,warm-up:25,updates,watchers:5,list:5,sigterm:6
+      "$bench/control-plane.sh" --rounds 3 --compact-seconds 10 --phases cold,load,warm-up:20,sigterm:6
       "$bench/control-plane.sh" --phases idle:25
       ;;
     warm)
-      "$bench/control-plane.sh" --rounds 5 --compact-seconds 10 --phases load,warm-up:50 --turns updates:10,unpaged:4 \
-        ${BENCH_BASELINE:+--baseline "$BENCH_BASELINE"}
-      "$bench/control-plane.sh" --rounds 5 --compact-seconds 10 --rate 1500 --phases load,warm-up:20,updates:10
+      "$bench/control-plane.sh" --rounds 5 --compact-seconds 10 --phases load,warm-up:50,watchers:4,unpaged:3 \
+        --turns updates:10,watchers:3,list:3,unpaged:3 ${BENCH_BASELINE:+--baseline "$BENCH_BASELINE"}
+      "$bench/control-plane.sh" --rounds 5 --compact-seconds 10 --rate 1500 --phases load,warm-up:30 --turns updates:12
       ;;
     small-values)
       rm -f "$results/levels.jsonl"
-      "$bench/compare.sh" --run . --no-rest --rounds 3 --seconds 12 --levels get:256,put:256,put:1
+      "$bench/compare.sh" --run . --no-rest --rounds 5 --seconds 5 --levels get:256,put:256,put:1
       rm "$results"/*.md
       ;;
     failover)
@@ -62,7 +57,6 @@ measure() {
     cold-starts) "$bench/cold-starts.sh" ;;
     attribution) "$bench/jmh.sh" Attribution -f 1 -wi 8 -w 1 -i 8 -r 1 ;;
     key-browser) "$bench/ui.sh" ;;
-    tls | access | follow) "$bench/$1.sh" ;;
     large)
       "$bench/control-plane.sh" --rounds 3 --sizes 2g --compact-seconds 10 --seconds 15 \
         --phases load,warm-up,updates,watchers:5,list:5

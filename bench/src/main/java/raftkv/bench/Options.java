@@ -29,7 +29,7 @@ final class Options {
       names = "--target",
       paramLabel = "NAME",
       description = {
-        "raftkv, raftkv-client, raftkv-pipeline, etcd, etcd-json, echo, and with the peers' jars",
+        "raftkv, raftkv-client, raftkv-pipeline, etcd, echo, and with the peers' jars",
         "zookeeper, rheakv and rheakv-unbatched. Default: raftkv-client."
       })
   String target = "raftkv-client";

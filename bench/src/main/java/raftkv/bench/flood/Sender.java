@@ -12,7 +12,6 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.bench.grpc.Channels;
 import raftkv.bench.grpc.Unary;
-import raftkv.bench.http.ConnectionPool;
 import raftkv.bench.target.Failure;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.kv.v1.KvServiceGrpc;

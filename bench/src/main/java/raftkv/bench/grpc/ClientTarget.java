@@ -1,8 +1,6 @@
 package raftkv.bench.grpc;
 
-import java.nio.file.Path;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import raftkv.bench.target.Failure;
@@ -17,7 +15,6 @@ import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.KvValue;
 import raftkv.client.ReadMode;
-import raftkv.client.TlsConfig;
 import raftkv.client.session.Outcome;
 
 /**
@@ -32,27 +29,9 @@ final class ClientTarget implements Target {
   ClientTarget(TargetFactory.Place place, CallStyle style) {
     ClientConfig config =
         ClientConfig.of(place.endpoints()).withMaxInFlight(place.inFlight()).withAsyncStyle(style);
-    KvClient.Builder builder = KvClient.builder(secured(config));
-    String user = System.getenv().getOrDefault("KV_USER", "");
-    if (!user.isEmpty()) {
-      builder.credentials(user, System.getenv().getOrDefault("KV_PASSWORD", ""));
-    }
-    client = builder.connect();
+    client = KvClient.builder(config).connect();
     data = client.async();
     words = "raftkv, client library with sessions, " + style.name().toLowerCase(Locale.ROOT);
-  }
-
-  /** With the certificate that {@code kv-cli} would use, if there is one. */
-  private static ClientConfig secured(ClientConfig config) {
-    Map<String, String> environment = System.getenv();
-    String authority = environment.getOrDefault("KV_TLS_CA", "");
-    return authority.isEmpty()
-        ? config
-        : config.withTls(
-            TlsConfig.of(
-                Path.of(authority),
-                Path.of(environment.getOrDefault("KV_TLS_CERT", "")),
-                Path.of(environment.getOrDefault("KV_TLS_KEY", ""))));
   }
 
   @Override

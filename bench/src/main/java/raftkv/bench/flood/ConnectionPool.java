@@ -1,4 +1,4 @@
-package raftkv.bench.http;
+package raftkv.bench.flood;
 
 import io.grpc.netty.shaded.io.netty.bootstrap.Bootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
@@ -23,9 +23,8 @@ import raftkv.address.NodeAddress;
 import raftkv.bench.target.Failure;
 
 /** Persistent HTTP/1.1 connections to one node, one per request in flight, all on one thread. */
-public final class ConnectionPool implements AutoCloseable {
+final class ConnectionPool implements AutoCloseable {
   private static final int MAX_RESPONSE_BYTES = 8 << 20;
-  private static final int TIMEOUT_SECONDS = 10;
 
   private final MultiThreadIoEventLoopGroup group =
       new MultiThreadIoEventLoopGroup(
@@ -38,25 +37,19 @@ public final class ConnectionPool implements AutoCloseable {
   private final String timeoutHeader;
 
   /** Gets the body of a response with status 200, or the failure. Called on the pool's thread. */
-  public interface Receiver {
+  interface Receiver {
     void received(String body, @Nullable Failure failure);
   }
 
-  ConnectionPool(String endpoint) {
-    this(endpoint, TIMEOUT_SECONDS);
-  }
-
-  /** A pool whose requests have another deadline than a node's default. */
-  public ConnectionPool(String endpoint, int timeoutSeconds) {
+  ConnectionPool(String endpoint, int timeoutSeconds) {
     this.timeoutSeconds = timeoutSeconds;
-    this.timeoutHeader =
-        timeoutSeconds == TIMEOUT_SECONDS ? "" : "\r\nGrpc-Timeout: " + timeoutSeconds + "S";
+    this.timeoutHeader = "\r\nGrpc-Timeout: " + timeoutSeconds + "S";
     this.endpoint = endpoint;
     this.address = NodeAddress.parse(endpoint);
   }
 
   /** Sends a request with an ASCII body. Thread-safe. */
-  public void post(String path, String body, Receiver receiver) {
+  void post(String path, String body, Receiver receiver) {
     if (!loop.inEventLoop()) {
       loop.execute(() -> post(path, body, receiver));
       return;
