@@ -16,34 +16,24 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import raftkv.cli.common.Futures;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
-import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
 import raftkv.client.Lifetime;
 import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
 import raftkv.client.WriteOptions;
-import raftkv.testing.KvClusterExtension;
 
 /** The key browser in a real browser, which applies its own rules to forms, markup and scripts. */
 @Tag("long")
-class ChromiumTest {
-  @RegisterExtension
-  static final KvClusterExtension CLUSTER = new KvClusterExtension(Visitor.patientCluster());
-
-  private static KvClient client;
-  private static Visitor visitor;
+class ChromiumTest extends SharedBrowser {
   private static Chromium tab;
 
   @BeforeAll
   static void start() throws IOException {
     Assumptions.assumeTrue(Chromium.isInstalled(), "there is no chromium on the PATH");
-    client = CLUSTER.client();
-    visitor = new Visitor(client);
     // Not a @TempDir: Chromium's last processes may still write while it is deleted.
     Path profile = Files.createTempDirectory(Path.of("target"), "chromium").toAbsolutePath();
     tab = new Chromium(profile);
@@ -61,16 +51,11 @@ class ChromiumTest {
   static void stop() {
     if (tab != null) {
       tab.close();
-      visitor.close();
     }
   }
 
   private static void open(String link) {
     tab.open(visitor.root + link);
-  }
-
-  private static String value(String key) {
-    return client.get(key).entry().value().toText();
   }
 
   @Test

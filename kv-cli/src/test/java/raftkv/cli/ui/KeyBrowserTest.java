@@ -3,23 +3,18 @@ package raftkv.cli.ui;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import raftkv.cli.common.Futures;
 import raftkv.cli.ui.Visitor.Shown;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
-import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
 import raftkv.client.Lifetime;
@@ -27,33 +22,11 @@ import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
 import raftkv.client.TxnResult;
 import raftkv.client.WriteOptions;
-import raftkv.testing.KvClusterExtension;
 
 /** Browsing and writing. The tests share a node, and each has its own prefix. */
-class KeyBrowserTest {
-  @RegisterExtension
-  static final KvClusterExtension CLUSTER = new KvClusterExtension(Visitor.patientCluster());
-
-  private KvClient client;
-  private Visitor visitor;
-
-  @BeforeEach
-  void start() throws IOException {
-    client = CLUSTER.client();
-    visitor = new Visitor(client);
-  }
-
-  @AfterEach
-  void stop() {
-    visitor.close();
-  }
-
+class KeyBrowserTest extends SharedBrowser {
   private KvEntry entry(String key) {
     return client.get(key).entry();
-  }
-
-  private String value(String key) {
-    return entry(key).value().toText();
   }
 
   private Shown open(String page, String key) {

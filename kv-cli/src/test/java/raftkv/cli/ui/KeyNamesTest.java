@@ -2,39 +2,16 @@ package raftkv.cli.ui;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import raftkv.cli.ui.Visitor.Shown;
 import raftkv.client.Keys;
-import raftkv.client.KvClient;
 import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
-import raftkv.testing.KvClusterExtension;
 
 /** How the names of keys are typed, shown and searched. Each test has its own prefix. */
-class KeyNamesTest {
-  @RegisterExtension
-  static final KvClusterExtension CLUSTER = new KvClusterExtension(Visitor.patientCluster());
-
-  private static KvClient client;
-  private static Visitor visitor;
-
-  @BeforeAll
-  static void start() throws IOException {
-    client = CLUSTER.client();
-    visitor = new Visitor(client);
-  }
-
-  @AfterAll
-  static void stop() {
-    visitor.close();
-  }
-
+class KeyNamesTest extends SharedBrowser {
   private static Shown preview(String typedKey) {
     return visitor.get("edit").press("Preview", "key", typedKey, "value", "v");
   }

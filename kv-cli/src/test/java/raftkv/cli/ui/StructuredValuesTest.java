@@ -4,42 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import raftkv.cli.ui.Visitor.Shown;
 import raftkv.cli.undo.Diff;
 import raftkv.client.Keys;
-import raftkv.client.KvClient;
 import raftkv.client.KvValue;
 import raftkv.client.Lifetime;
 import raftkv.client.WriteOptions;
-import raftkv.testing.KvClusterExtension;
 
 /** Values that the pages treat specially: JSON, Kubernetes objects and secrets. */
-class StructuredValuesTest {
-  @RegisterExtension
-  static final KvClusterExtension CLUSTER = new KvClusterExtension(Visitor.patientCluster());
-
-  private static KvClient client;
-  private static Visitor visitor;
-
-  @BeforeAll
-  static void start() throws IOException {
-    client = CLUSTER.client();
-    visitor = new Visitor(client);
-  }
-
-  @AfterAll
-  static void stop() {
-    visitor.close();
-  }
-
+class StructuredValuesTest extends SharedBrowser {
   private static Shown preview(String stored, UnaryOperator<String> edit) {
     client.put("json", stored);
     Shown editor = visitor.get("edit?key=json");

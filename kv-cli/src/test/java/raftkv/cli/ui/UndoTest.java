@@ -2,44 +2,17 @@ package raftkv.cli.ui;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.time.Duration;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import raftkv.cli.common.Futures;
 import raftkv.cli.ui.Visitor.Shown;
-import raftkv.client.KvClient;
 import raftkv.client.KvValue;
 import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
-import raftkv.testing.KvClusterExtension;
 
 /** The buttons that take back a write must leave all other writes alone. */
-class UndoTest {
-  @RegisterExtension
-  static final KvClusterExtension CLUSTER = new KvClusterExtension(Visitor.patientCluster());
-
-  private static KvClient client;
-  private static Visitor visitor;
-
-  @BeforeAll
-  static void start() throws IOException {
-    client = CLUSTER.client();
-    visitor = new Visitor(client);
-  }
-
-  @AfterAll
-  static void stop() {
-    visitor.close();
-  }
-
-  private static String value(String key) {
-    return client.get(key).entry().value().toText();
-  }
-
+class UndoTest extends SharedBrowser {
   /** Presses the button of that write in the history of all keys. */
   private static Shown undo(long index) {
     return visitor.get("history?before=" + (index + 1)).press("Undo this write…").finished();
