@@ -31,8 +31,12 @@ if [ -n "$port" ]; then choose_ports() { ports=([1]=$port [2]=$((port + 1)) [3]=
 begin ui
 others=()
 stop_others() {
-  local code=$?
-  kill "${others[@]}" 2>/dev/null || true
+  local code=$? pid
+  # Before the nodes stop, or kv-cli lock would keep trying to release its lock.
+  for pid in "${others[@]}"; do
+    kill "$pid" 2>/dev/null || true
+    wait "$pid" 2>/dev/null || true
+  done
   (exit $code) && finish || finish
 }
 trap stop_others EXIT
