@@ -41,7 +41,7 @@ final class UiCommand implements Subcommand {
 
   @Override
   public boolean changesCluster() {
-    return false;
+    return !readOnly;
   }
 
   @Override

@@ -118,6 +118,12 @@ class OutputTest {
     assertThat(put.code()).isEqualTo(ExitCode.UNKNOWN);
   }
 
+  @ParameterizedTest
+  @CsvSource({"ui, 4", "ui --read-only, 5"})
+  void bugInAKeyBrowserThatCanWriteLeavesAnUnknownOutcome(String command, int code) {
+    assertThat(fixture.callInto(broken(), command.split(" ")).code()).isEqualTo(code);
+  }
+
   private static PrintStream broken() {
     return new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8) {
       @Override
