@@ -53,7 +53,7 @@ final class Editor {
   private boolean isConflict;
   private boolean keepsIndentation;
 
-  /** Whether the user has clicked to see a secret. */
+  /** Whether the user has clicked to see a secret, or is creating it. */
   private boolean isRevealed;
 
   Editor(Store store, Form form) {
@@ -84,6 +84,7 @@ final class Editor {
       return Reply.redirect(place.link("edit", "base", Long.toString(modIndex(entry))));
     }
     base = form.number("base");
+    isRevealed = base == 0;
     Page page = start();
     if (modIndex(entry) != base) {
       page.notice(Tone.WARNING, "The key has changed", "This edit began before that change.");
@@ -341,7 +342,6 @@ final class Editor {
   }
 
   private void addTextArea(Html html, boolean hasFocus) {
-    String focus = hasFocus ? "autofocus" : "data-typed";
     html.verbatim(
         "textarea",
         "",
@@ -354,7 +354,7 @@ final class Editor {
         "false",
         "autocapitalize",
         "off",
-        focus,
+        hasFocus ? "autofocus" : "data-typed",
         "");
   }
 

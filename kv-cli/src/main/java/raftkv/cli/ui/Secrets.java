@@ -7,9 +7,11 @@ import raftkv.html.Html;
 final class Secrets {
   private static final Pattern NAME =
       Pattern.compile(
-          "password|passwd|passphrase|secret|token|credential"
+          "password|passwd|passphrase|pwd|secret|token|credential"
               + "|(api|access|private|signing|encryption)[-_.]?key"
-              + "|(?<![a-z])(pass|pwd)(?![a-z])|\\.key$",
+              + "|\\.key$"
+              // As a word of its own, also in camel case.
+              + "|(?<![a-z])pass(?![a-z])|(?-i:((?<![A-Za-z])p|P)ass(?![a-z]))",
           Pattern.CASE_INSENSITIVE);
 
   private Secrets() {}
@@ -27,7 +29,7 @@ final class Secrets {
     }
     html.open(
         "details", "secret", "data-name", Page.brief(key), isRevealed ? "open" : "data-masked", "");
-    html.open("summary", "").add("span", "show", "•••••••• Show").add("span", "hide", "Hide").end();
+    html.open("summary", "").add("span", "show", "•••• Show").add("span", "hide", "Hide").end();
     content.run();
     html.end();
   }

@@ -143,8 +143,18 @@ class StructuredValuesTest extends SharedBrowser {
   @Test
   void secretsAreKnownByTheirNames() {
     List<String> secrets =
-        List.of("DB_PASSWORD", "secrets/db", "pay.api-key", "authToken", "tls.key", "db.pwd");
-    List<String> others = List.of("compass", "passengers", "key", "keys/primary-key");
+        List.of(
+            "DB_PASSWORD",
+            "secrets/db",
+            "pay.api-key",
+            "authToken",
+            "tls.key",
+            "db.pwd",
+            "DB_PASS",
+            "dbPass",
+            "dbPwd",
+            "passFile");
+    List<String> others = List.of("compass", "BYPASS", "maxPassengers", "key", "keys/primary-key");
     for (List<String> keys : List.of(secrets, others)) {
       for (String key : keys) {
         client.put(key, "v");
@@ -152,5 +162,14 @@ class StructuredValuesTest extends SharedBrowser {
         assertThat(isMasked).as(key).isEqualTo(secrets.contains(key));
       }
     }
+  }
+
+  @Test
+  void theEditorMasksOnlyASecretThatExists() {
+    Shown empty = visitor.get("edit?key=new/password");
+    assertThat(empty.html).doesNotContain("data-masked");
+    empty.press("Preview", "value", "hunter2").press("Save");
+
+    assertThat(visitor.get("edit?key=new/password").html).contains("data-masked");
   }
 }
