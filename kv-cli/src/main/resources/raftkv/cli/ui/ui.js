@@ -37,6 +37,11 @@ function setUnsaved(element, unsaved) {
 addEventListener('input', (event) => setUnsaved(event.target, true));
 addEventListener('submit', (event) => setUnsaved(event.target, false));
 addEventListener('click', (event) => setUnsaved(event.target.closest('a'), false));
+// After Back, the browser restores the text without an input event.
+addEventListener('pageshow', () => {
+  const text = one('textarea');
+  if (text && text.value !== text.defaultValue) setUnsaved(text, true);
+});
 addEventListener('beforeunload', (event) => {
   if (one('[data-unsaved=true]')) event.preventDefault();
 });

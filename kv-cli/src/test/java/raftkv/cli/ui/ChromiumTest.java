@@ -134,6 +134,7 @@ class ChromiumTest extends SharedBrowser {
 
     tab.goBack();
     tab.awaitValue("document.querySelector('#value').value", "mine");
+    assertThat(asksBeforeLeaving()).isTrue();
     tab.click("Preview");
 
     tab.awaitText("changed while you were editing", "theirs");
