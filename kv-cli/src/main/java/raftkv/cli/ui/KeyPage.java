@@ -72,6 +72,10 @@ final class KeyPage {
     page.html.open("section", "card");
     Secrets.mask(page.html, place.name(), () -> addValue(page, place, value));
     page.html.end();
+    if (Page.isLong(place.name())) {
+      page.html.open("section", "card").add("h2", "", "Full name");
+      page.html.add("p", "name", Page.shown(place.name())).end();
+    }
     return page.reply();
   }
 

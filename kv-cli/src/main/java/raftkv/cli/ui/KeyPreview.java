@@ -10,7 +10,7 @@ import raftkv.html.Tone;
 final class KeyPreview {
   /** Of a key with escapes. The group is the escape of something invisible. */
   private static final Pattern KEY_PART =
-      Pattern.compile("(\\\\[tnrs]|(?:\\\\x..)+)|\\\\\\\\|[^\\\\]+");
+      Pattern.compile("(\\\\[tnrs]|(?:\\\\x..)++)|\\\\\\\\|[^\\\\]+");
 
   private static final Map<String, String> CHARACTER_NAMES =
       Map.of(
@@ -26,7 +26,7 @@ final class KeyPreview {
           "A backslash starts an escape, such as \\t for a tab. Write \\\\ for a backslash.");
     }
     Html html = page.html.open("section", "card").add("h2", "", "Key").open("p", "name");
-    Matcher part = KEY_PART.matcher(Page.brief(key));
+    Matcher part = KEY_PART.matcher(Page.shown(key));
     while (part.find()) {
       String name = CHARACTER_NAMES.getOrDefault(part.group(), part.group());
       if (part.group(1) == null) {

@@ -7,13 +7,16 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.AccessAdvice;
 import raftkv.cli.undo.Lookalikes;
+import raftkv.client.Keys;
 import raftkv.client.KvException;
 import raftkv.client.session.Outcome;
 import raftkv.html.Html;
@@ -261,16 +264,26 @@ final class Page {
 
   /** Adds such escapes to a key that was typed, and may have some already. */
   static String typed(String key) {
-    return UNSEEN_SPACE.matcher(Lookalikes.withBlanksEscaped(key)).replaceAll("\\\\s");
+    String visible = Lookalikes.withUncomposedEscaped(Lookalikes.withBlanksEscaped(key));
+    return UNSEEN_SPACE.matcher(visible).replaceAll("\\\\s");
   }
 
-  /** The same, shortened in the middle. */
+  /** Like {@link #shown}, but a checksum replaces the middle of a long name. */
   static String brief(String key) {
-    if (key.codePointCount(0, key.length()) <= MAX_NAME_CHARS) {
+    if (!isLong(key)) {
       return shown(key);
     }
-    String end = key.substring(key.offsetByCodePoints(key.length(), -MAX_NAME_CHARS / 2));
-    return shown(shorten(key, MAX_NAME_CHARS / 2) + end);
+    int from = key.offsetByCodePoints(0, MAX_NAME_CHARS / 2);
+    int to = key.offsetByCodePoints(key.length(), -MAX_NAME_CHARS / 2);
+    CRC32 middle = new CRC32();
+    middle.update(Keys.toBytes(key.substring(from, to)));
+    String checksum = HexFormat.of().toHexDigits((int) middle.getValue());
+    return shown(key.substring(0, from) + "…[" + checksum + "]…" + key.substring(to));
+  }
+
+  /** Whether {@link #brief} leaves out a part of it. */
+  static boolean isLong(String key) {
+    return key.codePointCount(0, key.length()) > MAX_NAME_CHARS;
   }
 
   static String shorten(String text, int maxChars) {

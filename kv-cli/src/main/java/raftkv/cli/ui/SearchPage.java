@@ -70,7 +70,8 @@ final class SearchPage {
   /** Returns whether it has reached the last key. */
   private boolean search(Store.Scope scope) {
     BooleanSupplier isLate = Store.deadline();
-    String wanted = text.toLowerCase(Locale.ROOT);
+    // Lower case would depend on the neighboring letters, for the Greek sigma.
+    String wanted = text.toUpperCase(Locale.ROOT);
     for (Span span : scope.spans()) {
       for (Span rest = rest(span); !rest.isEmpty(); rest = rest(span)) {
         if (searched >= MAX_STEP_KEYS || (searched > 0 && isLate.getAsBoolean())) {
@@ -94,7 +95,7 @@ final class SearchPage {
 
   /** Returns false if the key matches, but the page is full. */
   private boolean examine(KvEntry entry, String wanted) {
-    if (entry.key().toLowerCase(Locale.ROOT).contains(wanted)) {
+    if (entry.key().toUpperCase(Locale.ROOT).contains(wanted)) {
       if (matches.size() == FolderPage.ROWS || nameBytes > FolderPage.MAX_NAME_BYTES) {
         return false;
       }

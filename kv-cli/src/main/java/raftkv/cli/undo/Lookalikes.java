@@ -2,6 +2,8 @@ package raftkv.cli.undo;
 
 import java.text.Normalizer;
 import java.util.function.IntPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import raftkv.client.Keys;
 import raftkv.export.ExportFormat;
 
@@ -9,6 +11,8 @@ import raftkv.export.ExportFormat;
 public final class Lookalikes {
   /** Letters, marks and symbols that fonts draw as nothing or as a space. */
   private static final String FILLERS = "\u034f\u115f\u1160\u17b4\u17b5\u2800\u3164\uffa0";
+
+  private static final Pattern GRAPHEME = Pattern.compile("\\X");
 
   private Lookalikes() {}
 
@@ -48,6 +52,25 @@ public final class Lookalikes {
   /** Escapes white space and invisible characters, except for the plain space. */
   public static String withBlanksEscaped(String text) {
     return escape(text, c -> c != ' ' && isBlank(c));
+  }
+
+  /** Escapes letters that are not in Unicode's form NFC, and so look like the one that is. */
+  public static String withUncomposedEscaped(String text) {
+    if (isComposed(text)) {
+      return text;
+    }
+    return GRAPHEME
+        .matcher(text)
+        .replaceAll(
+            found -> {
+              String letter = found.group();
+              return Matcher.quoteReplacement(
+                  isComposed(letter) ? letter : escape(letter, c -> c > '~'));
+            });
+  }
+
+  private static boolean isComposed(String text) {
+    return Normalizer.isNormalized(text, Normalizer.Form.NFC);
   }
 
   /** Escapes all but visible ASCII, so that different texts never look the same. */

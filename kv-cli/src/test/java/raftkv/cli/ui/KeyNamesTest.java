@@ -56,6 +56,37 @@ class KeyNamesTest extends SharedBrowser {
   }
 
   @Test
+  void namesThatDifferInCompositionLookDifferent() {
+    List<String> names = List.of("cafe\u0301", "caf\u00e9", "\u1112\u1161", "\ud558", "हिंदी");
+    for (String name : names) {
+      assertThat(preview("accent/" + name).press("Save").text()).contains("Saved");
+      assertThat(value("accent/" + name)).isEqualTo("v");
+    }
+
+    assertThat(visitor.get("?prefix=accent/").rows())
+        .containsExactly("cafe\\xcc\\x81", "café", "हिंदी", "\\xe1\\x84\\x92\\xe1\\x85\\xa1", "하");
+  }
+
+  @Test
+  void longNamesThatDifferInTheMiddleLookDifferent() {
+    String half = "😀".repeat(100);
+    for (String middle : List.of("1", "2")) {
+      String key = "long/" + half + middle + half;
+      Shown preview = preview(key);
+      assertThat(preview.text()).contains(key);
+      assertThat(preview.press("Save").text()).contains("Saved", key);
+    }
+    client.put("long/" + half + half, "v");
+
+    assertThat(visitor.get("?prefix=long/").rows())
+        .hasSize(3)
+        .doesNotHaveDuplicates()
+        .contains(half + half)
+        .allMatch(name -> name.startsWith(half) && name.endsWith(half));
+    assertThat(preview("\\xff".repeat(64 << 10)).status).isEqualTo(200);
+  }
+
+  @Test
   void aDownloadKeepsItsName() {
     String key = "download/挨拶 \"1\"\n.txt";
     client.put(key, "v");
@@ -86,6 +117,13 @@ class KeyNamesTest extends SharedBrowser {
         .matches(page -> page.text().contains("Found 120 in "));
     assertThat(visitor.get(SearchPage.link("n".repeat(200))).text()).contains("Found 0 in ");
     assertThat(visitor.get(SearchPage.link("n".repeat(201))).status).isEqualTo(400);
+  }
+
+  @Test
+  void theSearchFindsALetterWhoseCaseDependsOnItsPosition() {
+    client.put("sigma/ΟΔΟΣΑ", "v");
+
+    assertThat(found(visitor.get(SearchPage.link("ΟΔΟΣ")))).containsExactly("sigma/ΟΔΟΣΑ");
   }
 
   @Test
