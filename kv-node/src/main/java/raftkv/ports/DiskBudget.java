@@ -99,6 +99,18 @@ public record DiskBudget(
     return freeBytes - segmentBytes >= kept;
   }
 
+  /**
+   * Whether a WAL without a spare segment gets one in the space that history takes in a checkpoint.
+   * A large delete enlarges the checkpoint until its history is dropped, which takes a log entry.
+   * As long as a checkpoint can return a segment, the WAL waits for that instead.
+   *
+   * @param withoutHistoryBytes the size of a checkpoint once all history is dropped
+   */
+  public boolean admitsSegmentToDropHistory(long withoutHistoryBytes, boolean hasOlderSegment) {
+    return !(hasOlderSegment && admitsCheckpoint())
+        && freeBytes - segmentBytes - copyReserveBytes() >= withoutHistoryBytes;
+  }
+
   public boolean admitsCheckpoint() {
     return freeBytes >= checkpointBytes;
   }

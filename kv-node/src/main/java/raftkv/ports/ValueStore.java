@@ -37,8 +37,12 @@ public interface ValueStore {
   /** Called once the state keeps large values on disk, from where readers may then hold them. */
   void enable();
 
-  /** Sets the size of the next checkpoint, for which disk space is reserved (safety rule 12.8). */
-  void reserve(long checkpointBytes);
+  /**
+   * Sets the size of the next checkpoint, for which disk space is reserved (safety rule 12.8).
+   *
+   * @param withoutHistoryBytes its size once all history is dropped
+   */
+  void reserve(long checkpointBytes, long withoutHistoryBytes);
 
   /** The disk's budget. Its free space is up to a second old. */
   DiskBudget budget();

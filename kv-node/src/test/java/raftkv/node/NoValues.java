@@ -46,7 +46,7 @@ public final class NoValues implements ValueStore {
   public void enable() {}
 
   @Override
-  public void reserve(long checkpointBytes) {}
+  public void reserve(long checkpointBytes, long withoutHistoryBytes) {}
 
   @Override
   public DiskBudget budget() {

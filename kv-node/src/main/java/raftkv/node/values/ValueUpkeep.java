@@ -5,6 +5,7 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.DiskBudget;
 import raftkv.ports.FormatLevel;
+import raftkv.ports.StateMachine;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
 
@@ -49,7 +50,8 @@ final class ValueUpkeep {
       ports.values().enable();
     }
     if (isReplayed()) {
-      ports.values().reserve(ports.machine().checkpointBytes());
+      StateMachine machine = ports.machine();
+      ports.values().reserve(machine.checkpointBytes(), machine.checkpointBytesWithoutHistory());
     }
     for (int i = 0; i < EVICTIONS_PER_TURN; i++) {
       ValueHandle stored = ports.values().pollStored();

@@ -73,8 +73,8 @@ public final class FileValueStore implements ValueStore {
   }
 
   @Override
-  public void reserve(long checkpointBytes) {
-    files.space().setCheckpointBytes(checkpointBytes);
+  public void reserve(long checkpointBytes, long withoutHistoryBytes) {
+    files.space().setCheckpointBytes(checkpointBytes, withoutHistoryBytes);
   }
 
   @Override

@@ -12,6 +12,7 @@ public final class SpaceMeter {
   private final IntSupplier fileBytes;
   private volatile long lastFreeBytes = Long.MAX_VALUE;
   private volatile long checkpointBytes = UNKNOWN;
+  private volatile long withoutHistoryBytes = Long.MAX_VALUE;
   private volatile long storedBytes;
   private volatile long segmentBytes;
   private volatile long inUseBytes;
@@ -51,8 +52,14 @@ public final class SpaceMeter {
     return checkpointBytes != UNKNOWN;
   }
 
-  public void setCheckpointBytes(long bytes) {
+  public void setCheckpointBytes(long bytes, long withoutHistoryBytes) {
+    this.withoutHistoryBytes = withoutHistoryBytes;
     checkpointBytes = bytes;
+  }
+
+  /** The size of a checkpoint once all history is dropped. Unlimited until the log is replayed. */
+  public long withoutHistoryBytes() {
+    return withoutHistoryBytes;
   }
 
   public void setStoredBytes(long bytes) {

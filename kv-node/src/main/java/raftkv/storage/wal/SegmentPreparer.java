@@ -3,11 +3,13 @@ package raftkv.storage.wal;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Shortage;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskBudget;
+import raftkv.ports.LogFiles;
 import raftkv.ports.Worker;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.io.IoCause;
@@ -26,6 +28,7 @@ final class SegmentPreparer {
   private final Worker fileWorker;
   private final WalTimer timer;
   private final Consumer<String> warnings;
+  private final Supplier<LogFiles> files;
   private final LongConsumer prepared;
   private final Consumer<StorageFailure> failed;
 
@@ -51,6 +54,7 @@ final class SegmentPreparer {
       DataDirectory directory,
       WalConfig config,
       SegmentedWal.Dependencies dependencies,
+      Supplier<LogFiles> files,
       LongConsumer prepared,
       Consumer<StorageFailure> failed) {
     this.disk = directory.disk();
@@ -59,6 +63,7 @@ final class SegmentPreparer {
     this.fileWorker = dependencies.fileWorker();
     this.timer = dependencies.timer();
     this.warnings = dependencies.warnings();
+    this.files = files;
     this.prepared = prepared;
     this.failed = failed;
   }
@@ -138,7 +143,10 @@ final class SegmentPreparer {
   }
 
   private boolean isAdmitted(long number, DiskBudget budget) {
-    return budget.admitsSegment(number > current + 1, number == currentAtStart + 1);
+    boolean hasSpare = number > current + 1;
+    boolean hasOlder = files.get().bytes() > config.segmentSizeBytes();
+    return budget.admitsSegment(hasSpare, number == currentAtStart + 1)
+        || (!hasSpare && budget.admitsSegmentToDropHistory(space.withoutHistoryBytes(), hasOlder));
   }
 
   private void afterError(long number, String file, IOException error) {

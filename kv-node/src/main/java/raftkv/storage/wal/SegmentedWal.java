@@ -122,6 +122,7 @@ public final class SegmentedWal implements LogStore {
             directory,
             config,
             dependencies,
+            this::files,
             number -> diskWorker.execute(() -> onPrepared(number)),
             failure -> diskWorker.execute(() -> fail(failure)));
     remover =

@@ -204,6 +204,11 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
+  public long checkpointBytesWithoutHistory() {
+    return machine.checkpointBytesWithoutHistory();
+  }
+
+  @Override
   public long storedValueBytes() {
     return machine.storedValueBytes();
   }
