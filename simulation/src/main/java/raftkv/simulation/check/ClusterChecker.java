@@ -223,6 +223,7 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
         found.entries().size(),
         found.commitIndex());
     running[node.value()] = true;
+    elections.started(node);
     promises.started(node, found);
     if (found.hardState().incarnation().isNone()) {
       committedWhenNew[node.value()] = committed.lastIndex();

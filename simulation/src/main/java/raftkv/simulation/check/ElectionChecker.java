@@ -1,5 +1,7 @@
 package raftkv.simulation.check;
 
+import java.util.HashSet;
+import java.util.Set;
 import raftkv.raft.Envelope;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
@@ -20,6 +22,9 @@ final class ElectionChecker {
   /** By term: the leader's number, 0 if none is known. */
   private final LongList leaders = new LongList();
 
+  /** The nodes that have led since their process started. */
+  private final Set<NodeId> ledSinceStart = new HashSet<>();
+
   private long lastLeader;
   private long leaderChanges;
 
@@ -39,6 +44,11 @@ final class ElectionChecker {
     return (int) lastLeader;
   }
 
+  /** A former leader starts as a follower, and may replace its log by a snapshot of its term. */
+  void started(NodeId node) {
+    ledSinceStart.remove(node);
+  }
+
   void sent(Envelope envelope) {
     if (envelope.message() instanceof RaftMessage.AppendEntries) {
       leads(envelope.from(), envelope.term());
@@ -46,6 +56,7 @@ final class ElectionChecker {
   }
 
   private void leads(NodeId node, long term) {
+    ledSinceStart.add(node);
     while (leaders.size() <= term) {
       leaders.add(0);
     }
@@ -69,7 +80,7 @@ final class ElectionChecker {
       leads(node, term); // a sole voter may have nobody to send appends to
     }
     boolean leads = term < leaders.size() && leaders.at((int) term) == node.value();
-    if (leads && (write.cutAt() > 0 || write.reset() != null)) {
+    if (leads && ledSinceStart.contains(node) && (write.cutAt() > 0 || write.reset() != null)) {
       throw violations.violated(
           CHECKER, "node " + node + " leads term " + term + " and cuts its log: " + write);
     }
