@@ -23,21 +23,30 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.net.NettyLoop;
+import raftkv.ports.StreamControl;
 import raftkv.server.runtime.ExecutorEventLoop;
 
 /** A response that a worker serializes, over a real socket. A message is that many zeros. */
 @Timeout(60)
 class SendOnWorkerTest {
-  private static final int RESPONSE_BYTES = 3 << 20;
+  /** More than gRPC's largest buffer, which it queues only when it is full. */
+  private static final int PART_BYTES = 3 << 19;
+
+  private static final int RESPONSE_BYTES = 2 * PART_BYTES + 1;
 
   @AutoClose private final NettyLoop netty = new NettyLoop("kv-test-worker");
   private final CompletableFuture<Void> firstPartArrived = new CompletableFuture<>();
+  private final CompletableFuture<Void> secondPartArrived = new CompletableFuture<>();
+  private final AtomicInteger flushes = new AtomicInteger();
   private final MethodDescriptor<Integer, Integer> method =
       MethodDescriptor.newBuilder(new Zeros(), new Zeros())
           .setType(MethodDescriptor.MethodType.UNARY)
@@ -45,7 +54,7 @@ class SendOnWorkerTest {
           .build();
 
   @Test
-  void sendsTheFirstPartBeforeTheLastIsSerialized() throws Exception {
+  void flushesUntilTheResponseIsSerialized() throws Exception {
     var service =
         ServerServiceDefinition.builder("test").addMethod(method, (call, headers) -> respond(call));
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -60,18 +69,28 @@ class SendOnWorkerTest {
 
       assertThat(ClientCalls.blockingUnaryCall(channel, method, options, 0))
           .isEqualTo(RESPONSE_BYTES);
+      int total = flushesAfterDueTimers();
+      assertThat(flushesAfterDueTimers()).isEqualTo(total);
     } finally {
       firstPartArrived.cancel(false);
+      secondPartArrived.cancel(false);
       channel.shutdownNow();
       server.shutdownNow();
     }
+  }
+
+  /** Timers run in the order of their deadlines, so a pending flush runs before this one. */
+  private int flushesAfterDueTimers() throws Exception {
+    return netty.executor().schedule(flushes::get, 10, TimeUnit.MILLISECONDS).get();
   }
 
   private ServerCall.Listener<Integer> respond(ServerCall<Integer, Integer> started) {
     var loop =
         new ExecutorEventLoop(
             netty.executor(), (thread, failure) -> firstPartArrived.completeExceptionally(failure));
-    var call = new GuardedCall<>(started, method, netty.connections().startingStream(), loop);
+    var control =
+        new Counted(Objects.requireNonNull(netty.connections().startingStream()), flushes);
+    var call = new GuardedCall<>(started, method, control, loop);
     call.request(1);
     return new ServerCall.Listener<>() {
       @Override
@@ -83,6 +102,24 @@ class SendOnWorkerTest {
             () -> call.close(Status.OK, new Metadata()));
       }
     };
+  }
+
+  private record Counted(StreamControl stream, AtomicInteger flushes) implements StreamControl {
+    @Override
+    public void onProgress(Runnable action) {
+      stream.onProgress(action);
+    }
+
+    @Override
+    public void flush() {
+      flushes.incrementAndGet();
+      stream.flush();
+    }
+
+    @Override
+    public void reset() {
+      stream.reset();
+    }
   }
 
   private final class Zeros implements MethodDescriptor.Marshaller<Integer> {
@@ -101,7 +138,7 @@ class SendOnWorkerTest {
     }
   }
 
-  /** Serializes its last byte only when the client has received a part of the others. */
+  /** After each part, waits until the client has received some of it. */
   private final class HeldBack extends ByteArrayInputStream implements KnownLength, Drainable {
     HeldBack(int bytes) {
       super(new byte[bytes]);
@@ -110,8 +147,10 @@ class SendOnWorkerTest {
     @Override
     public int drainTo(OutputStream target) throws IOException {
       if (count > 0) {
-        target.write(buf, 0, count - 1);
+        target.write(buf, 0, PART_BYTES);
         firstPartArrived.join();
+        target.write(buf, PART_BYTES, PART_BYTES);
+        secondPartArrived.join();
         target.write(0);
       }
       return count;
@@ -123,9 +162,14 @@ class SendOnWorkerTest {
     public ClientStreamTracer newClientStreamTracer(
         ClientStreamTracer.StreamInfo info, Metadata headers) {
       return new ClientStreamTracer() {
+        private final AtomicLong received = new AtomicLong();
+
         @Override
-        public void inboundMessage(int number) {
+        public void inboundWireSize(long bytes) {
           firstPartArrived.complete(null);
+          if (received.addAndGet(bytes) > PART_BYTES) {
+            secondPartArrived.complete(null);
+          }
         }
       };
     }
