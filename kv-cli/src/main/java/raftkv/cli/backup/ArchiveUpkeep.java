@@ -191,10 +191,12 @@ public final class ArchiveUpkeep implements Runnable {
   }
 
   /** Scans the directory, and publishes what can be restored. */
-  private Archive survey() throws IOException {
+  private Archive survey() throws IOException, InterruptedException {
     long index = durableIndex.getAsLong();
     try {
       Archive archive = scan();
+      // After an interrupt, every read fails.
+      throwIfStopped();
       boolean hasBadFile = archive.problems().stream().anyMatch(ArchiveUpkeep::isBadFile);
       if (!hasBadFile) {
         suspects.clear();
@@ -264,7 +266,7 @@ public final class ArchiveUpkeep implements Runnable {
     reported = problems;
   }
 
-  private void tidy(Archive before) throws IOException {
+  private void tidy(Archive before) throws IOException, InterruptedException {
     boolean urgent = needsSpace;
     needsSpace = false;
     Predicate<Path> isSettled = file -> urgent || isOlder(file, GRACE);

@@ -13,7 +13,6 @@ import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
-import raftkv.cli.common.AtExit;
 
 /**
  * A backup that is being written. It lies beside its target under another name, readable by its
@@ -33,7 +32,6 @@ public final class BackupFile implements AutoCloseable {
 
   private final Path unfinished;
   private final FileChannel channel;
-  private final AtExit atExit;
   private long sizeBytes;
   private long syncedBytes;
   private boolean complete;
@@ -41,7 +39,6 @@ public final class BackupFile implements AutoCloseable {
   private BackupFile(Path unfinished, FileChannel channel) {
     this.unfinished = unfinished;
     this.channel = channel;
-    this.atExit = new AtExit(this::delete);
   }
 
   /** Creates the file beside its target. */
@@ -99,7 +96,6 @@ public final class BackupFile implements AutoCloseable {
       Files.move(unfinished, target);
     }
     complete = true;
-    atExit.forget();
     forceDirectory();
     return keys;
   }
@@ -141,13 +137,12 @@ public final class BackupFile implements AutoCloseable {
   public void close() throws IOException {
     channel.close();
     if (!complete) {
-      atExit.forget();
       Files.deleteIfExists(unfinished);
     }
   }
 
-  /** The process ends: what is written so far goes. */
-  private void delete() {
+  /** Deletes what is written so far, for a process that ends without {@link #close}. */
+  void abandon() {
     try {
       Files.deleteIfExists(unfinished);
     } catch (IOException stays) {

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.AtExit;
 import raftkv.cli.common.BackupReports;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
@@ -63,8 +64,13 @@ final class BackupTransfer {
   private void receive(ClusterCalls cluster, int endpoint, Duration timeout) throws IOException {
     try (BackupFile file = BackupFile.beside(target);
         Messages messages = new Messages(root, file)) {
-      BackupResponse last = Futures.on(cluster.backup(endpoint, REQUEST, timeout, messages));
-      report(messages.first, file.sizeBytes(), file.finish(target, last.getSha256(), replace));
+      AtExit interrupt = new AtExit(file::abandon);
+      try {
+        BackupResponse last = Futures.on(cluster.backup(endpoint, REQUEST, timeout, messages));
+        report(messages.first, file.sizeBytes(), file.finish(target, last.getSha256(), replace));
+      } finally {
+        interrupt.forget();
+      }
     }
     reportSaved(cluster, endpoint);
   }

@@ -1,6 +1,7 @@
 package raftkv.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.FileSystem;
@@ -22,10 +23,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.archive.Archive;
+import raftkv.archive.ArchiveWriter;
 import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.cli.CallFixture;
 import raftkv.cli.CallFixture.Call;
+import raftkv.client.KvClient;
 import raftkv.proto.kv.v1.ArchiveFault;
 
 /** {@code backup --follow} against members whose logs the test sets. */
@@ -285,6 +288,28 @@ class ArchiverTest {
 
     assertThat(ranges()).isEqualTo("10-20 30-31 50-51 70-71");
     assertThat(archive().problems()).allMatch(problem -> problem.kind() == Problem.Kind.NOTE);
+  }
+
+  @Test
+  void aStopDuringAScanDoesNotMakeFilesUnreadable() throws Exception {
+    String clusterId = archivedFrom10To20().cluster;
+    try (ArchiveWriter writer = ArchiveWriter.open(directory);
+        KvClient client = KvClient.connect(fixture.cluster().config())) {
+      ArchiveUpkeep upkeep =
+          new ArchiveUpkeep(
+              writer,
+              new Archiver.Settings(7, Duration.ofDays(1), Duration.ofMinutes(1), 300),
+              new ArchiverLog(System.err, ArchiverClock.SYSTEM),
+              ArchiverClock.SYSTEM,
+              () -> 20,
+              () -> new Archiver.Source(new Members.Remote(client.cluster()), 0, clusterId));
+      upkeep.check();
+
+      Thread.currentThread().interrupt();
+
+      assertThatThrownBy(upkeep::check).isInstanceOf(InterruptedException.class);
+      assertThat(upkeep.coverage().lastIndex()).isEqualTo(20);
+    }
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.zip.CRC32C;
 import raftkv.client.fake.Refusal;
@@ -39,6 +40,11 @@ final class ScriptedMember extends ClusterServiceGrpc.ClusterServiceImplBase {
   volatile Map<Long, String> hashes = Map.of();
   volatile boolean hangs;
   volatile boolean refusesOnce;
+  volatile boolean hasHangingStream;
+
+  /** A backup's last message waits for this. */
+  volatile CompletableFuture<?> backupEnd = CompletableFuture.completedFuture(null);
+
   final List<ReportBackupRequest> reports = new CopyOnWriteArrayList<>();
 
   ScriptedMember(long index) throws IOException {
@@ -64,6 +70,7 @@ final class ScriptedMember extends ClusterServiceGrpc.ClusterServiceImplBase {
     long last = index;
     long after = request.getAfterIndex() == 0 ? last : request.getAfterIndex();
     if (hangs) {
+      hasHangingStream = true;
       return;
     }
     if (refusesOnce) {
@@ -107,8 +114,12 @@ final class ScriptedMember extends ClusterServiceGrpc.ClusterServiceImplBase {
     ResponseHeader.Builder header = ResponseHeader.newBuilder().setClusterId(cluster);
     client.onNext(BackupResponse.newBuilder().setHeader(header).setIndex(at).build());
     client.onNext(BackupResponse.newBuilder().setData(ByteString.copyFrom(file.array())).build());
-    client.onNext(BackupResponse.newBuilder().setSha256(sha256(file.array())).build());
-    client.onCompleted();
+    var unused =
+        backupEnd.thenRun(
+            () -> {
+              client.onNext(BackupResponse.newBuilder().setSha256(sha256(file.array())).build());
+              client.onCompleted();
+            });
   }
 
   private static int checksum(ByteBuffer bytes, int offset, int length) {
