@@ -15,6 +15,8 @@ import raftkv.proto.kv.v1.StatusResponse;
 
 /** {@code kv-cli backup --follow} with its defaults, an operator's certificate and moved clocks. */
 final class ArchiverProcess {
+  private static final Duration BASE_EVERY = Duration.ofDays(1);
+
   private final Deployment site;
   private final Path archive;
   private final long startMillis = System.currentTimeMillis();
@@ -52,14 +54,34 @@ final class ArchiverProcess {
   }
 
   /**
+   * Waits for the base that a jump has made due. The next jump would time out its transfer, and
+   * nothing is pruned before there are enough bases, however old they are.
+   */
+  void awaitCurrentBase() throws IOException {
+    daemon.await(
+        "takes a base on " + site.clocks,
+        () -> {
+          dateNewFiles();
+          long oldestMillis = movedMillis() - BASE_EVERY.toMillis();
+          return files()
+              .anyMatch(
+                  file -> file.getName().endsWith(".snap") && file.lastModified() > oldestMillis);
+        });
+  }
+
+  /**
    * Gives new files the time of the moved clocks. The kernel dates them by the real one, and the
    * archiver decides by their age. A base that is dated late only causes an extra base.
    */
   void dateNewFiles() {
-    long nowMillis = System.currentTimeMillis() + site.clocks.age().toMillis();
+    long nowMillis = movedMillis();
     files()
         .filter(file -> file.lastModified() <= System.currentTimeMillis())
         .forEach(file -> file.setLastModified(nowMillis));
+  }
+
+  private long movedMillis() {
+    return System.currentTimeMillis() + site.clocks.age().toMillis();
   }
 
   private Stream<File> files() {

@@ -164,6 +164,7 @@ class YearRun {
       archiver.dateNewFiles();
       site.clocks.advance(time);
       useAll();
+      archiver.awaitCurrentBase();
     }
   }
 
