@@ -33,9 +33,11 @@ measure() {
       "$bench/control-plane.sh" --phases idle:25
       ;;
     warm)
-      "$bench/control-plane.sh" --rounds 5 --compact-seconds 10 --phases load,warm-up:50,watchers:4,unpaged:3 \
-        --turns updates:10,watchers:3,list:3,unpaged:3 ${BENCH_BASELINE:+--baseline "$BENCH_BASELINE"}
-      "$bench/control-plane.sh" --rounds 5 --compact-seconds 10 --rate 1500 --phases load,warm-up:30 --turns updates:12
+      # Each turn starts with a warm-up: after a wait, etcd often runs at half its rate for some seconds.
+      "$bench/control-plane.sh" --rounds 5 --compact-seconds 10 --phases load,warm-up:40,watchers:4,unpaged:3 \
+        --turns warm-up:12,updates:10,watchers:3,list:3,unpaged:3 ${BENCH_BASELINE:+--baseline "$BENCH_BASELINE"}
+      "$bench/control-plane.sh" --rounds 5 --compact-seconds 10 --rate 1500 --phases load,warm-up:20 \
+        --turns warm-up:10,updates:10
       ;;
     small-values)
       rm -f "$results/levels.jsonl"
