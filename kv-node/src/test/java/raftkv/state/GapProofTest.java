@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static raftkv.state.TestLog.bytes;
 
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -267,6 +268,27 @@ final class GapProofTest {
     assertThat(prefix("app/quiet/", from)).isEmpty();
     assertThat(key("app/rare/2", from)).isEmpty();
     assertThat(gone).allMatch(key -> key(key, from).equals(List.of(COMPACTED)));
+  }
+
+  /** Allocation stands for the work of the turn, which must not outlast an election timeout. */
+  @Test
+  @Tag("long")
+  void aLargeDeleteIsRecordedInSpansThatHideNoKey() {
+    List<String> gone = IntStream.range(0, 1 << 17).mapToObj(i -> "k" + i).toList();
+    putAll(gone);
+    long from = startGap();
+    delete("k");
+    TrimHistory trim = new TrimHistory(startGap());
+    var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    log.apply(trim);
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(300L * gone.size());
+    DroppedDeletes table = history().droppedDeletes;
+    assertThat(gone).noneMatch(key -> table.since(from, KeyRange.only(bytes(key))).isEmpty());
+    assertThat(prefix("j", from)).isEmpty();
+    assertThat(prefix("l", from)).isEmpty();
   }
 
   @Test

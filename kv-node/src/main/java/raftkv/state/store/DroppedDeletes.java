@@ -37,6 +37,9 @@ public final class DroppedDeletes {
   /** Bounds a turn: if one trim drops more deletes before its last revision, the table restarts. */
   public static final int MAX_DELETES_AT_ONCE = 1 << 18;
 
+  /** Bounds a turn: a revision with more changes is recorded as spans of neighboring deletes. */
+  private static final int SPANS_PER_REVISION = 1 << 14;
+
   private static final int FORMAT = 1;
 
   /** The ranges do not overlap, and are found by their first key. */
@@ -101,13 +104,39 @@ public final class DroppedDeletes {
       skipTo(start);
       return;
     }
-    for (long number = first; number < end; number++) {
-      if (records.chunkOf(number).isDelete(number)) {
-        History.Change change = records.chunkOf(number).change(number);
-        add(new Deleted(rangeOf(change.key()), change.index()));
-      }
+    long number = first;
+    while (number < end) {
+      number =
+          records.chunkOf(number).isDelete(number) ? addRevision(records, number, end) : number + 1;
     }
     to = start;
+  }
+
+  /** Adds a delete and the others of its revision. Returns the number of the record after them. */
+  private long addRevision(Records.Table records, long first, long end) {
+    long after = records.afterDeletes(1, first, end);
+    long step = 1 + (after - first) / SPANS_PER_REVISION;
+    for (long number = first; number < after; number += step) {
+      addSpan(records, number, Math.min(number + step, after));
+    }
+    return after;
+  }
+
+  /** Adds one range for all deletes among some records of one revision. */
+  private void addSpan(Records.Table records, long first, long end) {
+    byte[] lowest = null;
+    byte[] highest = null;
+    for (long number = first; number < end; number++) {
+      if (records.chunkOf(number).isDelete(number)) {
+        byte[] key = records.chunkOf(number).change(number).key();
+        lowest = lowest == null || Arrays.compareUnsigned(key, lowest) < 0 ? key : lowest;
+        highest = highest == null || Arrays.compareUnsigned(key, highest) > 0 ? key : highest;
+      }
+    }
+    if (lowest != null && highest != null) {
+      long index = records.chunkOf(first).change(first).index();
+      add(new Deleted(rangeOf(lowest).span(rangeOf(highest)), index));
+    }
   }
 
   private static KeyRange rangeOf(byte[] key) {
