@@ -211,7 +211,4 @@ public interface StateMachine {
 
   /** An upper estimate of the size of a checkpoint of this state. */
   long checkpointBytes();
-
-  /** The same, after this node has dropped all the history that its format level lets it drop. */
-  long checkpointBytesWithoutHistory();
 }

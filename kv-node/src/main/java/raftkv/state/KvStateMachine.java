@@ -368,13 +368,6 @@ public final class KvStateMachine implements StateMachine {
     return StateFormat.estimateBytes(heapBytes(), operations.store.count(), changes);
   }
 
-  @Override
-  public long checkpointBytesWithoutHistory() {
-    return FormatLevel.of(level()).hasOnlineLimits()
-        ? StateFormat.estimateBytes(dataBytes(), operations.store.count(), 0)
-        : checkpointBytes();
-  }
-
   /** The size of the present keys, values and leases, in memory and on disk. */
   public long liveBytes() {
     return operations.dataBytes()

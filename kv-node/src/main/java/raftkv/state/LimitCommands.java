@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.LimitBook;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
+import raftkv.state.image.StateFormat;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.Limit;
 import raftkv.state.model.OnlineLimits;
@@ -63,6 +64,13 @@ record LimitCommands(
   @Override
   public long bytesWithoutHistory() {
     return liveBytes + answers.sessions().heapBytes();
+  }
+
+  @Override
+  public long checkpointBytesWithoutHistory() {
+    Operations operations = answers.operations();
+    long heapBytes = operations.dataBytes() + answers.sessions().heapBytes();
+    return StateFormat.estimateBytes(heapBytes, operations.store.count(), 0);
   }
 
   @Override

@@ -34,8 +34,7 @@ final class SpaceForCheckpointsTest {
     }
     node.dropHistory();
     node.checkpoint();
-    node.values.reserve(
-        node.machine.checkpointBytes(), node.machine.checkpointBytesWithoutHistory());
+    node.values.reserve(node.machine.checkpointBytes(), node.machine.checkpointBytes());
   }
 
   /** Two threads take space at once, and the segment has not taken its share yet. */

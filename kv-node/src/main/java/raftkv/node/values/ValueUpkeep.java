@@ -5,7 +5,7 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.DiskBudget;
 import raftkv.ports.FormatLevel;
-import raftkv.ports.StateMachine;
+import raftkv.ports.LimitBook;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
 
@@ -50,8 +50,9 @@ final class ValueUpkeep {
       ports.values().enable();
     }
     if (isReplayed()) {
-      StateMachine machine = ports.machine();
-      ports.values().reserve(machine.checkpointBytes(), machine.checkpointBytesWithoutHistory());
+      long bytes = ports.machine().checkpointBytes();
+      LimitBook book = ports.machine().limitBook();
+      ports.values().reserve(bytes, book == null ? bytes : book.checkpointBytesWithoutHistory());
     }
     for (int i = 0; i < EVICTIONS_PER_TURN; i++) {
       ValueHandle stored = ports.values().pollStored();

@@ -204,11 +204,6 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
-  public long checkpointBytesWithoutHistory() {
-    return machine.checkpointBytesWithoutHistory();
-  }
-
-  @Override
   public long storedValueBytes() {
     return machine.storedValueBytes();
   }
