@@ -43,17 +43,8 @@ final class KeyPage {
     boolean isLeased = entry != null && entry.leaseId() != 0;
     String poll = isLeased ? Page.ALWAYS : HistoryPage.pollLink(place, found.by().appliedIndex());
     Page page = new Page(store, place.title(), Page.Tab.KEYS, poll).heading(place);
-    page.button("", "History", place.link("history"), "h");
-    if (entry != null) {
-      page.button("", "Download", place.link("download"), "");
-    }
     KubernetesObject object = KubernetesObject.in(entry);
-    if (!store.isReadOnly() && entry != null) {
-      page.button("danger", "Delete…", place.link("delete"), "");
-    }
-    if (!store.isReadOnly() && object == null) {
-      page.button("primary", entry == null ? "Create" : "Edit", place.link("edit"), "e");
-    }
+    addButtons(page, place, entry != null, object == null);
     page.endHeading();
     if (entry == null) {
       if (form.number("deleted") > 0) {
@@ -77,6 +68,19 @@ final class KeyPage {
       page.html.add("p", "name", Page.shown(place.name())).end();
     }
     return page.reply();
+  }
+
+  private void addButtons(Page page, Place place, boolean exists, boolean isEditable) {
+    page.button("", "History", place.link("history"), "h");
+    if (exists) {
+      page.button("", "Download", place.link("download"), "");
+    }
+    if (!store.isReadOnly() && exists) {
+      page.button("danger", "Delete…", place.link("delete"), "");
+    }
+    if (!store.isReadOnly() && isEditable) {
+      page.button("primary", exists ? "Edit" : "Create", place.link("edit"), "e");
+    }
   }
 
   private static void addObject(Html html, KubernetesObject object) {
