@@ -77,7 +77,7 @@ final class OutageDrill {
     await("a follower does not catch up", () -> isAcknowledgedBy(node));
     SimNode leader = leader();
     NodeView before = view(leader);
-    if (node.equals(leader)) {
+    if (node.equals(leader) || !node.disk().hasOldVolume()) {
       return;
     }
     world.remount(node);

@@ -511,8 +511,11 @@ public final class SimWorld {
     if (node.isUp()) {
       end(node, SimNode.End.POWER_CUT);
     }
-    node.disk().remount();
-    checker.remounted(node.id());
+    // A disk with a faulty write keeps no copy.
+    if (node.disk().hasOldVolume()) {
+      node.disk().remount();
+      checker.remounted(node.id());
+    }
     startLater(node, Xoshiro256.between(faultRandom, 50, 2_000) * Timeline.MILLI);
   }
 
