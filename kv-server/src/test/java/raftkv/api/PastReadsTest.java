@@ -60,6 +60,17 @@ class PastReadsTest {
   }
 
   @Test
+  void aListAndACountOfAPrefixNameTheIndexThatTheyRead() {
+    put("a", "1");
+
+    var list = service.kv.list(ListRequest.newBuilder().setPrefix("a").build());
+    var count = service.kv.count(CountRequest.newBuilder().setPrefix("a").build());
+
+    assertThat(list.getIndex()).isPositive().isEqualTo(list.getHeader().getAppliedIndex());
+    assertThat(count.getIndex()).isEqualTo(list.getIndex());
+  }
+
+  @Test
   void allPagesAreOfTheIndexOfTheFirst() {
     put("a", "1");
     put("b", "1");

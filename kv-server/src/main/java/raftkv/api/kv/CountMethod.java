@@ -22,11 +22,6 @@ final class CountMethod extends DataMethod<CountRequest, CountResponse> {
             .or(request.hasBinaryKeys(), request.getBinaryKeys())
             .orAll(data.fields());
     long atIndex = request.getAtIndex();
-    boolean isNew =
-        atIndex != 0
-            || request.hasBinaryKeys()
-            || !request.getFrom().isEmpty()
-            || !request.getTo().isEmpty();
     data.scanAt(
         keys,
         atIndex,
@@ -38,7 +33,7 @@ final class CountMethod extends DataMethod<CountRequest, CountResponse> {
                 CountResponse.newBuilder()
                     .setHeader(header)
                     .setCount(view.entriesAt(atIndex, keys).count(keys))
-                    .setIndex(isNew ? ListMethod.indexOfState(atIndex, header) : 0)
+                    .setIndex(ListMethod.indexOfState(atIndex, header))
                     .build()));
   }
 

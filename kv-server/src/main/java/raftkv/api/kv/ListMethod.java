@@ -58,19 +58,10 @@ final class ListMethod extends DataMethod<ListRequest, ListResponse> {
       response.addEntries(
           request.getKeysOnly() ? EntryMessages.withoutValue(entry) : EntryMessages.entry(entry));
     }
-    boolean isNew =
-        atIndex != 0
-            || request.getReverse()
-            || request.hasBinaryKeys()
-            || !request.getFrom().isEmpty()
-            || !request.getTo().isEmpty();
-    return response.setIndex(isNew ? indexOfState(atIndex, header) : 0).build();
+    return response.setIndex(indexOfState(atIndex, header)).build();
   }
 
-  /**
-   * Returns the index of the state that was read. A response names it if the request has fields
-   * that the first release does not know. So a client sees whether they were ignored.
-   */
+  /** Returns the index of the state that was read. */
   static long indexOfState(long atIndex, ResponseHeader header) {
     return atIndex == 0 ? header.getAppliedIndex() : atIndex;
   }
