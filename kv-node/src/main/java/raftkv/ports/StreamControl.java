@@ -1,9 +1,18 @@
 package raftkv.ports;
 
+import java.util.function.Consumer;
+
 /** What gRPC does not expose of the stream of one call. Called on the loop. */
 public interface StreamControl {
   /** Runs the action whenever the client reports that it has consumed data of the stream. */
   void onProgress(Runnable action);
+
+  /**
+   * Runs the action with a description if the first request exceeds the size limit, and discards
+   * the stream's data. The action must close the call. Without one, gRPC resets the stream, and
+   * most clients then report CANCELLED, whatever status they have received.
+   */
+  void onOversizedRequest(Consumer<String> action);
 
   /** Starts to send what has been serialized so far. gRPC would wait for the end of the message. */
   void flush();

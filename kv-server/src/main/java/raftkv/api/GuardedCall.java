@@ -8,6 +8,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import java.util.function.Consumer;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
@@ -178,6 +179,13 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   public void onProgress(Runnable action) {
     if (control != null) {
       control.onProgress(action);
+    }
+  }
+
+  /** See {@link StreamControl#onOversizedRequest}. */
+  void onOversizedRequest(Consumer<String> action) {
+    if (control != null) {
+      control.onOversizedRequest(action);
     }
   }
 

@@ -11,9 +11,9 @@ import raftkv.errors.Causes;
 import raftkv.ports.EventLoop;
 
 /**
- * Refuses requests that cannot be parsed, for every method. The caller gets an error with details,
- * and the handler does not see the request. Without this guard gRPC would answer UNKNOWN and log a
- * stack trace.
+ * Refuses requests that are too large or cannot be parsed, for every method. The caller gets an
+ * error with details, and the handler does not see the request. Without this guard gRPC would
+ * answer UNKNOWN and log a stack trace.
  *
  * <p>Every event of every call passes here, so this is also where the thread is checked (ADR 35).
  */
@@ -38,7 +38,9 @@ final class MessageGuard {
 
   /** Returns what receives the transport's events for a call that has just started. */
   <Q> ServerCall.Listener<Received<Q>> listenerOf(GuardedCall<Q, ?> call) {
-    return new Events<>(call);
+    Events<Q> events = new Events<>(call);
+    call.onOversizedRequest(why -> events.refuse(Status.RESOURCE_EXHAUSTED.withDescription(why)));
+    return events;
   }
 
   /**

@@ -7,8 +7,8 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reason why gRPC ended a call although the caller is still connected: a message above the size
- * limit, or one that cannot be decompressed. Handlers only see a cancelled call.
+ * The reason why gRPC ended a call although the caller is still connected, such as a message that
+ * cannot be decompressed. Handlers only see a cancelled call.
  */
 final class TransportFault extends ServerStreamTracer {
   static final ServerStreamTracer.Factory FACTORY =

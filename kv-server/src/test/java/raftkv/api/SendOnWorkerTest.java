@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -108,6 +109,11 @@ class SendOnWorkerTest {
     @Override
     public void onProgress(Runnable action) {
       stream.onProgress(action);
+    }
+
+    @Override
+    public void onOversizedRequest(Consumer<String> action) {
+      stream.onOversizedRequest(action);
     }
 
     @Override

@@ -15,13 +15,16 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.StatusProto;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -84,6 +87,30 @@ class ForeignBytesTest {
     assertThatItServes(channel);
   }
 
+  /**
+   * Java's client ignores a reset that follows the status, while Python's reports it as CANCELLED.
+   * Node's sends the whole message in any case, so it needs the flow-control window for that.
+   */
+  @Test
+  void refusalOfALargeMessageIsNotFollowedByAReset() throws Exception {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), cluster.port(1))) {
+      socket.setSoTimeout(60_000);
+      Frames frames = new Frames(socket);
+      frames.startCall("/kv.v1.KvService/Put");
+      byte[] part = new byte[16_000];
+      ByteBuffer.wrap(part).putInt(1, 5 << 20);
+
+      frames.write(Frames.DATA, 0, 1, part);
+      assertThat(frames.readThrough(Frames.HEADERS, 1)).doesNotContain(Frames.RST_STREAM);
+      frames.write(Frames.PING, 0, 0, new byte[8]);
+      assertThat(frames.readThrough(Frames.PING, 0)).doesNotContain(Frames.RST_STREAM);
+      for (int i = 0; i < 3; i++) {
+        frames.write(Frames.DATA, 0, 1, part);
+      }
+      assertThat(frames.readThrough(Frames.WINDOW_UPDATE, 1)).doesNotContain(Frames.RST_STREAM);
+    }
+  }
+
   @Test
   void wronglyCompressedMessageIsRefusedWithDetails() throws Exception {
     CompressorRegistry liars = CompressorRegistry.newEmptyInstance();
@@ -142,6 +169,61 @@ class ForeignBytesTest {
         Objects.requireNonNull(StatusProto.fromThrowable(refusal), "details").getDetailsList();
     assertThat(details).as("details of %s", refusal.getStatus()).isNotEmpty();
     return details.get(0).unpack(ErrorInfo.class);
+  }
+
+  /** The frames of an HTTP/2 connection, which gRPC's clients hide. */
+  private record Frames(Socket socket) {
+    static final int DATA = 0;
+    static final int HEADERS = 1;
+    static final int RST_STREAM = 3;
+    static final int SETTINGS = 4;
+    static final int PING = 6;
+    static final int WINDOW_UPDATE = 8;
+    static final int END_HEADERS = 4;
+
+    /** Opens stream 1. Each header is a literal without compression. */
+    void startCall(String path) throws IOException {
+      socket.getOutputStream().write(ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+      write(SETTINGS, 0, 0, new byte[0]);
+      String headers =
+          header(":method", "POST")
+              + header(":scheme", "http")
+              + header(":path", path)
+              + header(":authority", "localhost")
+              + header("content-type", "application/grpc")
+              + header("te", "trailers");
+      write(HEADERS, END_HEADERS, 1, ascii(headers));
+    }
+
+    private static String header(String name, String value) {
+      return "\0" + (char) name.length() + name + (char) value.length() + value;
+    }
+
+    private static byte[] ascii(String text) {
+      return text.getBytes(StandardCharsets.US_ASCII);
+    }
+
+    void write(int type, int flags, int stream, byte[] payload) throws IOException {
+      ByteBuffer frame = ByteBuffer.allocate(9 + payload.length);
+      frame.putInt(payload.length << 8 | type).put((byte) flags).putInt(stream).put(payload);
+      socket.getOutputStream().write(frame.array());
+    }
+
+    /** Returns the types of the frames that arrive, up to the first of this type and stream. */
+    List<Integer> readThrough(int type, int stream) throws IOException {
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      List<Integer> types = new ArrayList<>();
+      while (true) {
+        int lengthAndType = in.readInt();
+        in.skipNBytes(1);
+        int ofStream = in.readInt();
+        in.skipNBytes(lengthAndType >>> 8);
+        types.add(lengthAndType & 0xFF);
+        if ((lengthAndType & 0xFF) == type && ofStream == stream) {
+          return types;
+        }
+      }
+    }
   }
 
   /** A codec that claims to compress. */

@@ -1,5 +1,6 @@
 package raftkv.net.inbound;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
 
@@ -42,6 +43,10 @@ public final class Http1Call implements StartingCall {
   public void onProgress(Runnable action) {
     onProgress = action;
   }
+
+  /** The HTTP server checks the size before the call starts. */
+  @Override
+  public void onOversizedRequest(Consumer<String> action) {}
 
   /** Whether the call was admitted as one that ends soon. */
   public boolean isShort() {

@@ -3,6 +3,7 @@ package raftkv.net.inbound;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.raft.Check;
@@ -46,6 +47,9 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   private @Nullable Runnable reject;
   private Runnable onProgress = () -> {};
 
+  /** Null once a message has been passed on. */
+  private @Nullable Consumer<String> onOversized;
+
   /** The beginning of a message. A copy, because a slice would pin a whole read buffer. */
   private @Nullable ByteBuf partial;
 
@@ -75,11 +79,13 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     return exceeded;
   }
 
-  /** Handles a DATA frame. Those of a call that was rejected or has ended are discarded. */
+  /** Whether the call was rejected or has ended. */
+  boolean hasEnded() {
+    return kind == null;
+  }
+
+  /** Handles a DATA frame of a call that has not ended. */
   void receive(ByteBuf data, boolean last) throws Http2Exception {
-    if (kind == null) {
-      return;
-    }
     if (kind == CallKind.MEMBER) {
       connection.deliver(stream, data, last);
       return;
@@ -131,8 +137,8 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     int offset = 0;
     while (buffer.readableBytes() - offset >= PREFIX_BYTES) {
       long size = messageBytes(buffer, offset);
-      if (size - PREFIX_BYTES > node.limits.messageBytes()) {
-        // gRPC rejects the call as soon as it sees this prefix.
+      if (isOversized(size)) {
+        // The prefix is enough to reject the call.
         return buffer.readableBytes();
       }
       if (size > buffer.readableBytes() - offset) {
@@ -143,11 +149,28 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     return offset;
   }
 
+  private boolean isOversized(long bytesWithPrefix) {
+    return bytesWithPrefix - PREFIX_BYTES > node.limits.messageBytes();
+  }
+
   private static long messageBytes(ByteBuf buffer, int offset) {
     return PREFIX_BYTES + buffer.getUnsignedInt(buffer.readerIndex() + offset + 1);
   }
 
   private void deliver(ByteBuf messages, boolean last) throws Http2Exception {
+    long size = messages.readableBytes() < PREFIX_BYTES ? 0 : messageBytes(messages, 0);
+    if (onOversized != null && isOversized(size)) {
+      end();
+      onOversized.accept(
+          "the request has "
+              + (size - PREFIX_BYTES)
+              + " bytes, and the limit is "
+              + node.limits.messageBytes());
+      return;
+    }
+    if (messages.isReadable()) {
+      onOversized = null;
+    }
     reject = null;
     if (reservation == Reservation.RECEIVING) {
       connection.setWindow(stream, windowBytes, false);
@@ -240,6 +263,11 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   @Override
   public void onProgress(Runnable action) {
     onProgress = action;
+  }
+
+  @Override
+  public void onOversizedRequest(Consumer<String> action) {
+    onOversized = action;
   }
 
   /** The client has consumed part of the responses. */

@@ -82,9 +82,11 @@ final class InboundConnection extends Http2FrameListenerDecorator {
       ChannelHandlerContext source, int id, ByteBuf data, int padding, boolean last)
       throws Http2Exception {
     InboundCall call = http2.stream(id).getProperty(callKey);
-    if (call != null) {
-      call.receive(data, last);
+    if (call == null || call.hasEnded()) {
+      // Discarded. Some clients keep the stream open until they have sent the whole request.
+      return data.readableBytes() + padding;
     }
+    call.receive(data, last);
     return padding;
   }
 
