@@ -185,9 +185,7 @@ final class NodeHost implements Platform.Host {
             services(layer, tokens, rebuild),
             List.of(
                 KvServices::of,
-                (server, shared) ->
-                    EtcdServices.of(
-                        server, shared, config.etcdVersion(), maxElectionTimeoutNanos())));
+                (server, shared) -> EtcdServices.of(server, shared, config.etcdVersion())));
     netty.serveHttp(
         startup.dependencies().wallMillis(),
         new Gateway(

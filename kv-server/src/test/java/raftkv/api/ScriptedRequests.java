@@ -49,6 +49,9 @@ final class ScriptedRequests implements Requests {
   /** If set, the header cannot be made: a fault in each answer. */
   boolean faulty;
 
+  /** The leader that the header names. */
+  @Nullable NodeId leader = new NodeId(3);
+
   /** If set, answers wait here until the test runs them. */
   @Nullable Deque<Runnable> held;
 
@@ -216,7 +219,7 @@ final class ScriptedRequests implements Requests {
         new NodeId(2),
         5,
         812,
-        new NodeId(3),
+        leader,
         configurationIndex,
         leaderAddress,
         levelRises);

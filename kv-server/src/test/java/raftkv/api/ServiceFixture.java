@@ -121,9 +121,7 @@ final class ServiceFixture implements AutoCloseable {
     shared = new ApiServer.Shared(service, errors, watches, layer.locks(), users);
     api = KvServices.of(node, shared);
     List<ServerServiceDefinition> services = new ArrayList<>(api.services());
-    services.addAll(
-        EtcdServices.of(node, shared, new EtcdVersion(EtcdVersion.DEFAULT), 300_000_000L)
-            .services());
+    services.addAll(EtcdServices.of(node, shared, new EtcdVersion(EtcdVersion.DEFAULT)).services());
     channel = serve(List.of(), services);
     KvServiceGrpc.KvServiceBlockingStub stub = KvServiceGrpc.newBlockingStub(channel);
     kv = mode == CallMode.UNARY ? stub : stub.withInterceptors(new PipelineInterceptor());

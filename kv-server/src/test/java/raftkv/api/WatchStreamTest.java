@@ -51,7 +51,11 @@ class WatchStreamTest {
     }
 
     Client(WatchRequest.Builder request, int messages) {
-      call.start(this, new Metadata());
+      this(request, messages, new Metadata());
+    }
+
+    Client(WatchRequest.Builder request, int messages, Metadata headers) {
+      call.start(this, headers);
       call.request(messages);
       call.sendMessage(request.build());
       call.halfClose();
@@ -107,6 +111,30 @@ class WatchStreamTest {
     assertThat(client.keys()).containsExactly("a");
     assertThat(client.events().get(0).getEntry().getModIndex()).isEqualTo(second);
     assertThat(client.events().get(0).hasPrevious()).isFalse();
+  }
+
+  @Test
+  void onlyAWatchThatRequiresALeaderEndsWithoutOne() {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    WatchRequest.Builder request = WatchRequest.newBuilder().setFromIndex(put("a", "1"));
+    Client strict = new Client(request, 1_000, headers);
+    Client plain = new Client(request);
+
+    service.requests.leader = null;
+    service.loop.runTimers();
+    assertThat(strict.status).as("during an election").isNull();
+    for (int check = 0; check < 12; check++) {
+      service.loop.runTimers();
+    }
+
+    for (Client refused : List.of(strict, new Client(request, 1_000, headers))) {
+      assertThat(refused.end().code()).isEqualTo(Status.Code.UNAVAILABLE);
+      assertThat(refused.end().reason()).isEqualTo("NO_LEADER");
+    }
+    assertThat(service.watches.count()).isOne();
+    assertThat(plain.status).isNull();
+    assertThat(plain.messages.get(plain.messages.size() - 1).getHeader().getLeaderId()).isZero();
   }
 
   @Test

@@ -79,6 +79,17 @@ enum EtcdErrors {
     return new ErrorStatus(code, name(), text).with("outcome", "NOT_APPLIED").build();
   }
 
+  /**
+   * The error for {@code hasleader}. A node that has had no leader since its start may only be the
+   * first to return after an outage. etcd accepts no clients in that state, so they keep trying.
+   * This node turns them away with an error after which they do the same.
+   */
+  static StatusRuntimeException leaderless(boolean hadLeader, boolean hasStarted) {
+    StatusRuntimeException error = (hadLeader ? NO_LEADER : STARTING).status();
+    // The usual details would claim that a started call had no effect.
+    return hasStarted ? error.getStatus().asRuntimeException() : error;
+  }
+
   /** The same error with our own reason and outcome in its details. */
   private StatusRuntimeException status(Refusal refusal) {
     return new ErrorStatus(code, refusal.reason().name(), text)

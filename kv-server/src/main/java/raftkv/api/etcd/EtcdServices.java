@@ -5,6 +5,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.stream.Stream;
 import raftkv.api.ApiServer;
+import raftkv.api.LeaderGuard;
 
 /** All services of etcd's API on one node. */
 public final class EtcdServices {
@@ -12,15 +13,11 @@ public final class EtcdServices {
 
   /** Creates the services. */
   public static ApiServer.Api of(
-      ApiServer.Node server,
-      ApiServer.Shared shared,
-      EtcdVersion version,
-      long electionTimeoutNanos) {
+      ApiServer.Node server, ApiServer.Shared shared, EtcdVersion version) {
     EtcdNode node = new EtcdNode(server, shared);
     List<ServerServiceDefinition> services =
         guarded(
             server,
-            electionTimeoutNanos,
             new KvCalls(node).bindService(),
             new WatchCalls(node, shared).bindService(),
             new LeaseCalls(node).bindService(),
@@ -34,11 +31,8 @@ public final class EtcdServices {
   }
 
   private static List<ServerServiceDefinition> guarded(
-      ApiServer.Node server, long electionTimeoutNanos, ServerServiceDefinition... services) {
-    LeaderGuard guard =
-        new LeaderGuard(
-            server.loop(), electionTimeoutNanos, () -> server.requests().header().leader() != null);
-    server.requests().onSuspension(refusal -> guard.setSuspended(refusal != null));
+      ApiServer.Node server, ServerServiceDefinition... services) {
+    LeaderGuard guard = LeaderGuard.of(server, EtcdErrors::leaderless);
     return Stream.of(services)
         .map(service -> ServerInterceptors.intercept(service, guard))
         .toList();

@@ -177,7 +177,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     return credentials;
   }
 
-  /** A client that wants to move on when there is no leader says so: {@link LeaderGuard}. */
+  /** A client that wants to move on when there is no leader says so: {@code LeaderGuard}. */
   @Override
   public boolean waitsForNode() {
     return true;

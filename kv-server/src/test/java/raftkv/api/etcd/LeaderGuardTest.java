@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.api.LeaderGuard;
 import raftkv.errors.Refusal;
 import raftkv.net.inbound.AbortableCalls;
 import raftkv.node.VirtualTime;
@@ -30,7 +31,8 @@ class LeaderGuardTest {
 
   private final VirtualTime time = new VirtualTime();
   private boolean hasLeader = true;
-  private LeaderGuard guard = new LeaderGuard(time.new Loop(), 300_000_000L, () -> hasLeader);
+  private LeaderGuard guard =
+      new LeaderGuard(time.new Loop(), 300_000_000L, () -> hasLeader, EtcdErrors::leaderless);
 
   static Stream<MethodDescriptor<?, ?>> longLived() {
     return Stream.of(
@@ -90,7 +92,8 @@ class LeaderGuardTest {
 
   @Test
   void graceGrowsWithTheElectionTimeout() {
-    guard = new LeaderGuard(time.new Loop(), 5_000_000_000L, () -> hasLeader);
+    guard =
+        new LeaderGuard(time.new Loop(), 5_000_000_000L, () -> hasLeader, EtcdErrors::leaderless);
     pass(500, true);
     Recorded<?, ?> watch = new Recorded<>(WatchGrpc.getWatchMethod(), true);
     pass(14_000, false);
@@ -161,7 +164,9 @@ class LeaderGuardTest {
     Recorded(MethodDescriptor<Q, A> method, boolean requiresLeader) {
       this.method = method;
       Metadata headers = new Metadata();
-      headers.put(LeaderGuard.HAS_LEADER, String.valueOf(requiresLeader));
+      headers.put(
+          Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER),
+          String.valueOf(requiresLeader));
       ServerCallHandler<Q, A> handler = (call, metadata) -> handle(call);
       this.listener =
           new AbortableCalls()

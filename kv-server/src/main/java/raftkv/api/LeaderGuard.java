@@ -1,4 +1,4 @@
-package raftkv.api.etcd;
+package raftkv.api;
 
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -15,8 +16,9 @@ import raftkv.proto.etcd.election.ElectionGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;
 
 /**
- * Implements etcd's {@code hasleader} metadata, by which a client asks to be turned away from a
- * node that is cut off, so that it can renew its leases through another one in time.
+ * Implements the {@code hasleader} metadata, by which a client asks to be turned away from a node
+ * that is cut off, so that it can watch or renew its leases through another one in time. It applies
+ * to all of etcd's API, which defines it, and to the watches of {@code kv.v1}.
  *
  * <p>Nothing happens during a grace period that outlasts an election: the clients of a killed
  * leader arrive just when the other nodes have none, and Go's client never resumes a watch that got
@@ -24,12 +26,10 @@ import raftkv.proto.etcd.lock.LockGrpc;
  * their handlers see a cancellation. Other calls in flight run to their deadline, because a write
  * may still commit.
  *
- * <p>A node that has had no leader since its start may only be the first to return after an outage.
- * etcd accepts no clients in that state, so they keep trying. This node turns them away with an
- * error after which they do the same. Owned by the loop.
+ * <p>Owned by the loop.
  */
-final class LeaderGuard implements ServerInterceptor {
-  static final Metadata.Key<String> HAS_LEADER =
+public final class LeaderGuard implements ServerInterceptor {
+  private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final long CHECK_NANOS = 250_000_000L;
@@ -45,7 +45,19 @@ final class LeaderGuard implements ServerInterceptor {
           LockGrpc.getLockMethod().getFullMethodName(),
           ElectionGrpc.getCampaignMethod().getFullMethodName());
 
+  /** Words the error for one API. */
+  public interface Wording {
+    /**
+     * Returns the error of a call that is turned away.
+     *
+     * @param hadLeader whether the node has had a leader since its start
+     * @param hasStarted whether the call's handler has run
+     */
+    StatusRuntimeException error(boolean hadLeader, boolean hasStarted);
+  }
+
   private final EventLoop loop;
+  private final Wording wording;
   private final BooleanSupplier hasLeader;
   private final Set<AbortableCall<?, ?>> open = new LinkedHashSet<>();
 
@@ -54,9 +66,12 @@ final class LeaderGuard implements ServerInterceptor {
 
   private long leaderlessChecks;
   private boolean suspended;
-  private EtcdErrors error = EtcdErrors.STARTING;
+  private boolean hadLeader;
 
-  LeaderGuard(EventLoop loop, long electionTimeoutNanos, BooleanSupplier hasLeader) {
+  /** Creates a guard and starts its checks. */
+  public LeaderGuard(
+      EventLoop loop, long electionTimeoutNanos, BooleanSupplier hasLeader, Wording wording) {
+    this.wording = wording;
     this.graceChecks =
         GRACE_TIMEOUTS * Math.max(electionTimeoutNanos, MIN_TIMEOUT_NANOS) / CHECK_NANOS;
     this.loop = loop;
@@ -64,11 +79,23 @@ final class LeaderGuard implements ServerInterceptor {
     loop.execute(() -> loop.schedule(this::check, CHECK_NANOS));
   }
 
+  /** Creates a guard that follows the node's leader and membership. */
+  public static LeaderGuard of(ApiServer.Node node, Wording wording) {
+    LeaderGuard guard =
+        new LeaderGuard(
+            node.loop(),
+            node.electionNanos(),
+            () -> node.requests().header().leader() != null,
+            wording);
+    node.requests().onSuspension(refusal -> guard.setSuspended(refusal != null));
+    return guard;
+  }
+
   /**
    * Turns the guard off while the node is not a member. Its handlers then refuse all calls with an
    * error after which clients resume at another node.
    */
-  void setSuspended(boolean suspended) {
+  public void setSuspended(boolean suspended) {
     this.suspended = suspended;
   }
 
@@ -83,7 +110,7 @@ final class LeaderGuard implements ServerInterceptor {
       return next.startCall(call, headers);
     }
     if (leaderlessChecks == graceChecks && isLeaderless()) {
-      AbortableCall.of(call).abort(error.status());
+      AbortableCall.of(call).abort(wording.error(hadLeader, false));
       return AbortableCall.ignoring();
     }
     ServerCall.Listener<Q> handler = next.startCall(call, headers);
@@ -117,9 +144,7 @@ final class LeaderGuard implements ServerInterceptor {
   }
 
   private void check() {
-    if (hasLeader.getAsBoolean()) {
-      error = EtcdErrors.NO_LEADER;
-    }
+    hadLeader |= hasLeader.getAsBoolean();
     leaderlessChecks = isLeaderless() ? Math.min(leaderlessChecks + 1, graceChecks) : 0;
     boolean cutOff = leaderlessChecks == graceChecks;
     if (cutOff) {
@@ -130,8 +155,7 @@ final class LeaderGuard implements ServerInterceptor {
 
   private void abort(AbortableCall<?, ?> call) {
     if (open.remove(call) && call.isOpen()) {
-      // Without the usual details, which would claim that the call had no effect.
-      call.abort(error.status().getStatus().asRuntimeException());
+      call.abort(wording.error(hadLeader, true));
     }
   }
 }
