@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
 import java.util.List;
 import java.util.Set;
@@ -21,6 +20,7 @@ import raftkv.cli.common.Terminal;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.load.ExportCommand;
 import raftkv.client.KvException;
+import raftkv.os.LineFeeds;
 
 /**
  * Parses the arguments, runs the command, and reports failures with a sentence and an exit code.
@@ -120,8 +120,8 @@ public final class Cli {
     line.setExpandAtFiles(false);
     line.setTrimQuotes(false);
     line.setInterpolateVariables(false);
-    line.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
-    line.setErr(new PrintWriter(terminal.err(), true, StandardCharsets.UTF_8));
+    line.setOut(LineFeeds.forHelp(terminal.out()));
+    line.setErr(LineFeeds.forHelp(terminal.err()));
     line.setCaseInsensitiveEnumValuesAllowed(true);
     line.setParameterExceptionHandler(this::onUsageError);
     line.setExecutionExceptionHandler((failure, of, parsed) -> onFailure(failure, of, root));

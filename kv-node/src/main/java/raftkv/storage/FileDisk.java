@@ -32,19 +32,22 @@ import raftkv.storage.io.IoCause;
  * forcing it works when there are no file descriptors left.
  */
 public final class FileDisk implements Disk {
-  /** The files hold keys and values unencrypted, so only their owner may read them. */
-  static final FileAttribute<?> FILE_MODE = mode("rw-------");
+  /** Windows has no file modes, and Java cannot open a directory there to force it. */
+  private static final boolean WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
 
-  private static final FileAttribute<?> DIRECTORY_MODE = mode("rwx------");
+  /** The files hold keys and values unencrypted, so only their owner may read them. */
+  static final FileAttribute<?>[] FILE_MODE = mode("rw-------");
+
+  private static final FileAttribute<?>[] DIRECTORY_MODE = mode("rwx------");
 
   private final Path directory;
-  private final FileChannel names;
+  private final @Nullable FileChannel names;
   private final long quotaBytes;
 
   /** Set once the directory could not be forced. All threads that write files use it. */
   private volatile @Nullable DirectoryNotForced notForced;
 
-  private FileDisk(Path directory, FileChannel names, long quotaBytes) {
+  private FileDisk(Path directory, @Nullable FileChannel names, long quotaBytes) {
     this.quotaBytes = quotaBytes;
     this.directory = directory;
     this.names = names;
@@ -146,7 +149,7 @@ public final class FileDisk implements Disk {
       throw before;
     }
     try {
-      names.force(true);
+      force(names);
     } catch (IOException e) {
       notForced = new DirectoryNotForced(e);
       throw notForced;
@@ -207,19 +210,30 @@ public final class FileDisk implements Disk {
     Files.createDirectories(directory, DIRECTORY_MODE);
     for (Path parent : gained) {
       try (FileChannel parentNames = openNames(parent)) {
-        parentNames.force(true);
+        force(parentNames);
       }
     }
   }
 
   /**
    * Opens a directory, which is only possible for reading; forcing that channel forces its names.
+   * Returns null on Windows.
    */
-  private static FileChannel openNames(Path directory) throws IOException {
-    return FileChannel.open(directory, StandardOpenOption.READ);
+  private static @Nullable FileChannel openNames(Path directory) throws IOException {
+    return WINDOWS ? null : FileChannel.open(directory, StandardOpenOption.READ);
   }
 
-  private static FileAttribute<?> mode(String permissions) {
-    return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions));
+  private static void force(@Nullable FileChannel names) throws IOException {
+    if (names != null) {
+      names.force(true);
+    }
+  }
+
+  private static FileAttribute<?>[] mode(String permissions) {
+    return WINDOWS
+        ? new FileAttribute<?>[0]
+        : new FileAttribute<?>[] {
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(permissions))
+        };
   }
 }

@@ -10,11 +10,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
+import raftkv.os.OperatingSystem;
 import raftkv.raft.Check;
 import raftkv.storage.io.QuietCleanup;
 
@@ -61,9 +61,7 @@ final class OutputFile implements AutoCloseable {
     }
     channel =
         FileChannel.open(
-            partial,
-            EnumSet.of(CREATE_NEW, READ, WRITE),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            partial, EnumSet.of(CREATE_NEW, READ, WRITE), OperatingSystem.privateFile());
     return channel;
   }
 
@@ -76,9 +74,7 @@ final class OutputFile implements AutoCloseable {
       Files.move(partial, path);
       ended = true;
     }
-    try (FileChannel names = FileChannel.open(directory, READ)) {
-      names.force(true);
-    }
+    OperatingSystem.syncDirectory(directory);
   }
 
   private void stopIfEnded() {

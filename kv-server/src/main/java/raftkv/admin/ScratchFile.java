@@ -1,7 +1,13 @@
 package raftkv.admin;
 
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.RandomAccessFile;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import raftkv.errors.ExitCode;
@@ -13,8 +19,8 @@ import raftkv.values.ValueHandle;
 import raftkv.values.ValueLocation;
 
 /**
- * Holds the large values of a state while an archive is replayed. The file is unlinked as soon as
- * it is open, so its space is freed however the process ends.
+ * Holds the large values of a state while an archive is replayed. The system deletes the file
+ * however the process ends.
  *
  * <p>It is addressed like a WAL, as consecutive segments of 1 GiB. A value may cross their borders.
  */
@@ -23,7 +29,7 @@ final class ScratchFile implements AutoCloseable {
   private static final String REMEDY = "; choose another directory with " + ArchiveOptions.SCRATCH;
 
   private final Path directory;
-  private final RandomAccessFile file;
+  private final FileChannel file;
 
   /** Begins at 1, because the location 0 means that a value is not on disk. */
   private long end = 1;
@@ -40,11 +46,7 @@ final class ScratchFile implements AutoCloseable {
                 + (" needed, " + Progress.megabytes(free) + " free" + REMEDY));
       }
       Path path = Files.createTempFile(directory, "kv-server-", ".scratch");
-      try {
-        this.file = new RandomAccessFile(path.toFile(), "rw");
-      } finally {
-        Files.delete(path);
-      }
+      this.file = FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE);
     } catch (IOException failure) {
       throw unusable(IoCause.of(failure));
     }
@@ -54,8 +56,8 @@ final class ScratchFile implements AutoCloseable {
   long appendEntry(Bytes bytes) {
     long position = end;
     try {
-      file.seek(position);
-      file.write(bytes.array(), bytes.offset(), bytes.length());
+      Channels.newOutputStream(file.position(position))
+          .write(bytes.array(), bytes.offset(), bytes.length());
     } catch (IOException failure) {
       throw unusable(IoCause.of(failure));
     }
@@ -82,8 +84,8 @@ final class ScratchFile implements AutoCloseable {
     long segment = ValueLocation.file(handle.location()) / ValueLocation.fileOfSegment(1);
     byte[] value = new byte[handle.length()];
     try {
-      file.seek(segment * SEGMENT_BYTES + ValueLocation.offset(handle.location()));
-      file.readFully(value);
+      file.position(segment * SEGMENT_BYTES + ValueLocation.offset(handle.location()));
+      new DataInputStream(Channels.newInputStream(file)).readFully(value);
     } catch (IOException failure) {
       throw unusable(IoCause.of(failure));
     }

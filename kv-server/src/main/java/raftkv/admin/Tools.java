@@ -13,6 +13,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
+import raftkv.os.LineFeeds;
 import raftkv.storage.FileDisk;
 import raftkv.storage.io.IoCause;
 
@@ -64,19 +65,21 @@ public final class Tools {
    * Runs the tool.
    *
    * @param arguments the tool's name and its arguments
-   * @param out for the results
-   * @param err for errors, warnings and progress
+   * @param stdout for the results
+   * @param stderr for errors, warnings and progress
    * @param nowMillis the Unix time, from which a duration ago is counted
    * @param atExit registers a task to run when the process is terminated
    * @return the exit code
    */
   public static ExitCode run(
       String[] arguments,
-      PrintStream out,
-      PrintStream err,
+      PrintStream stdout,
+      PrintStream stderr,
       LongSupplier nanoClock,
       long nowMillis,
       Consumer<Runnable> atExit) {
+    PrintStream out = LineFeeds.of(stdout);
+    PrintStream err = LineFeeds.of(stderr);
     String name = arguments[0];
     List<String> rest = List.of(arguments).subList(1, arguments.length);
     if (rest.contains("--help") || rest.contains("-h")) {

@@ -8,10 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import raftkv.os.OperatingSystem;
 import raftkv.service.auth.AuditLog;
 
 /**
@@ -73,7 +73,7 @@ final class AuditFile implements AuditLog.Sink {
         FileChannel.open(
             file(0),
             EnumSet.of(StandardOpenOption.CREATE, StandardOpenOption.APPEND),
-            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
+            OperatingSystem.privateFile())) {
       long size = file.size();
       try {
         while (bytes.hasRemaining()) {

@@ -6,7 +6,6 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -24,6 +23,8 @@ import raftkv.address.NodeAddress;
 import raftkv.errors.ExitCode;
 import raftkv.identity.Identity;
 import raftkv.identity.Identity.Role;
+import raftkv.os.LineFeeds;
+import raftkv.os.OperatingSystem;
 
 /**
  * The command {@code kv-server cert}. Each holder gets a folder of its own, which is copied to its
@@ -84,11 +85,13 @@ public final class CertTool {
    * Runs the command.
    *
    * @param arguments all words of the command line
-   * @param out for what was made
-   * @param err for an error
+   * @param stdout for what was made
+   * @param stderr for an error
    * @return the exit code
    */
-  public static ExitCode run(String[] arguments, PrintStream out, PrintStream err) {
+  public static ExitCode run(String[] arguments, PrintStream stdout, PrintStream stderr) {
+    PrintStream out = LineFeeds.of(stdout);
+    PrintStream err = LineFeeds.of(stderr);
     CertOptions options = new CertOptions();
     CommandLine line =
         new CommandLine(options)
@@ -305,7 +308,7 @@ public final class CertTool {
     // A day's margin, since 'init --days 3650' creates the CA a moment before its certificates.
     if (issued.certificate().getNotAfter().toInstant().isAfter(caEnd.plus(Duration.ofDays(1)))) {
       out.printf(
-          "warning: %s works only until its CA expires on %s: replace the CA%n",
+          "warning: %s works only until its CA expires on %s: replace the CA\n",
           folder(identity), caEnd);
     }
     return issued;
@@ -325,9 +328,7 @@ public final class CertTool {
 
   private static void createPrivate(Path folder) throws IOException {
     if (!Files.exists(folder)) {
-      Files.createDirectory(
-          folder,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Files.createDirectory(folder, OperatingSystem.privateDirectory());
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import raftkv.identity.Identity;
+import raftkv.os.OperatingSystem;
 
 /**
  * Makes certificates for the holders of one or more clusters. The work is done by {@code keytool},
@@ -147,7 +148,7 @@ final class CertificateAuthority {
   }
 
   private static void keytool(List<String> arguments) throws IOException, TlsFault {
-    Path program = Path.of(System.getProperty("java.home"), "bin", "keytool");
+    Path program = OperatingSystem.javaTool("keytool");
     if (!Files.isExecutable(program)) {
       throw new TlsFault(
           program + " is missing: set JAVA_HOME to a Java installation that includes keytool");

@@ -4,12 +4,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
 import java.util.List;
+import raftkv.os.OperatingSystem;
 import raftkv.pem.Pem;
 import raftkv.pem.PemException;
 
@@ -41,10 +41,9 @@ final class PemFiles {
   private static void write(Path file, String text, String mode) throws IOException {
     Path whole = file.resolveSibling(file.getFileName() + ".new");
     Files.deleteIfExists(whole);
-    Files.createFile(
-        whole, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    Files.createFile(whole, OperatingSystem.privateFile());
     Files.writeString(whole, text);
-    Files.setPosixFilePermissions(whole, PosixFilePermissions.fromString(mode));
+    OperatingSystem.setMode(whole, mode);
     Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 

@@ -9,12 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import raftkv.os.OperatingSystem;
 
 /**
  * Adds files to an archive, merges small ones and prunes old ones. A file gets its name when it is
@@ -49,10 +49,8 @@ public final class ArchiveWriter implements AutoCloseable {
    */
   public static ArchiveWriter open(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      sync(directory.toAbsolutePath().resolve(".."));
+      Files.createDirectories(directory, OperatingSystem.privateDirectory());
+      OperatingSystem.syncDirectory(directory.toAbsolutePath().resolve(".."));
     }
     FileChannel lock =
         FileChannel.open(
@@ -67,7 +65,7 @@ public final class ArchiveWriter implements AutoCloseable {
         }
       }
       // A killed predecessor may have renamed a file without this.
-      sync(directory);
+      OperatingSystem.syncDirectory(directory);
       return new ArchiveWriter(directory, lock);
     } catch (IOException failed) {
       lock.close();
@@ -142,7 +140,7 @@ public final class ArchiveWriter implements AutoCloseable {
   public Path setAside(String name) throws IOException {
     Path renamed = directory.resolve(name + DAMAGED);
     Files.move(directory.resolve(name), renamed, StandardCopyOption.ATOMIC_MOVE);
-    sync(directory);
+    OperatingSystem.syncDirectory(directory);
     return renamed;
   }
 
@@ -307,7 +305,7 @@ public final class ArchiveWriter implements AutoCloseable {
     } finally {
       Files.deleteIfExists(unfinished);
     }
-    sync(directory);
+    OperatingSystem.syncDirectory(directory);
     return segment;
   }
 
@@ -319,12 +317,6 @@ public final class ArchiveWriter implements AutoCloseable {
     }
     if ((start + length) / SYNC_BYTES > start / SYNC_BYTES) {
       file.force(false);
-    }
-  }
-
-  private static void sync(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory)) {
-      channel.force(true);
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.TreeSet;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import raftkv.os.OperatingSystem;
 
 /** Checks the files of a directory one by one. An archiver may be changing it meanwhile. */
 final class Inventory {
@@ -62,7 +63,7 @@ final class Inventory {
     for (Path file : others) {
       String name = String.valueOf(file.getFileName());
       if (!name.equals(FileName.LOCK)
-          && !name.equals("lost+found")
+          && !OperatingSystem.isClutter(name)
           && !name.endsWith(FileName.UNFINISHED)) {
         problems.add(new Problem(Problem.Kind.NOTE, file + " is not part of the archive"));
       }

@@ -95,6 +95,20 @@ final class Habits {
     return called.getName().equals("picocli.CommandLine");
   }
 
+  /** A file mode throws on Windows, so it is set only where the system is checked. */
+  static ArchRule onlyTheOwnersUseFileModes() {
+    return noClasses()
+        .that(OURS.and(resideOutsideOfPackage("raftkv.os")))
+        .and()
+        .doNotHaveFullyQualifiedName("raftkv.storage.FileDisk")
+        .should()
+        .accessTargetWhere(
+            describe(
+                "is for POSIX only", call -> call.getTarget().getFullName().contains("PosixFile")))
+        .as("only raftkv.os and FileDisk use file modes, which Windows does not have")
+        .allowEmptyShould(true);
+  }
+
   /**
    * No file is mapped into memory: if its disk is full or fails, a signal ends the JVM, not an
    * exception.

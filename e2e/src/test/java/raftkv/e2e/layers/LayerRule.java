@@ -19,6 +19,7 @@ enum LayerRule {
   ONLY_THE_TOP_ENDS_THE_PROCESS(BannedCalls.onlyTheTopEndsTheProcess()),
   NOTHING_DEPENDS_ON_HASH_ORDER(BannedCalls.nothingDependsOnHashOrder()),
   NO_FILE_IS_MAPPED(Habits.noFileIsMapped()),
+  ONLY_THE_OWNERS_USE_FILE_MODES(Habits.onlyTheOwnersUseFileModes()),
   PARSERS_TAKE_WORDS_AS_THEY_ARE(Habits.parsersTakeWordsAsTheyAre()),
   NAMES_SAY_WHAT_A_TYPE_IS(Habits.namesSayWhatATypeIs()),
   PACKAGES_ARE_NULL_MARKED(Habits.packagesAreNullMarked());

@@ -237,6 +237,11 @@ final class PlantedViolationsTest {
         arguments(
             LayerRule.PARSERS_TAKE_WORDS_AS_THEY_ARE,
             body("cli", "Object o = new picocli.CommandLine(this).setExpandAtFiles(false);")),
+        arguments(
+            LayerRule.ONLY_THE_OWNERS_USE_FILE_MODES,
+            body(
+                "cli",
+                "Object o = java.nio.file.attribute.PosixFilePermissions.fromString(\"\");")),
         arguments(LayerRule.NAMES_SAY_WHAT_A_TYPE_IS, "package raftkv.state; class StoreImpl {}"),
         arguments(
             LayerRule.NAMES_SAY_WHAT_A_TYPE_IS, "package raftkv.state; class AbstractStore {}"),

@@ -13,6 +13,7 @@ import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import raftkv.os.OperatingSystem;
 
 /**
  * A backup that is being written. It lies beside its target under another name, readable by its
@@ -96,7 +97,7 @@ public final class BackupFile implements AutoCloseable {
       Files.move(unfinished, target);
     }
     complete = true;
-    forceDirectory();
+    OperatingSystem.syncDirectory(unfinished.resolveSibling("."));
     return keys;
   }
 
@@ -122,13 +123,6 @@ public final class BackupFile implements AutoCloseable {
       int members = in.readInt();
       in.skipNBytes(HEADER_BYTES - MEMBERS_LENGTH_OFFSET - Integer.BYTES + members + HEAD_BYTES);
       return in.readLong();
-    }
-  }
-
-  private void forceDirectory() throws IOException {
-    try (FileChannel directory =
-        FileChannel.open(unfinished.toAbsolutePath().getParent(), StandardOpenOption.READ)) {
-      directory.force(true);
     }
   }
 

@@ -3,13 +3,13 @@ package raftkv.cli.backup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import raftkv.os.OperatingSystem;
 
 /**
  * The backups in a directory that are named by their time. Files of other names are not touched.
@@ -24,9 +24,7 @@ record DatedBackups(Path directory) {
   /** Returns the name for a backup of this time. Creates the directory if it does not exist. */
   Path at(Instant time) throws IOException {
     if (!Files.exists(directory)) {
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Files.createDirectories(directory, OperatingSystem.privateDirectory());
     }
     return directory.resolve(NAME.format(time));
   }

@@ -47,7 +47,7 @@ public final class Progress implements AutoCloseable {
       draw(done, nowNanos);
     } else if (!logLabel.isEmpty() && nowNanos - drawnNanos >= LOG_GAP_NANOS) {
       drawnNanos = nowNanos;
-      out.printf(Locale.ROOT, "%s: %,d of %,d%n", logLabel, done, total);
+      out.printf(Locale.ROOT, "%s: %,d of %,d\n", logLabel, done, total);
       out.flush();
     }
   }

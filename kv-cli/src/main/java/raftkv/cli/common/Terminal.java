@@ -3,12 +3,12 @@ package raftkv.cli.common;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import raftkv.client.KvValue;
+import raftkv.os.LineFeeds;
 
 /**
  * The streams and the environment of a call.
@@ -76,7 +76,7 @@ public record Terminal(
    * unchanged.
    */
   public Terminal escaped() {
-    PrintStream shown = isOutTerminal() ? escaped(out) : out;
+    PrintStream shown = isOutTerminal() ? escaped(out) : LineFeeds.of(out);
     return new Terminal(shown, escaped(err), in, environment, outIsPipe);
   }
 
@@ -92,11 +92,11 @@ public record Terminal(
     }
   }
 
-  private static final class Escaped extends PrintStream {
+  private static final class Escaped extends LineFeeds {
     private final PrintStream plain;
 
     Escaped(PrintStream plain) {
-      super(new VisibleOutput(plain), false, StandardCharsets.UTF_8);
+      super(new VisibleOutput(plain));
       this.plain = plain;
     }
   }

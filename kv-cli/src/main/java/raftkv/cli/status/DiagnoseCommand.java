@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +29,7 @@ import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
+import raftkv.os.OperatingSystem;
 import raftkv.proto.kv.v1.DiagnoseResponse;
 import raftkv.proto.kv.v1.StatusResponse;
 
@@ -66,8 +66,7 @@ public final class DiagnoseCommand implements Subcommand {
       nodes.add(texts(cluster, i, timeout));
     }
     int silent = 0;
-    var ownerOnly =
-        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+    var ownerOnly = OperatingSystem.privateFile();
     try (ZipOutputStream zip =
         new ZipOutputStream(Files.newOutputStream(Files.createFile(target, ownerOnly)))) {
       for (int i = 0; i < nodes.size(); i++) {
