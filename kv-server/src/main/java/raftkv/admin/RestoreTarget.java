@@ -3,13 +3,13 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
+import raftkv.os.OperatingSystem;
 import raftkv.ports.Disk;
 import raftkv.ports.StateCapture;
 import raftkv.raft.Bytes;
@@ -60,7 +60,6 @@ final class RestoreTarget implements AutoCloseable {
     Path path = request.directory();
     boolean existed = Files.exists(path);
     Disk disk = disks.apply(path);
-    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx------"));
     RestoreTarget target = new RestoreTarget(request, cluster, disk, WalConfig.DEFAULT);
     target.created = !existed;
     return target;
@@ -76,7 +75,7 @@ final class RestoreTarget implements AutoCloseable {
       throw new ToolArguments.Wrong("--data-dir " + path + " is not a directory");
     }
     try (Stream<Path> files = Files.list(path)) {
-      if (files.anyMatch(file -> !file.endsWith("lost+found"))) {
+      if (files.anyMatch(file -> !OperatingSystem.isClutter(String.valueOf(file.getFileName())))) {
         throw new ToolArguments.Wrong("--data-dir " + path + " is not empty");
       }
     }

@@ -20,6 +20,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
@@ -74,8 +76,6 @@ final class RestoreToolTest {
     for (int id = 1; id <= 3; id++) {
       Path directory = directory(id);
       assertThat(newestSnapshot(directory)).hasSameBinaryContentAs(newestSnapshot(directory(1)));
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)))
-          .isEqualTo("rwx------");
       DurableState start = start(id);
       Membership members = start.snapshot().membership();
       assertThat(start.commitIndex()).isEqualTo(FIRST);
@@ -86,6 +86,32 @@ final class RestoreToolTest {
           .contains("state applied=" + FIRST + " keys=7 sessions=0")
           .contains("faults=0 intact");
     }
+  }
+
+  @Test
+  void filesThatSystemsLeaveBehindDoNotCount() throws IOException {
+    Path directory = Files.createDirectories(directory(1));
+    Files.createDirectory(directory.resolve("lost+found"));
+    Files.writeString(directory.resolve(".DS_Store"), "Finder");
+    Files.writeString(directory.resolve("desktop.ini"), "Explorer");
+
+    assertThat(restore(backup, 1, "word").err).isEmpty();
+
+    assertThat(start(1).commitIndex()).isEqualTo(FIRST);
+    assertThat(directory.resolve(".DS_Store")).hasContent("Finder");
+  }
+
+  /** Only its owner could change the mode, and that may be root. */
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no file modes")
+  void existingDirectoryKeepsItsMode() throws IOException {
+    Path directory = Files.createDirectories(directory(1));
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwx---"));
+
+    assertThat(restore(backup, 1, "word").err).isEmpty();
+
+    assertThat(Files.getPosixFilePermissions(directory))
+        .isEqualTo(PosixFilePermissions.fromString("rwxrwx---"));
   }
 
   @Test
@@ -119,9 +145,12 @@ final class RestoreToolTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no file modes")
   void onlyTheOwnerMayReadTheRestoredFiles() throws IOException {
     restore(backup, 1, "word");
 
+    assertThat(Files.getPosixFilePermissions(directory(1)))
+        .isEqualTo(PosixFilePermissions.fromString("rwx------"));
     try (Stream<Path> files = Files.list(directory(1))) {
       assertThat(files)
           .isNotEmpty()
