@@ -139,10 +139,7 @@ final class GuardedCommand {
     CompletableFuture<?> event = CompletableFuture.anyOf(process.onExit(), lock.end(), shutdown);
     boolean hasExited;
     try {
-      while (!event.isDone() && !timeToRun(lock).isNegative()) {
-        tree.refresh();
-        Futures.await(event, min(TREE_REFRESH, timeToRun(lock)));
-      }
+      awaitWhileHeld(event, lock, tree);
     } finally {
       hasExited = !process.isAlive();
       // Ctrl-C reaches the program directly, which may leave its children behind.
@@ -156,6 +153,26 @@ final class GuardedCommand {
     // Reported only now, because a write to stderr can block.
     reportLoss(lock, "stopped the command, token " + lock.token());
     return ExitCode.UNKNOWN;
+  }
+
+  /**
+   * If the time runs out earlier than expected, this machine has slept or its clock was set
+   * forward. The client then renews the lease at once, which gets one margin to succeed.
+   */
+  private void awaitWhileHeld(CompletableFuture<?> event, Holding lock, ProcessTree tree)
+      throws InterruptedException {
+    long stopNanos = System.nanoTime();
+    while (!event.isDone()) {
+      Duration left = timeToRun(lock);
+      long now = System.nanoTime();
+      if (!left.isNegative()) {
+        stopNanos = now + min(TREE_REFRESH.plus(margin), left).toNanos();
+      } else if (now - stopNanos >= 0) {
+        return;
+      }
+      tree.refresh();
+      Futures.await(event, left.isNegative() ? RENEWAL_POLL : min(TREE_REFRESH, timeToRun(lock)));
+    }
   }
 
   private Duration timeToRun(Holding lock) {

@@ -64,7 +64,7 @@ final class CacheFeed implements ResumingWatch.Receiver {
   private boolean needsList = true;
   private boolean failing;
   private long nextCheckNanos;
-  private long checkNanos;
+  private Moment checkBegan;
   private long checkIndex;
 
   /** The highest index that a caller has asked for since the last check began. */
@@ -75,7 +75,8 @@ final class CacheFeed implements ResumingWatch.Receiver {
     this.prefix = prefix;
     this.intervalNanos = checkInterval.toNanos();
     this.cache = cache;
-    this.createdNanos = engine.loop().nowNanos();
+    this.checkBegan = engine.loop().now();
+    this.createdNanos = checkBegan.nanos();
     PageRequest oneKey = PageRequest.of(prefix).withSize(1).with(PageRequest.Part.KEYS);
     this.readIndex = Reads.list(oneKey, ReadMode.LINEARIZABLE);
   }
@@ -122,7 +123,7 @@ final class CacheFeed implements ResumingWatch.Receiver {
   private void check() {
     enter(State.READING);
     wantedIndex = 0;
-    checkNanos = engine.loop().nowNanos();
+    checkBegan = engine.loop().now();
     read(
         readIndex,
         page -> {
@@ -227,7 +228,7 @@ final class CacheFeed implements ResumingWatch.Receiver {
 
   private void finishCheck() {
     if (state == State.CATCHING_UP && cache.view().index() >= checkIndex) {
-      cache.confirm(checkNanos);
+      cache.confirm(checkBegan);
       if (failing) {
         failing = false;
         KvCache.LOG.log(Level.INFO, cache + " is up to date again");

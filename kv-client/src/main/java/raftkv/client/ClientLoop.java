@@ -6,6 +6,7 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * The one thread of a client: it serves the connections and owns the state of the {@link Engine}.
@@ -15,8 +16,14 @@ import java.util.concurrent.TimeUnit;
 final class ClientLoop implements AutoCloseable {
   private final MultiThreadIoEventLoopGroup group;
   private final EventLoop loop;
+  private final LongSupplier wallMillis;
 
   ClientLoop() {
+    this(System::currentTimeMillis);
+  }
+
+  ClientLoop(LongSupplier wallMillis) {
+    this.wallMillis = wallMillis;
     group =
         new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("kv-client-loop", true), NioIoHandler.newFactory());
@@ -57,6 +64,10 @@ final class ClientLoop implements AutoCloseable {
 
   long nowNanos() {
     return System.nanoTime();
+  }
+
+  Moment now() {
+    return new Moment(nowNanos(), wallMillis.getAsLong());
   }
 
   boolean isOpen() {

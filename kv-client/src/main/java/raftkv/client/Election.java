@@ -42,7 +42,7 @@ public final class Election implements AutoCloseable {
 
   /**
    * Whether this client leads. Turns false before the lease can expire, but only shortly after
-   * another client deletes the key or revokes the lease.
+   * another client deletes the key or revokes the lease. See {@link Lease#isAlive}.
    */
   public boolean isLeader() {
     return place.lease().isAlive();

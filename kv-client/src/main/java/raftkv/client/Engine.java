@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -56,14 +57,24 @@ final class Engine implements AutoCloseable {
   private final Set<Runnable> background = new LinkedHashSet<>();
 
   final KeepAlives keepAlives = new KeepAlives();
+  final SleepDetector sleepDetector;
 
   Engine(ClientConfig config, boolean discovers, @Nullable Credentials credentials) {
+    this(config, discovers, credentials, System::currentTimeMillis);
+  }
+
+  Engine(
+      ClientConfig config,
+      boolean discovers,
+      @Nullable Credentials credentials,
+      LongSupplier wallMillis) {
     this.config = config;
     if (config.tls() == null) {
       NodeAddress.checkPlaintext(config.endpoints());
     }
     this.tls = config.tls() == null ? null : ClientTls.read(config.tls());
-    this.loop = new ClientLoop(); // After the checks, or a failure would leak its selector.
+    this.loop = new ClientLoop(wallMillis); // After the checks, or a failure leaks its selector.
+    this.sleepDetector = new SleepDetector(loop);
     this.configured = config.endpoints().stream().map(this::channelTo).toList();
     this.leaders = new LeaderMap(configured.stream().map(NodeChannel::toString).toList());
     this.questions = new LeaderQuestions(this);

@@ -39,7 +39,7 @@ public final class KvCache implements AutoCloseable {
 
   private final IdentityHashMap<Listener, Thread> listeners = new IdentityHashMap<>();
   private volatile CacheView view = CacheView.EMPTY;
-  private volatile long currentAtNanos;
+  private volatile Moment currentAt;
   private volatile @Nullable KvException failure;
 
   /** Receives the changes of a cache. Each listener has its own thread, and may block it. */
@@ -61,6 +61,7 @@ public final class KvCache implements AutoCloseable {
   KvCache(Engine engine, String prefix, Duration checkInterval) {
     this.engine = engine;
     this.prefix = prefix;
+    this.currentAt = engine.loop().now();
     this.feed = new CacheFeed(engine, prefix, checkInterval, this);
   }
 
@@ -81,8 +82,8 @@ public final class KvCache implements AutoCloseable {
    * growing while there is no quorum or no connection, and after the cache has stopped.
    */
   public Duration staleness() {
-    long currentAt = currentAtNanos;
-    return Duration.ofNanos(engine.loop().nowNanos() - currentAt);
+    Moment since = currentAt;
+    return Duration.ofNanos(engine.loop().now().nanosSince(since));
   }
 
   /**
@@ -195,10 +196,10 @@ public final class KvCache implements AutoCloseable {
   }
 
   /** Records that the view includes all writes that were acknowledged before this time. */
-  void confirm(long nanos) {
+  void confirm(Moment time) {
     synchronized (lock) {
       if (failure == null) {
-        currentAtNanos = nanos;
+        currentAt = time;
       }
     }
   }

@@ -60,7 +60,7 @@ public final class KvClient implements AutoCloseable {
     this(new Engine(config, false, null), style);
   }
 
-  private KvClient(Engine engine, CallStyle style) {
+  KvClient(Engine engine, CallStyle style) {
     this.engine = engine;
     async = new AsyncKv(engine, engine.config().asyncStyle());
     blocking = new AsyncKv(engine, style);

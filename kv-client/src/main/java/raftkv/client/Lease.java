@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The client measures the TTL from when it sends a keep-alive, so it never considers a lease
- * alive for longer than the cluster does. Thread-safe.
+ * alive for longer than the cluster does. That includes the time that this machine sleeps, which
+ * only the wall clock shows. A wall clock that was set forward looks the same, so it never ends a
+ * lease: the client sends a keep-alive at once, and the response decides. Thread-safe.
  */
 public final class Lease implements AutoCloseable {
   /** How often a keep-alive is sent in the lease's time. Two of them may fail. */
@@ -35,8 +37,15 @@ public final class Lease implements AutoCloseable {
   private final CompletableFuture<Void> released = new CompletableFuture<>();
   private final Runnable onClientClosed = () -> end(End.CLOSED);
 
+  private final Runnable onSleep = this::scheduleKeepAlive;
+  private Runnable cancelKeepAlive = () -> {};
+  private boolean keepAliveInFlight;
+
   /** Written by the loop, read by any thread. */
-  private volatile long aliveUntilNanos;
+  private volatile Renewal renewal;
+
+  /** The cluster has promised this much time, counted from when the request was sent. */
+  private record Renewal(Moment sent, long nanos) {}
 
   /** Why a lease is no longer kept alive. */
   public enum End {
@@ -48,21 +57,21 @@ public final class Lease implements AutoCloseable {
     UNCONFIRMED
   }
 
-  private Lease(Engine engine, LeaseGrant granted, long sentNanos) {
+  private Lease(Engine engine, LeaseGrant granted, Moment sent) {
     this.engine = engine;
     this.id = granted.leaseId();
     this.ttlNanos = granted.ttl().toNanos();
-    this.aliveUntilNanos = sentNanos + ttlNanos;
+    this.renewal = new Renewal(sent, ttlNanos);
   }
 
   /** Creates a lease and begins to keep it alive. */
   static CompletableFuture<Lease> open(Engine engine, Duration ttl) {
-    long sentNanos = engine.loop().nowNanos();
+    Moment sent = engine.loop().now();
     return engine
         .submit(LeaseCalls.grantRequest(ttl), CallStyle.UNARY)
         .thenApply(
             granted -> {
-              Lease lease = new Lease(engine, granted, sentNanos);
+              Lease lease = new Lease(engine, granted, sent);
               engine.loop().executeIfOpen(lease::begin);
               return lease;
             });
@@ -75,16 +84,22 @@ public final class Lease implements AutoCloseable {
 
   /**
    * Whether the lease is certainly alive. Check this before each step that depends on it: after a
-   * process pause, {@link #end} may complete later than this turns false.
+   * process pause, {@link #end} may complete later than this turns false. After this machine has
+   * slept for a TTL, or its clock was set forward, this is false until the lease is renewed.
    */
   public boolean isAlive() {
-    return !end.isDone() && engine.loop().nowNanos() - aliveUntilNanos < 0;
+    return !end.isDone() && nanosLeft() > 0;
   }
 
   /** How long the lease is still certain to live without another keep-alive; zero once ended. */
   public Duration remaining() {
-    long nanos = aliveUntilNanos - engine.loop().nowNanos();
+    long nanos = nanosLeft();
     return end.isDone() || nanos < 0 ? Duration.ZERO : Duration.ofNanos(nanos);
+  }
+
+  private long nanosLeft() {
+    Renewal last = renewal;
+    return last.nanos() - engine.loop().now().nanosSince(last.sent());
   }
 
   boolean hasEnded() {
@@ -109,44 +124,57 @@ public final class Lease implements AutoCloseable {
 
   private void begin() {
     engine.addBackground(onClientClosed);
-    scheduleKeepAlive(aliveUntilNanos - ttlNanos + ttlNanos / KEEP_ALIVES);
+    engine.sleepDetector.add(onSleep);
+    scheduleKeepAlive();
     checkTime();
   }
 
-  private void scheduleKeepAlive(long atNanos) {
-    Runnable unused = engine.loop().schedule(this::keepAlive, atNanos - engine.loop().nowNanos());
+  private void scheduleKeepAlive() {
+    keepAliveIn(renewal.nanos() / KEEP_ALIVES - engine.loop().now().nanosSince(renewal.sent()));
+  }
+
+  private void keepAliveIn(long delayNanos) {
+    cancelKeepAlive.run();
+    if (!keepAliveInFlight && !end.isDone()) {
+      cancelKeepAlive = engine.loop().schedule(this::keepAlive, delayNanos);
+    }
   }
 
   /** One keep-alive. It has half of the lease's time, so that another one can follow. */
   private void keepAlive() {
-    if (end.isDone()) {
-      return;
-    }
-    long sentNanos = engine.loop().nowNanos();
+    keepAliveInFlight = true;
+    Moment sent = engine.loop().now();
     CompletableFuture<Duration> answer = new CompletableFuture<>();
-    var unused = answer.whenComplete((time, failure) -> onKeptAlive(sentNanos, time, failure));
+    var unused = answer.whenComplete((time, failure) -> onKeptAlive(sent, time, failure));
     CallStyle style = engine.keepAlives.begin(engine.config());
-    engine.launch(LeaseCalls.keepAliveRequest(id), style, sentNanos + ttlNanos / 2, answer);
+    engine.launch(LeaseCalls.keepAliveRequest(id), style, sent.nanos() + ttlNanos / 2, answer);
   }
 
-  private void onKeptAlive(long sentNanos, @Nullable Duration time, @Nullable Throwable failure) {
+  private void onKeptAlive(Moment sent, @Nullable Duration time, @Nullable Throwable failure) {
+    keepAliveInFlight = false;
     engine.keepAlives.end();
-    if (time != null) {
-      aliveUntilNanos = sentNanos + time.toNanos();
-      scheduleKeepAlive(sentNanos + time.toNanos() / KEEP_ALIVES);
-    } else if (failure instanceof KvException why
-        && why.reason().equals(KvException.LEASE_NOT_FOUND)) {
+    if (failure instanceof KvException why && why.reason().equals(KvException.LEASE_NOT_FOUND)) {
       end(End.GONE);
-    } else if (!end.isDone()) {
-      scheduleKeepAlive(engine.loop().nowNanos() + ttlNanos / RETRIES);
+    } else if (monotonicNanosLeft() <= 0) {
+      end(End.UNCONFIRMED);
+    } else if (time != null) {
+      renewal = new Renewal(sent, time.toNanos());
+      scheduleKeepAlive();
+    } else {
+      keepAliveIn(ttlNanos / RETRIES);
     }
+  }
+
+  /** Only the monotonic clock ends a lease. */
+  private long monotonicNanosLeft() {
+    return renewal.sent().nanos() + renewal.nanos() - engine.loop().nowNanos();
   }
 
   private void checkTime() {
     if (end.isDone()) {
       return;
     }
-    long left = aliveUntilNanos - engine.loop().nowNanos();
+    long left = monotonicNanosLeft();
     if (left <= 0) {
       end(End.UNCONFIRMED);
     } else {
@@ -155,6 +183,8 @@ public final class Lease implements AutoCloseable {
   }
 
   private void end(End why) {
+    cancelKeepAlive.run();
+    engine.sleepDetector.remove(onSleep);
     engine.removeBackground(onClientClosed);
     end.complete(why);
   }
@@ -172,7 +202,7 @@ public final class Lease implements AutoCloseable {
 
   private CompletableFuture<Void> revoke() {
     boolean wasAlive = end.complete(End.CLOSED);
-    engine.loop().executeIfOpen(() -> engine.removeBackground(onClientClosed));
+    engine.loop().executeIfOpen(() -> end(End.CLOSED));
     if (!wasAlive && end.join() != End.UNCONFIRMED) {
       return CompletableFuture.completedFuture(null);
     }

@@ -40,7 +40,7 @@ public final class Lock implements AutoCloseable {
 
   /**
    * Whether this client holds the lock. Turns false before the lease can expire, but only shortly
-   * after another client deletes the key or revokes the lease.
+   * after another client deletes the key or revokes the lease. See {@link Lease#isAlive}.
    */
   public boolean isHeld() {
     return place.lease().isAlive();

@@ -65,7 +65,7 @@ public final class Fence {
     return of(new Hold(won.name(), won.key(), won.token(), won::isLeader, won.end()), callbacks);
   }
 
-  private static Fence of(Hold hold, Executor callbacks) {
+  static Fence of(Hold hold, Executor callbacks) {
     Fence fence = new Fence(hold, callbacks, null);
     var unused = hold.end().thenAccept(fence::lose);
     return fence;
@@ -113,16 +113,18 @@ public final class Fence {
 
   /**
    * Whether the lock is neither unlocked nor lost. Turns false before the lease can expire, but
-   * only shortly after another client deletes the key. Once false, it stays false.
+   * only shortly after another client deletes the key. Once false, it stays false, with one
+   * exception: after this machine has slept, or its clock was set forward, it is false until the
+   * lease is renewed.
    */
   public boolean isHeld() {
-    // After a pause, this thread may run before the client's thread has noticed the expiry.
-    if (!hold.isAlive().getAsBoolean()) {
+    boolean isAlive = hold.isAlive().getAsBoolean();
+    if (hold.end().isDone()) {
       // A view leaves the report to the fence that it was lent from.
-      (lender == null ? this : lender).lose(hold.end().getNow(Lease.End.UNCONFIRMED));
+      (lender == null ? this : lender).lose(hold.end().join());
       end(true);
     }
-    return !lost.isDone();
+    return isAlive && !lost.isDone();
   }
 
   /**
@@ -161,18 +163,20 @@ public final class Fence {
    * the news of a deleted key may still be in flight. Without a response, the lease decides.
    */
   boolean finish(KvClient client) {
-    if (isHeld()) {
-      CompletableFuture<Boolean> exists =
-          client
-              .async()
-              .txn(Txn.when(guard()), WriteOptions.DEFAULT)
-              .handle((result, failure) -> result == null || result.succeeded());
-      CompletableFuture.anyOf(exists, lost).join();
-      if (!exists.getNow(true)) {
-        lose(Lease.End.GONE);
-      }
+    if (lost.isDone()) {
+      return false;
     }
-    return isHeld() && end(false);
+    CompletableFuture<@Nullable Boolean> exists =
+        client
+            .async()
+            .txn(Txn.when(guard()), WriteOptions.DEFAULT)
+            .handle((result, failure) -> result == null ? null : result.succeeded());
+    CompletableFuture.anyOf(exists, lost).join();
+    Boolean response = exists.getNow(null);
+    if (response == null ? !isHeld() : !response) {
+      lose(response == null ? hold.end().getNow(Lease.End.UNCONFIRMED) : Lease.End.GONE);
+    }
+    return end(false);
   }
 
   /** Returns whether this call ended the acquisition. */
