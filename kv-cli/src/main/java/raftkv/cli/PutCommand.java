@@ -2,7 +2,6 @@ package raftkv.cli;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -21,6 +20,7 @@ import raftkv.cli.common.DurationText;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Futures;
+import raftkv.cli.common.Input;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
@@ -135,7 +135,7 @@ final class PutCommand implements Subcommand {
   private static Map<String, KvValue> valuesOf(String file, RootCommand shared) throws IOException {
     Map<String, KvValue> values = new LinkedHashMap<>();
     boolean isStdin = file.equals("-");
-    InputStream in = isStdin ? shared.terminal().in() : Files.newInputStream(Path.of(file));
+    InputStream in = isStdin ? shared.terminal().in() : Input.of(Path.of(file));
     String name = isStdin ? "stdin" : file;
     FormatWarnings doubts = new FormatWarnings();
     try (LoadFile.Lines lines =

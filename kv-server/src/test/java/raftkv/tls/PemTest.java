@@ -20,8 +20,11 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.pem.Pem;
 import raftkv.pem.PemException;
@@ -36,6 +39,17 @@ final class PemTest {
   private static final Issued RSA = CA.issue(ExternalCa.newKeys("RSA"), "CN=rsa", Usage.CLIENT);
 
   @TempDir Path directory;
+
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no mkfifo")
+  void readsAPipe() throws Exception {
+    Path pipe = directory.resolve("pipe");
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    String text = block("CERTIFICATE", EC.leaf().getEncoded());
+    new Thread(new FutureTask<>(() -> Files.writeString(pipe, text))).start();
+
+    assertThat(Pem.read(pipe).certificates()).containsExactly(EC.leaf());
+  }
 
   @Test
   void readsPkcs1() throws Exception {

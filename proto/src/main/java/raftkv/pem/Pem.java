@@ -1,6 +1,7 @@
 package raftkv.pem;
 
 import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -122,7 +123,8 @@ public final class Pem {
    */
   public static String readText(Path file, int maxBytes) throws PemException {
     byte[] content;
-    try (InputStream input = Files.newInputStream(file)) {
+    // On Java 21, the file stream's own readNBytes fails for a pipe. The wrapper's does not.
+    try (InputStream input = new DataInputStream(Files.newInputStream(file))) {
       content = input.readNBytes(maxBytes + 1);
     } catch (NoSuchFileException missing) {
       throw new PemException(file + " does not exist");

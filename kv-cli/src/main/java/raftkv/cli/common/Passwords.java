@@ -77,7 +77,7 @@ final class Passwords {
   }
 
   private static String read(Path file) {
-    try (InputStream in = Files.newInputStream(file)) {
+    try (InputStream in = Input.of(file)) {
       return firstLine(in, "the password in " + file);
     } catch (IOException unreadable) {
       throw new UsageError("cannot read the password file: " + FileError.describe(unreadable));

@@ -16,6 +16,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Escapes;
+import raftkv.cli.common.Input;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.common.Utf8;
 import raftkv.client.Keys;
@@ -62,7 +63,7 @@ public final class LoadFile implements AutoCloseable {
     if (Files.isRegularFile(path)) {
       return new LoadFile(name, path, false, style, limits);
     }
-    try (InputStream in = Files.newInputStream(path)) {
+    try (InputStream in = Input.of(path)) {
       return new LoadFile(name, copyOf(in), true, style, limits);
     }
   }

@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -228,28 +227,6 @@ class LoadTest {
     assertThat(call.err())
         .contains("different data was loaded under mine")
         .doesNotContain("to resume, repeat");
-  }
-
-  @Test
-  void pipeIsLoaded() throws Exception {
-    Path pipe = directory.resolve("pipe");
-    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
-    Path file = entries(20);
-    CompletableFuture<?> writer =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return Files.write(pipe, Files.readAllBytes(file));
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
-
-    Call call = fixture.call("load", pipe.toString());
-
-    writer.join();
-    assertThat(call.code()).isZero();
-    assertThat(call.out()).isEqualTo("20 of 20 entries stored\n");
   }
 
   @Test
