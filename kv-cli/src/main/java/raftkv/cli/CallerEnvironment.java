@@ -11,6 +11,7 @@ final class CallerEnvironment {
   private CallerEnvironment() {}
 
   static void restore(Map<String, String> environment) {
+    environment.remove(UndecodableArgument.AS_TYPED);
     boolean isFromLauncher = environment.keySet().containsAll(TERMINAL_FLAGS);
     if (isFromLauncher) {
       TERMINAL_FLAGS.forEach(environment::remove);

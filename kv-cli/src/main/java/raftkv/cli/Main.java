@@ -3,16 +3,19 @@ package raftkv.cli;
 import io.grpc.netty.shaded.io.netty.util.internal.logging.InternalLoggerFactory;
 import io.grpc.netty.shaded.io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.BufferedOutputStream;
+import java.io.File;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Security;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Terminal;
 
 /** The entry point of the process. */
@@ -37,10 +40,23 @@ public final class Main {
     PrintStream out = utf8(FileDescriptor.out);
     PrintStream err = utf8(FileDescriptor.err);
     Terminal terminal = new Terminal(out, err, System.in, System.getenv(), Main::isOutPipe);
-    int code = new Cli(terminal).run(args);
+    int code = run(terminal, args);
     out.flush();
     err.flush();
     System.exit(code);
+  }
+
+  private static int run(Terminal terminal, String[] args) {
+    if (File.separatorChar == '\\') {
+      Charset codePage = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
+      String asTyped = terminal.environment().get(UndecodableArgument.AS_TYPED);
+      String damaged = UndecodableArgument.onWindows(codePage, asTyped, args);
+      if (damaged != null) {
+        terminal.err().println("kv-cli: " + damaged);
+        return ExitCode.USAGE;
+      }
+    }
+    return new Cli(terminal).run(args);
   }
 
   /**
