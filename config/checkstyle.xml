@@ -9,19 +9,6 @@
     <property name="file" value="${config.directory}/checkstyle-suppressions.xml"/>
   </module>
 
-  <!-- Above 400 lines a file says in its first line why it is one thing; above 700 it is not. -->
-  <module name="SuppressWithNearbyTextFilter">
-    <property name="nearbyTextPattern" value="^// One thing: .+"/>
-    <property name="idPattern" value="fileLength"/>
-  </module>
-  <module name="FileLength">
-    <property name="id" value="fileLength"/>
-    <property name="max" value="400"/>
-  </module>
-  <module name="FileLength">
-    <property name="id" value="wholeFileLength"/>
-    <property name="max" value="700"/>
-  </module>
   <!-- A package says what it is for. -->
   <module name="JavadocPackage"/>
   <module name="RegexpSingleline">

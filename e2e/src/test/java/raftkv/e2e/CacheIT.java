@@ -1,4 +1,3 @@
-// One thing: the cache on real processes, with the model that judges it.
 package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;

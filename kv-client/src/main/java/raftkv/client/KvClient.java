@@ -1,4 +1,3 @@
-// One thing: the blocking API, in which each method delegates and the rest is its documentation.
 package raftkv.client;
 
 import java.time.Duration;

@@ -1,4 +1,3 @@
-// One thing: all behavior of the cache, on one fixture.
 package raftkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;

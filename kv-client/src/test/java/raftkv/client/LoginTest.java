@@ -1,4 +1,3 @@
-// One thing: the scenarios of logging in, which share one cluster and one way to connect.
 package raftkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,3 @@
-// One thing: a turn, from what has arrived to what its Ready asks for.
 package raftkv.node;
 
 import java.util.List;

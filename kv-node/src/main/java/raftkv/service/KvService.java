@@ -1,4 +1,3 @@
-// One thing: the steps that both APIs share around a request.
 package raftkv.service;
 
 import java.util.function.Consumer;

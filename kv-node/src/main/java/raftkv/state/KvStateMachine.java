@@ -1,4 +1,3 @@
-// One thing: the state as the node sees it. The parts below decide.
 package raftkv.state;
 
 import java.util.List;

@@ -1,4 +1,3 @@
-// One thing: the proof for a resumed watch, with the client and the log that all cases share.
 package raftkv.state;
 
 import static org.assertj.core.api.Assertions.assertThat;

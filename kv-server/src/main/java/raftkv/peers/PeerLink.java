@@ -1,4 +1,3 @@
-// One thing: the state machine of a link.
 package raftkv.peers;
 
 import io.grpc.CallOptions;

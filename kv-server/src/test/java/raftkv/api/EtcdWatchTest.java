@@ -1,4 +1,3 @@
-// One thing: the messages of an etcd watch stream, which share one fixture.
 package raftkv.api;
 
 import static org.assertj.core.api.Assertions.assertThat;

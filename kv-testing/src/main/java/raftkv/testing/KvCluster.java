@@ -1,4 +1,3 @@
-// One thing: the public API of a cluster, with its builder.
 package raftkv.testing;
 
 import io.grpc.Channel;

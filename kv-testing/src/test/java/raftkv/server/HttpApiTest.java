@@ -1,4 +1,3 @@
-// One thing: the HTTP behavior of one node, which all its cases share.
 package raftkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,3 @@
-// One thing: all that a leader does in its term, from a proposal to the handover.
 package raftkv.raft;
 
 import java.util.ArrayList;

@@ -1,4 +1,3 @@
-// One thing: the inputs and outputs of a node, and every change of its role.
 package raftkv.raft;
 
 import java.util.List;

@@ -1,4 +1,3 @@
-// One thing: the steps of docs/recovery.md, in one place so that they can be compared with it.
 package raftkv.simulation;
 
 import java.util.ArrayList;

@@ -1,4 +1,3 @@
-// One thing: a run of one seed, with all that takes part in it.
 package raftkv.simulation;
 
 import java.util.ArrayList;

@@ -1,4 +1,3 @@
-// One thing: which member the log comes from, and where it continues after a failure.
 package raftkv.cli.backup;
 
 import com.google.protobuf.ByteString;

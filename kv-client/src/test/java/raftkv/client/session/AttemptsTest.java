@@ -1,4 +1,3 @@
-// One thing: the rules for the outcome of a request, each with the events that ask for it.
 package raftkv.client.session;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,3 @@
-// One thing: the repair of a damaged log, from the first question to its result.
 package raftkv.node.recovery;
 
 import java.util.ArrayList;

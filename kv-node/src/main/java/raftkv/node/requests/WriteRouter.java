@@ -1,4 +1,3 @@
-// One thing: the way of a write through this node, from its arrival to its outcome.
 package raftkv.node.requests;
 
 import java.util.List;

@@ -1,4 +1,3 @@
-// One thing: when a snapshot of this node is due, confirmed, written and useful.
 package raftkv.node.snapshots;
 
 import java.util.List;

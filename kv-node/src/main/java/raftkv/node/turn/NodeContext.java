@@ -1,4 +1,3 @@
-// One thing: the data that all parts of a node share within a turn.
 package raftkv.node.turn;
 
 import java.util.List;

@@ -1,4 +1,3 @@
-// One thing: the order of the messages on one stream.
 package raftkv.service.watch;
 
 import java.util.ArrayDeque;

@@ -1,4 +1,3 @@
-// One thing: the sessions of all clients, and the rules by which they change together.
 package raftkv.state.sessions;
 
 import java.util.ArrayList;

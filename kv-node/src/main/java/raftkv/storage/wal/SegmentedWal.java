@@ -1,4 +1,3 @@
-// One thing: the log store, and which worker does each part of its work.
 package raftkv.storage.wal;
 
 import java.util.concurrent.CountDownLatch;

@@ -1,4 +1,3 @@
-// One thing: one damaged log, and all answers that its peers can give.
 package raftkv.node.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;

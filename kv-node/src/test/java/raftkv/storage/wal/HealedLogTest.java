@@ -1,4 +1,3 @@
-// One thing: all tests damage the same log and compare it with the same entries.
 package raftkv.storage.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;

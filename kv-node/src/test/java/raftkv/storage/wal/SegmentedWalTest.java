@@ -1,4 +1,3 @@
-// One thing: all tests check the contract of {@code LogStore} with the same disk and workers.
 package raftkv.storage.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,4 +1,3 @@
-// One thing: the rules of a connection, which share its fixture in virtual time.
 package raftkv.net.http;
 
 import static org.assertj.core.api.Assertions.assertThat;

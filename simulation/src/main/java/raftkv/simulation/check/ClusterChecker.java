@@ -1,4 +1,3 @@
-// One thing: the dispatch of every observed event to the checkers that need it.
 package raftkv.simulation.check;
 
 import java.util.List;

@@ -1,4 +1,3 @@
-// One thing: what each command does, for comparison with the product.
 package raftkv.simulation.check;
 
 import java.nio.charset.StandardCharsets;

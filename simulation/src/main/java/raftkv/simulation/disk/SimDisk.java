@@ -1,4 +1,3 @@
-// One thing: the effect of each call, and what remains of it after a crash.
 package raftkv.simulation.disk;
 
 import java.io.IOException;

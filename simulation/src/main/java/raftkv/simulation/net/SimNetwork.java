@@ -1,4 +1,3 @@
-// One thing: the life of the links between nodes, and of the messages on them.
 package raftkv.simulation.net;
 
 import java.util.function.Consumer;
