@@ -51,8 +51,6 @@
     <gson.version>2.14.0</gson.version>
     <!-- Of kv-server alone. It is not managed, so that Spring Boot's modules keep Boot's version. -->
     <snakeyaml.version>2.7</snakeyaml.version>
-    <!-- Of the module bench alone, for its results. -->
-    <xchart.version>4.0.3</xchart.version>
     <!-- Of kv-spring-boot-starter and examples alone. Spring Integration is the version that Boot manages. -->
     <spring-boot.version>4.2.0</spring-boot.version>
     <spring-boot3.version>3.5.16</spring-boot3.version>

@@ -57,7 +57,7 @@ measure() {
     flood) "$bench/flood.sh" ;;
     bystander) "$bench/bystander.sh" --seconds 12 ;;
     cold-starts) "$bench/cold-starts.sh" ;;
-    attribution) "$bench/jmh.sh" Attribution -f 1 -wi 8 -w 1 -i 8 -r 1 ;;
+    attribution) "$bench/jmh.sh" ;;
     key-browser) "$bench/ui.sh" ;;
     large)
       "$bench/control-plane.sh" --rounds 3 --sizes 2g --compact-seconds 10 --seconds 15 \

@@ -11,7 +11,7 @@
 #   --processes  five kv-servers on this machine, election timeouts of 150 to 200 and 150 to 300 ms, the
 #                leader stopped (nobody is told: the timeouts decide) and killed (its connections break)
 #   --out        where elections.jsonl and two plots go, or elections-processes.jsonl, which a run that was
-#                cut off goes on with, and one (default bench/results)
+#                cut off goes on with (default bench/results)
 #
 # The simulator takes about a minute, the processes about an hour.
 set -euo pipefail
@@ -38,7 +38,7 @@ mkdir -p "$out"
 if [ $processes = yes ]; then
   exec "$home/bench/failover.sh" --contenders raftkv-150-200,raftkv-150-300 --nodes 5 --faults STOP,KILL \
     --trials "${trials:-100}" --rounds 5 --pace-micros 10000 \
-    --results "$out/elections-processes.jsonl" --plot "$out/elections-processes.png"
+    --results "$out/elections-processes.jsonl"
 fi
 
 . "$home/bin/find-java.sh"

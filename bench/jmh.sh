@@ -1,7 +1,6 @@
 #!/bin/sh
-# Single parts by JMH: codecs, the log on a real disk, state machine and state hash.
-# `bench/jmh.sh` runs all of it, about nine minutes, and writes bench/results/jmh.json; arguments go to
-# JMH, such as `bench/jmh.sh Codec -f 1 -i 3`, `bench/jmh.sh -l`, `bench/jmh.sh Store -prof gc`.
+# Measures with JMH what it costs to count a request for kv-cli top and the slow-request log. Arguments go to
+# JMH, such as `bench/jmh.sh -prof gc`.
 # Builds what is not built, with the profile `jmh`, which no other build needs.
 set -eu
 self=$0
@@ -18,12 +17,4 @@ if [ ! -r "$jar" ]; then
   echo "building (once, about a minute)" >&2
   (cd "$home" && mvn -B -q -Pjmh -DskipTests -pl bench/jmh -am package)
 fi
-if [ $# -eq 0 ]; then
-  mkdir -p "$home/bench/results"
-  set -- -f 2 -wi 3 -w 2 -i 5 -r 2 -rf json -rff "$home/bench/results/jmh.json"
-fi
-# On the disk of the sources: /tmp may lie in memory, where nothing has to be forced.
-mkdir -p "$home/bench/jmh/target/tmp"
-begun=$(date +%s)
-"$java" -jar "$jar" -foe true -jvmArgs "-Xms2g -Xmx2g -XX:+UseG1GC -Djava.io.tmpdir=$home/bench/jmh/target/tmp" "$@"
-echo "took $(($(date +%s) - begun)) s"
+exec "$java" -jar "$jar" -foe true -jvmArgs "-Xms2g -Xmx2g -XX:+UseG1GC" -f 1 -wi 8 -w 1 -i 8 -r 1 "$@"

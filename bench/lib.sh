@@ -41,8 +41,6 @@ put_load() {
 # line_of NAME WORD: the line of the load's output that begins with WORD, without WORD.
 line_of() { sed -n "s/^$2 *//p" "$work/$1.out"; }
 
-rate_of() { line_of "$1" result | sed 's/,//g; s/ puts.*//'; }
-
 tell() { say "$(printf '%-34s' "$1") $(line_of "$2" result); $(line_of "$2" latency)"; }
 
 # count_since MILLIS TEXT: counts the lines since MILLIS with TEXT in all nodes' logs.

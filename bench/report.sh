@@ -1,5 +1,5 @@
 #!/bin/sh
-# Tables of the runs of bench/compare.sh and soak.sh, from their raw lines:
+# Tables of the runs of bench/compare.sh, from their raw lines:
 # `bench/report.sh bench/results/NAME`. Writes *.md beside them, and prints the tables; with
 # --into FILE it puts the tables there instead, between marks.
 set -eu

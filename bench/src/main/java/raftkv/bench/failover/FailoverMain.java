@@ -3,19 +3,15 @@ package raftkv.bench.failover;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import raftkv.bench.report.Plot;
-import raftkv.bench.report.Spread;
 
 /** The program behind {@code bench/failover.sh}, which explains the options. */
 @Command(name = "failover", sortOptions = false)
@@ -62,9 +58,6 @@ public final class FailoverMain implements Callable<Integer> {
   @Option(names = "--story-above-ms")
   private double storyAboveMs = 300;
 
-  @Option(names = "--plot")
-  private @Nullable Path plot;
-
   @Option(names = "--report-only")
   private boolean reportOnly;
 
@@ -98,9 +91,6 @@ public final class FailoverMain implements Callable<Integer> {
       campaign.run(parts);
     }
     campaign.report(parts);
-    if (plot != null) {
-      plot(results).writeTo(plot);
-    }
     parts.forEach(part -> part.contender().close());
     return 0;
   }
@@ -144,21 +134,5 @@ public final class FailoverMain implements Callable<Integer> {
 
   private static boolean isEtcd(String name) {
     return name.startsWith("etcd");
-  }
-
-  /** Plots the share of trials that had a new leader, over the time since the fault. */
-  private Plot plot(Results results) {
-    Plot drawn = new Plot("From the strike until another node leads", "ms", "percent of trials");
-    for (String contender : contenders) {
-      for (Fault fault : faults) {
-        Spread elected = new Figures(results.of(contender, fault)).elected();
-        if (elected.count() > 0) {
-          double[] percent = new double[elected.count()];
-          Arrays.setAll(percent, i -> 100.0 * (i + 1) / percent.length);
-          drawn.line(contender + ", " + fault.words(), elected.values(), percent);
-        }
-      }
-    }
-    return drawn;
   }
 }

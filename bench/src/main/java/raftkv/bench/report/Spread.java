@@ -1,6 +1,5 @@
 package raftkv.bench.report;
 
-import java.util.Arrays;
 import java.util.stream.DoubleStream;
 
 /** Some values in order. Percentiles go by nearest rank, so that each was measured. */
@@ -43,10 +42,5 @@ public final class Spread {
   /** The largest. */
   public double most() {
     return at(100);
-  }
-
-  /** All of them, from the smallest on. */
-  public double[] values() {
-    return Arrays.copyOf(sorted, sorted.length);
   }
 }

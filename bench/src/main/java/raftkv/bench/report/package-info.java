@@ -1,5 +1,5 @@
 /**
- * What is made of results: lines of JSON, tables in Markdown, and plots. Nothing here measures, and
+ * What is made of results: lines of JSON, and tables in Markdown. Nothing here measures, and
  * nothing here knows a figure that is not in a file.
  */
 @NullMarked

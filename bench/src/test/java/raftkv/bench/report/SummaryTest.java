@@ -6,7 +6,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -90,39 +89,12 @@ class SummaryTest {
   }
 
   @Test
-  void longRunsHaveAColumnForEachLoad() throws IOException {
-    Files.writeString(
-        directory.resolve("soak.jsonl"),
-        """
-        {"part":"soak","name":"closed","per_second":70.4,"p99_us":2500}
-        {"part":"soak","name":"calm","per_second":50,"p99_us":3500,"errors":2}
-        """);
-
-    assertThat(summary())
-        .contains("### By load\n\n|   | closed | calm |\n")
-        .contains("| puts a second | 70 | 50 |\n")
-        .contains("| p99, ms | 2.50 | 3.50 |\n")
-        .contains("| failed puts | 0 | 2 |\n");
-  }
-
-  @Test
-  void longRunsCountChangesOfTheLeader() throws IOException {
-    Files.writeString(
-        directory.resolve("soak.jsonl"),
-        "{\"part\":\"soak\",\"name\":\"closed\",\"minutes\":30,\"elected\":1,\"pre_votes\":2}\n"
-            + "{\"part\":\"so");
-
-    assertThat(summary()).contains("| changes of the leader | 1 |\n");
-  }
-
-  @Test
   void tablesReplaceWhatWasBetweenTheMarksOfADocument() {
-    List<String> document = List.of("a", "<!-- soak: begin -->", "old", "<!-- soak: end -->", "b");
+    String begin = "<!-- comparison: begin -->";
+    String end = "<!-- comparison: end -->";
 
-    List<String> filled =
-        Summary.filled(document, List.of(new Summary.Section("soak", List.of("new"))));
+    List<String> filled = Summary.filled(List.of("a", begin, "old", end, "b"), List.of("new"));
 
-    assertThat(filled)
-        .containsExactly("a", "<!-- soak: begin -->", "", "new", "", "<!-- soak: end -->", "b");
+    assertThat(filled).containsExactly("a", begin, "", "new", "", end, "b");
   }
 }

@@ -1,8 +1,4 @@
-/**
- * Single parts by themselves, measured by JMH: the codecs, the log on a real disk, the state
- * machine and its hash. What a whole cluster does with them is the load generator's matter. Run it
- * by {@code bench/jmh.sh}.
- */
+/** Microbenchmarks whose figures the manual publishes. {@code bench/jmh.sh} runs them. */
 @NullMarked
 package raftkv.bench.micro;
 
