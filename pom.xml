@@ -562,14 +562,14 @@
         <module>dist</module>
       </modules>
     </profile>
-    <!-- The tests that take long, and only these: see .ci/long. -->
+    <!-- The tests with the tag "long", and only these. Those that also have the tag "release" are left to .ci/release. -->
     <profile>
       <id>long</id>
       <properties>
         <test.groups>long</test.groups>
         <!-- Each fork compiles the same code again. With less inlining, that takes far less CPU time. -->
         <test.jvm.compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.jvm.compiler>
-        <test.excluded.groups/>
+        <test.excluded.groups>release</test.excluded.groups>
       </properties>
     </profile>
     <!-- Tests selected with -Dtest print to the console; the demonstrations rely on this. -->

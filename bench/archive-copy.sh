@@ -15,7 +15,7 @@ days=10
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
 . "$home/bench/lib.sh"
-. "$home/demo/programs.sh"
+. "$home/e2e/lib/programs.sh"
 
 while [ $# -gt 0 ]; do
   case $1 in
@@ -27,7 +27,7 @@ while [ $# -gt 0 ]; do
 done
 require_count --days "$days"
 classes=$home/e2e/target/test-classes
-[ -d "$classes/raftkv/e2e/archive" ] || die 3 "e2e is not built: mvn -B verify"
+[ -d "$classes/raftkv/e2e/archive" ] || die 2 "e2e is not built: mvn -B verify"
 
 begin archive-copy
 

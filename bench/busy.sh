@@ -43,7 +43,7 @@ for number in "$seconds" "$threads" "$trials" "$port"; do
   case $number in '' | *[!0-9]*) echo "busy.sh: '$number' is not a number; see --help" >&2; exit 2 ;; esac
 done
 
-. "$here/demo/lib.sh"
+. "$here/e2e/lib/cluster.sh"
 mkdir -p "$here/bench/target"
 work=$(mktemp -d "$here/bench/target/busy.XXXXXX")
 declare -a spinners=()

@@ -28,7 +28,7 @@
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
-. "$home/demo/network.sh"
+. "$home/e2e/lib/network.sh"
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 

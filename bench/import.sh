@@ -6,7 +6,7 @@
 #   --megabytes  size of the snapshot (default 2000). It includes overwritten and deleted keys, and leases
 #
 # Needs etcd (`bench/peers.sh etcd etcdctl`), GNU time, and four times the snapshot's size plus 2 GB of disk.
-# Exits with code 1 if a check fails, and with code 3 if a program is not available. The output is also in
+# Exits with code 1 if a check fails, and with code 2 if a program is not available. The output is also in
 # bench_import.log.
 set -euo pipefail
 
@@ -19,8 +19,8 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
 . "$home/bench/lib.sh"
 # Replaces finish by one that also stops etcd.
-. "$home/demo/programs.sh"
-. "$home/demo/etcd.sh"
+. "$home/e2e/lib/programs.sh"
+. "$home/e2e/lib/etcd.sh"
 
 while [ $# -gt 0 ]; do
   case $1 in
@@ -34,7 +34,7 @@ require_count --megabytes "$megabytes"
 
 require_disk $((2000 + 4 * megabytes)) "$home/bench"
 find_etcd
-[ -x /usr/bin/time ] || die 3 "install GNU time"
+[ -x /usr/bin/time ] || die 2 "install GNU time"
 . "$home/bin/find-java.sh"
 find_java
 find_jar bench

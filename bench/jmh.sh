@@ -6,7 +6,7 @@ set -eu
 self=$0
 if [ -L "$self" ]; then self=$(readlink -f "$self"); fi
 case $self in */*) here=${self%/*} ;; *) here=. ;; esac
-home=$(cd "$here/.." && pwd)
+home=$(CDPATH='' cd "$here/.." && pwd)
 case ${1:-} in --help) sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0 ;; esac
 . "$home/bin/find-java.sh"
 

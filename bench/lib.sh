@@ -2,7 +2,7 @@
 # one after the other. Expects: home, keys and value_bytes.
 # shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
 
-. "$home/demo/lib.sh"
+. "$home/e2e/lib/cluster.sh"
 keep=no
 
 # begin NAME: a fresh directory beside the sources, on a real disk, and a log of what is measured there.

@@ -7,7 +7,7 @@ case ${1:-} in -h | --help) sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0 ;; es
 self=$0
 if [ -L "$self" ]; then self=$(readlink -f "$self"); fi
 case $self in */*) here=${self%/*} ;; *) here=. ;; esac
-home=$(cd "$here/.." && pwd)
+home=$(CDPATH='' cd "$here/.." && pwd)
 . "$home/bin/find-java.sh"
 find_java
 find_jar bench

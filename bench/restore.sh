@@ -24,8 +24,8 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
 . "$home/bench/lib.sh"
 # Replaces finish by one that also stops the archiver.
-. "$home/demo/programs.sh"
-. "$home/demo/etcd.sh"
+. "$home/e2e/lib/programs.sh"
+. "$home/e2e/lib/etcd.sh"
 
 while [ $# -gt 0 ]; do
   case $1 in
@@ -40,7 +40,7 @@ require_count --megabytes "$megabytes"
 [ "$megabytes" -ge 4 ] || die 2 "--megabytes must be at least 4"
 
 require_disk $((2000 + (days > 0 ? 400 * days : 6 * megabytes))) "$home/bench"
-[ -x /usr/bin/time ] || die 3 "install GNU time"
+[ -x /usr/bin/time ] || die 2 "install GNU time"
 [ -n "$days" ] || find_etcd
 begin restore
 archive=$work/archive
@@ -95,9 +95,9 @@ restore() { timed restore --id 1 --members 1 --data-dir "$work/restored" "$@"; }
 restored_index() { sed -n 's/^restored the state at index \([0-9]*\):.*/\1/p' "$work/tool.out"; }
 
 measure_aged_copy() {
-  [ "$(df --output=iavail "$work" | tail -n 1)" -gt $((87000 * days)) ] || die 3 "$work has too few free inodes"
+  [ "$(df --output=iavail "$work" | tail -n 1)" -gt $((87000 * days)) ] || die 2 "$work has too few free inodes"
   [ -r "$home/kv-server/target/test-classes/raftkv/admin/AgedCopy.class" ] ||
-    die 3 "build the tests first: mvn -B -DskipTests package"
+    die 2 "build the tests first: mvn -B -DskipTests package"
   export KV_HEAP=512m
   "${JAVA_HOME:+$JAVA_HOME/bin/}java" -cp "$home/kv-server/target/test-classes:$home/kv-server/target/kv-server.jar" \
     raftkv.admin.AgedCopy "$archive" "$days"

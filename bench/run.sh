@@ -8,7 +8,7 @@ set -eu
 self=$0
 if [ -L "$self" ]; then self=$(readlink -f "$self"); fi
 case $self in */*) here=${self%/*} ;; *) here=. ;; esac
-home=$(cd "$here/.." && pwd)
+home=$(CDPATH='' cd "$here/.." && pwd)
 . "$home/bin/find-java.sh"
 
 for module in kv-server bench; do

@@ -6,7 +6,7 @@
 # shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
 # shellcheck disable=SC2030,SC2031 # the subshells are meant to keep their ports to themselves
 
-. "$home/demo/launch.sh"
+. "$home/e2e/lib/launch.sh"
 nodes=${nodes:-3}
 peers_home=$home/bench/target/peers
 declare -a system_pids=() client_ports=()

@@ -3,7 +3,7 @@
 #
 #   bench/versus.sh [--pipelined] [--pairs N] [--seconds N] [--warm-up N] TREE
 #
-#   TREE         a built source tree of the other version, such as "$(demo/build-release.sh fb9f2d8)"
+#   TREE         a built source tree of the other version, such as "$(e2e/build-release fb9f2d8)"
 #   --pipelined  compare pipelined puts with 256 in flight, instead of unary puts and gets with 64
 #   --pairs      pairs per operation (default 5, which takes about four minutes)
 #   --seconds    length of each measurement (default 4)

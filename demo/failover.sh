@@ -14,7 +14,7 @@
 # not hold. The output is also written to demo_step1.log to demo_step6.log in the current directory.
 set -euo pipefail
 
-home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
+home=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
 signal=KILL
 docker=no
 keep=no
@@ -38,8 +38,8 @@ case $signal in
 esac
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/kv-demo.XXXXXX")
-. "$home/demo/lib.sh"
-if [ $docker = yes ]; then . "$home/demo/docker.sh"; fi
+. "$home/e2e/lib/cluster.sh"
+if [ $docker = yes ]; then . "$home/e2e/lib/docker.sh"; fi
 
 trap finish EXIT
 trap 'exit 130' INT TERM

@@ -14,7 +14,7 @@
 # etcd and etcdctl come from the PATH or from where `bench/peers.sh etcd etcdctl` puts them.
 # There is no kubelet, so pods are created and scheduled but do not run.
 #
-# Exits with code 1 at the first check that fails, and with code 3 if a program is not available. The output
+# Exits with code 1 at the first check that fails, and with code 2 if a program is not available. The output
 # is also written to demo_step1.log to demo_step6.log in the current directory.
 set -euo pipefail
 
@@ -25,9 +25,9 @@ keep=no
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
-. "$home/demo/lib.sh"
-. "$home/demo/control-plane.sh"
-. "$home/demo/etcd.sh"
+. "$home/e2e/lib/cluster.sh"
+. "$home/e2e/lib/control-plane.sh"
+. "$home/e2e/lib/etcd.sh"
 
 while [ $# -gt 0 ]; do
   case $1 in

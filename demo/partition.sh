@@ -30,8 +30,8 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-. "$home/demo/lib.sh"
-. "$home/demo/network.sh"
+. "$home/e2e/lib/cluster.sh"
+. "$home/e2e/lib/network.sh"
 work=
 
 if [ $inside = no ]; then
@@ -52,7 +52,7 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/kv-partition.XXXXXX")
 trap finish EXIT
 trap 'exit 130' INT TERM
 
-# --- replacements for functions of lib.sh
+# --- replacements for functions of cluster.sh
 
 choose_ports() {
   local id

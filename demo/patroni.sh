@@ -12,7 +12,7 @@
 # Needs openssl, curl and Debian's packages patroni, python3-etcd, python3-idna and postgresql. Under root, Patroni
 # runs as the user postgres. Finds etcd and etcdctl on the PATH or where `bench/peers.sh etcd etcdctl` puts it.
 #
-# Exits with code 1 at the first check that fails, and with code 3 if a program is not available. The output
+# Exits with code 1 at the first check that fails, and with code 2 if a program is not available. The output
 # is also written to demo_step1.log to demo_step5.log in the current directory.
 set -euo pipefail
 
@@ -26,9 +26,9 @@ declare -a sql_ports=() rest_ports=() as_owner=()
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
-. "$home/demo/lib.sh"
-. "$home/demo/programs.sh"
-. "$home/demo/etcd.sh"
+. "$home/e2e/lib/cluster.sh"
+. "$home/e2e/lib/programs.sh"
+. "$home/e2e/lib/etcd.sh"
 
 while [ $# -gt 0 ]; do
   case $1 in
@@ -45,7 +45,7 @@ require_count --kills "$kills"
 require_disk 2000
 PATH=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1):$PATH
 hash patroni patronictl postgres psql openssl curl 2>/dev/null ||
-  die 3 "install openssl, curl, patroni, python3-etcd, python3-idna and postgresql"
+  die 2 "install openssl, curl, patroni, python3-etcd, python3-idna and postgresql"
 find_etcd
 create_work_directory
 # These nodes are killed before the optimizing compiler pays off.

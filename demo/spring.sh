@@ -12,7 +12,7 @@
 #
 # Finds etcdctl on the PATH or where `bench/peers.sh etcd etcdctl` puts it.
 #
-# Exits with code 1 at the first check that fails, and with code 3 if a program is not available. The output
+# Exits with code 1 at the first check that fails, and with code 2 if a program is not available. The output
 # is also written to demo_step1.log to demo_step7.log in the current directory.
 set -euo pipefail
 
@@ -26,9 +26,9 @@ timeout_seconds=120
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
-. "$home/demo/lib.sh"
-. "$home/demo/programs.sh"
-. "$home/demo/etcd.sh"
+. "$home/e2e/lib/cluster.sh"
+. "$home/e2e/lib/programs.sh"
+. "$home/e2e/lib/etcd.sh"
 
 for argument; do
   case $argument in
@@ -55,6 +55,8 @@ start_instance() {
 
 # logged INSTANCE MESSAGE: whether the instance has logged this message, a regular expression.
 logged() { grep -q "^[^ ]* $2\$" "$work/$1.out"; }
+
+ms_of_stamp() { date -u -d "$1" +%s%3N; }
 
 # time_of INSTANCE MESSAGE: prints when the instance last logged the message, in milliseconds.
 time_of() { ms_of_stamp "$(sed -n "s/^\([^ ]*\) $2\$/\1/p" "$work/$1.out" | tail -n 1)"; }

@@ -127,7 +127,7 @@
               <execution>
                 <id>processes</id>
                 <configuration>
-                  <excludedGroups>limits</excludedGroups>
+                  <groups>(${test.groups}) &amp; !limits</groups>
                   <!-- Starts with the package "kill", so that no fork ends alone with a long class. -->
                   <runOrder>reversealphabetical</runOrder>
                 </configuration>
@@ -139,7 +139,7 @@
                   <goal>verify</goal>
                 </goals>
                 <configuration>
-                  <groups>limits</groups>
+                  <groups>(${test.groups}) &amp; limits</groups>
                   <forkCount>1</forkCount>
                   <argLine>${test.jvm} -Xmx2g</argLine>
                   <summaryFile>${project.build.directory}/failsafe-reports/limits-summary.xml</summaryFile>

@@ -41,10 +41,10 @@ public final class EtcdPrograms {
       try {
         Program npm = Program.run(Installation.home(), Map.of(), INSTALL_LIMIT, command);
         if (npm.exitCode() != 0) {
-          missing("npm cannot install " + NODE_CLIENT + ": " + npm.lastErrorLine());
+          abort("npm cannot install " + NODE_CLIENT + ": " + npm.lastErrorLine());
         }
       } catch (UncheckedIOException absent) {
-        missing("no npm to install " + NODE_CLIENT + " with");
+        abort("no npm to install " + NODE_CLIENT + " with");
       }
     }
     return libraries;
@@ -57,19 +57,8 @@ public final class EtcdPrograms {
             ? Installation.home().resolve("bench/target/peers/etcd/usr/bin").resolve(name)
             : Path.of(named);
     if (!Files.isExecutable(program)) {
-      missing("no " + name + ": run bench/peers.sh " + name + ", or set " + variable);
+      abort("no " + name + ": run bench/peers.sh " + name + ", or set " + variable);
     }
     return program;
-  }
-
-  /**
-   * Skips the test, because a client cannot be had here. Fails it if {@code clients.required} is
-   * set, as it is in continuous integration.
-   */
-  static void missing(String why) {
-    if (Boolean.getBoolean("clients.required")) {
-      throw new AssertionError(why);
-    }
-    abort(why);
   }
 }

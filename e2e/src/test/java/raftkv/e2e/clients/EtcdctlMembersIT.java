@@ -15,9 +15,9 @@ import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
 
 /**
- * Goal: {@code etcdctl member} can make every change of {@code demo/members.sh} (safety rule
- * 13.23). Method: a key is written after each change, and the last three nodes must hold all of
- * them. {@link EtcdctlClusterIT} compares the refusals with those of etcd.
+ * Goal: {@code etcdctl member} can make every change of {@code MembersRunIT} (safety rule 13.23).
+ * Method: a key is written after each change, and the last three nodes must hold all of them.
+ * {@link EtcdctlClusterIT} compares the refusals with those of etcd.
  */
 @Tag("long")
 class EtcdctlMembersIT {

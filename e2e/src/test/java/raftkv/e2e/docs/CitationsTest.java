@@ -78,7 +78,7 @@ final class CitationsTest {
             SourceTree.SAFETY_RULES,
             Path.of("README.md"),
             Path.of("bin/kv-server"),
-            Path.of("demo/lib.sh"),
+            Path.of("e2e/lib/cluster.sh"),
             Path.of("proto/raft/v1/raft_peer.proto"),
             Path.of("raft/src/main/java/raftkv/raft/RaftNode.java"),
             Path.of("raft/src/test/resources/scripts/figure_8.txt"),

@@ -44,7 +44,7 @@ import raftkv.e2e.cluster.Program;
  * An archive that is written and copied while the leader and the archiver are killed restores to
  * what the cluster held. The reference is a read of the live cluster at each index.
  *
- * <p>{@code demo/archive-run.sh} sets the number of rounds. Only then is the loss at the end
+ * <p>The property {@code rounds} sets the number of rounds. Only then is the loss at the end
  * limited in time, since that depends on the machine.
  */
 @Tag("long")

@@ -24,8 +24,7 @@ import raftkv.e2e.cluster.Operator;
 /**
  * Goal: clients lose no write, event or lock while all members are exchanged. Method: one node
  * grows to three and to five, a dead node is replaced, and the leader and another node are removed.
- * The clients of {@code kv-client} know only the first node and discover the others. {@code
- * demo/members.sh} runs this test.
+ * The clients of {@code kv-client} know only the first node and discover the others.
  */
 @Tag("long")
 class MembersRunIT {

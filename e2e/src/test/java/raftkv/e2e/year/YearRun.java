@@ -28,7 +28,7 @@ import raftkv.proto.kv.v1.HealthProblem;
 /**
  * Goal: after a year, every client still works or was warned in time, and nothing has piled up.
  * Method: the clocks of the nodes, the archiver and the Java clients jump ahead, and after each
- * jump every busy client has to work (ADR 105). {@code demo/year.sh} runs it.
+ * jump every busy client has to work (ADR 105). {@code .ci/release year} runs it.
  *
  * <pre>
  *   days   0 to   2   jumps of 11 hours, with the default lifetime of tokens; a rolling restart

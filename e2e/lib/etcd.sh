@@ -2,11 +2,11 @@
 # to the nodes.
 # shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
-# Puts etcd, etcdctl and etcdutl on the PATH. Exits with code 3 if they are not available.
+# Puts etcd, etcdctl and etcdutl on the PATH. Exits with code 2 if they are not available.
 find_etcd() {
   PATH=${ETCD_BIN:+${ETCD_BIN%/*}:}${ETCDCTL_BIN:+${ETCDCTL_BIN%/*}:}$home/bench/target/peers/etcd/usr/bin:$PATH
   hash etcd etcdctl etcdutl 2>/dev/null ||
-    die 3 "run 'bench/peers.sh etcd etcdctl', or put etcd, etcdctl and etcdutl on the PATH"
+    die 2 "run 'bench/peers.sh etcd etcdctl', or put etcd, etcdctl and etcdutl on the PATH"
 }
 
 # choose_etcd_url SCHEME: sets etcd_address and etcd_url, and makes that the endpoint of etcdctl.

@@ -1,6 +1,8 @@
-# Sourced by the demonstrations, not run. Functions that start nodes, read their logs and status, and check
+# Sourced by demonstrations and checks, not run. Functions that start nodes, read their logs and status, and check
 # claims. Expects the variables home (the source tree), work (an empty directory) and keep (yes or no). Nodes
 # are numbered from 1.
+#
+# demo/failover.sh runs on macOS, so this file and launch.sh use only bash 3.2 and what BSD's tools have too.
 # shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
 . "${BASH_SOURCE[0]%/*}/launch.sh"
@@ -74,7 +76,7 @@ wait_until() {
   local end=$((SECONDS + $1)) what=$2
   shift 2
   until "$@"; do
-    if [ $SECONDS -ge $end ]; then fail "waited in vain for: $what"; fi
+    if [ $SECONDS -ge $end ]; then fail "timed out waiting for $what"; fi
     sleep 0.02
   done
 }
@@ -113,7 +115,8 @@ choose_ports() {
 }
 
 node_start() {
-  founder_command "$1" "${node_options[@]}"
+  # Before bash 4.4, an empty array counts as unset.
+  founder_command "$1" ${node_options[@]+"${node_options[@]}"}
   launch "node$1" "${command_line[@]}"
   pids[$1]=$!
 }
@@ -127,8 +130,12 @@ node_signal() {
 
 is_stopped() {
   local states
-  states=$(sed 's/.*) \([A-Z]\) .*/\1/' "/proc/$1/task/"*/stat)
-  [ -z "${states//[T$'\n']/}" ]
+  if [ -d "/proc/$1/task" ]; then
+    states=$(sed 's/.*) //' "/proc/$1/task/"*/stat)
+  else
+    states=$(ps -o stat= -p "$1")
+  fi
+  ! grep -qv '^ *T' <<<"$states"
 }
 
 node_wait() { wait "${pids[$1]}" 2>/dev/null; }
@@ -166,11 +173,17 @@ at() {
 
 # --- status and logs
 
-now_ms() { local t=${EPOCHREALTIME/[.,]/}; printf '%s' "${t%???}"; }
+now_ms() {
+  local seconds=${EPOCHREALTIME:-$(perl -MTime::HiRes=time -e 'printf "%.6f", time')}
+  seconds=${seconds/[.,]/}
+  printf '%s' "${seconds%???}"
+}
 
-stamp_of_ms() { date -u -d "@$(($1 / 1000)).$(printf '%03d' $(($1 % 1000)))" +%Y-%m-%dT%H:%M:%S.%3NZ; }
-
-ms_of_stamp() { date -u -d "$1" +%s%3N; }
+# stamp_of_ms MILLIS: prints the time as the nodes log it. GNU date and BSD date name the option differently.
+stamp_of_ms() {
+  local format=+%Y-%m-%dT%H:%M:%S seconds=$(($1 / 1000))
+  printf '%s.%03dZ' "$(date -u -r $seconds $format 2>/dev/null || date -u -d @$seconds $format)" $(($1 % 1000))
+}
 
 # Prints the leader according to the status of the nodes. If two nodes report that they lead, the higher term
 # counts.
@@ -283,11 +296,12 @@ first_line() {
 
 has_line() { [ -n "$(first_line "$@")" ]; }
 
-# millis_until MILLIS LINE: prints the time from the given moment to the time stamp of the line.
+# millis_until MILLIS LINE: prints the time from the given moment to the time stamp of the line, which is less than a
+# day later.
 millis_until() {
-  local stamp
-  stamp=$(awk '{print $3}' <<<"$2")
-  printf '%s' $(($(ms_of_stamp "$stamp") - $1))
+  local day=86400000 of_day
+  of_day=$(awk '{split($3, t, /[T:.Z]/); printf "%d", ((t[2] * 60 + t[3]) * 60 + t[4]) * 1000 + t[5]}' <<<"$2")
+  printf '%s' $(((of_day - $1 % day + day) % day))
 }
 
 # story_since ID MILLIS [LINES]: prints the log lines of a node about roles and elections since a time.

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Retakes docs/key-browser.png: starts a node with sample data, and shows a folder in Chromium.
 #
-#   demo/ui-picture.sh [PORT]
+#   dist/ui-picture.sh [PORT]
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 work=$(mktemp -d)
 keep=no
-. "$home/demo/lib.sh"
+. "$home/e2e/lib/cluster.sh"
 trap finish EXIT
 build_if_missing
 nodes=1

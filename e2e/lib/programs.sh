@@ -1,4 +1,4 @@
-# Sourced after lib.sh, not run. Finds, runs and checks other programs next to the nodes.
+# Sourced after cluster.sh, not run. Finds, runs and checks other programs next to the nodes.
 # Expects the variables home, keep and timeout_seconds (the limit of each wait).
 # shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
 
@@ -16,18 +16,18 @@ require_count() { [[ $2 =~ ^[1-9][0-9]{0,5}$ ]] || die 2 "$1 needs a positive wh
 # --- programs
 
 # find_programs NAME PACKAGES PROGRAM...: if a program is not on the PATH, installs the packages into
-# target/NAME. Exits with code 3 if that is not possible.
+# target/NAME. Exits with code 2 if that is not possible.
 find_programs() {
   local prefix=$home/target/$1 packages=$2
   shift 2
   if hash "$@" 2>/dev/null; then return; fi
   PATH=$prefix/bin:$PATH
   if hash "$@" 2>/dev/null; then return; fi
-  hash micromamba 2>/dev/null || die 3 "install micromamba, or put these programs on the PATH: $*"
+  hash micromamba 2>/dev/null || die 2 "install micromamba, or put these programs on the PATH: $*"
   echo "installing $packages from conda-forge into $prefix (once)"
   # shellcheck disable=SC2086 # a list of words
   micromamba create -q -y -p "$prefix" --override-channels -c conda-forge $packages >/dev/null ||
-    die 3 "micromamba could not install $packages"
+    die 2 "micromamba could not install $packages"
 }
 
 # --- processes

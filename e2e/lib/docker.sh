@@ -1,5 +1,5 @@
-# Sourced by failover.sh --docker, compose.sh and quick-start.sh: runs the cluster in containers. Replaces the functions
-# of lib.sh that start and signal processes. Nodes get only the variables that docker-compose.yml passes through, not
+# Sourced by demo/failover.sh --docker and e2e/quick-start: runs the cluster in containers. Replaces the functions
+# of cluster.sh that start and signal processes. Nodes get only the variables that docker-compose.yml passes through, not
 # node_options. kv-cli runs on this machine and uses the published ports. A separate project name keeps the containers
 # apart from a cluster that already runs, but the ports are those of docker-compose.yml.
 # shellcheck shell=bash disable=SC2154 # shares variables with its callers

@@ -1,4 +1,4 @@
-# Sourced by lib.sh and bench/systems.sh, not run. Starts the nodes and etcd members of all demonstrations and
+# Sourced by cluster.sh and bench/systems.sh, not run. Starts the nodes and etcd members of all demonstrations and
 # benchmarks. Expects the variables home (the source tree), work (a directory), nodes and ports.
 #
 # Nodes are numbered from 1. With cluster_size=3, nodes 4 to 6 are a second cluster, in which their ids are 1 to 3.

@@ -1,11 +1,11 @@
-# Sourced after lib.sh, not run. Installs and runs a Kubernetes control plane on the nodes in KV_ENDPOINTS.
+# Sourced after cluster.sh, not run. Installs and runs a Kubernetes control plane on the nodes in KV_ENDPOINTS.
 # Expects the variables home, keep and timeout_seconds (the limit of each wait).
 # shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
-. "$home/demo/programs.sh"
+. "$home/e2e/lib/programs.sh"
 
 find_kubernetes() {
-  hash curl openssl 2>/dev/null || die 3 "install curl and openssl"
+  hash curl openssl 2>/dev/null || die 2 "install curl and openssl"
   find_programs kubernetes "kubernetes-server=1.34 kubernetes-client=1.34" \
     kube-apiserver kube-controller-manager kube-scheduler kubectl
 }

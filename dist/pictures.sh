@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Retakes the README's pictures: docs/status-page.png and, with ui-picture.sh, docs/key-browser.png.
 #
-#   demo/pictures.sh [--seconds N]
+#   dist/pictures.sh [--seconds N]
 #
 #   --seconds   how long to send requests, which fill the charts; default 180
 #
@@ -25,7 +25,7 @@ done
 command -v chromium >/dev/null || { echo "pictures.sh: chromium is needed" >&2; exit 2; }
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/kv-pictures.XXXXXX")
-. "$home/demo/lib.sh"
+. "$home/e2e/lib/cluster.sh"
 trap finish EXIT
 trap 'exit 130' INT TERM
 
@@ -83,4 +83,4 @@ chromium --headless "${sandbox[@]}" --disable-gpu --no-first-run --disable-backg
 say "wrote docs/status-page.png"
 cluster_stop
 
-"$home/demo/ui-picture.sh"
+"$home/dist/ui-picture.sh"
