@@ -27,6 +27,7 @@ import raftkv.state.auth.AuthState;
 import raftkv.state.auth.User;
 import raftkv.state.model.Access;
 import raftkv.state.model.KeyRange;
+import raftkv.state.model.Limit;
 import raftkv.state.model.Permission;
 import raftkv.state.store.EntrySource;
 
@@ -44,6 +45,11 @@ import raftkv.state.store.EntrySource;
  * <p>The directory, backup and archive of 49de96e2 are of one cluster, with users, large values and
  * a key that is not UTF-8. Node 2 joined while the archiver ran. The backup is of index 38. Entry
  * 45 deletes the prefix large/, and 57 reverts that. Then a value was overwritten and a user added.
+ *
+ * <p>Those of 0de3e13f are of one node that was restored from that backup at level 3, and got new
+ * users. The archive's base is of index 1000000043. Then the level rose to 4, the limit of
+ * operations to 1,000, and one transaction put 200 keys. One of them was deleted, and the history
+ * compacted. After the backup and the last snapshot, another transaction overwrote 150 of them.
  */
 class ReleasedDataTest {
   @TempDir Path directory;
@@ -55,7 +61,8 @@ class ReleasedDataTest {
     "819cb270.zip, applied=23 keys=9 sessions=8 hash=7964fd1a05fed3337cc0cc340e24b551",
     "5349f795.zip, applied=27 keys=5 sessions=2 hash=8839b5685bf9272f0abb545d51616daa",
     "22489280.zip, applied=121 keys=5 sessions=6 hash=489f485371457122e1257646194f13e0",
-    "49de96e2.zip, applied=78 keys=6 sessions=5 hash=0b05fc93dfce729a699172bae11eef62"
+    "49de96e2.zip, applied=78 keys=6 sessions=5 hash=0b05fc93dfce729a699172bae11eef62",
+    "0de3e13f.zip, applied=1000000067 keys=206 sessions=6 hash=61eb2f6aa209c2fb0c0d3856d6f386a3"
   })
   void isWhole(String archive, String state) throws IOException {
     unpack(archive, directory);
@@ -175,6 +182,38 @@ class ReleasedDataTest {
     assertThat(restore(archive, "--until=46", "--keep-leases"))
         .contains("index 46: 3 keys, hash 97d5bd5eb7a7dcf7df1467ff93b0b8f0")
         .contains("cluster 8864fcf0e6b7a3ec6c44147466f6cf2d");
+  }
+
+  @Test
+  void backupOfLevel4KeepsItsLimitOfOperations() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/0de3e13f.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("index 1000000058: 205 keys, hash 06ff2d92dfacd892cc5435fa1a74dec3")
+        .contains("cluster 4a120b02583a8469b6f60cb5bf6bc493");
+    assertRestoredAtLevel4();
+  }
+
+  @Test
+  void archiveReplaysTheRaiseToLevel4AndLargeTransactions(@TempDir Path archive)
+      throws IOException {
+    unpack("0de3e13f-archive.zip", archive);
+
+    assertThat(restore(archive))
+        .contains("index 1000000068: 205 keys, hash 3d064a02277eff003fb71ca692c135de")
+        .contains("cluster f249105efc9f0426382befdb501ad1cd");
+    assertRestoredAtLevel4();
+  }
+
+  private void assertRestoredAtLevel4() throws IOException {
+    try (DirectorySource restored =
+        DirectorySource.read(directory, false, false, quiet, note -> {})) {
+      assertThat(restored.machine().level()).isEqualTo(4);
+      assertThat(restored.machine().onlineLimits().bound(Limit.TXN_OPERATIONS)).isEqualTo(1_000);
+      assertThat(largeValues(restored))
+          .containsExactlyInAnyOrder("a".repeat(70_000), "b".repeat(5_000), "o".repeat(20_000));
+      assertUsers(restored.machine().auth(), "alice", "root");
+    }
   }
 
   private static void assertUsers(AuthState auth, String... names) {
