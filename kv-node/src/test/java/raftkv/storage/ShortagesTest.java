@@ -1,12 +1,18 @@
 package raftkv.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchIOException;
 
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import raftkv.errors.DirectoryNotForced;
 import raftkv.errors.Shortage;
 import raftkv.storage.io.Shortages;
@@ -21,6 +27,17 @@ final class ShortagesTest {
         "Too many open files in system",
         "No file descriptors available");
     assertShort(Shortage.MEMORY, "Cannot allocate memory", "Out of memory");
+  }
+
+  /** The message is in the language in which the tests run. */
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "other systems have no /dev/full")
+  void fullDiskIsRecognizedInAnyLocale() {
+    IOException full =
+        catchIOException(
+            () -> Files.write(Path.of("/dev/full"), new byte[1], StandardOpenOption.WRITE));
+
+    assertThat(Shortages.of(full)).as(full.toString()).isEqualTo(Shortage.ROOM);
   }
 
   private static void assertShort(Shortage shortage, String... words) {
@@ -40,7 +57,6 @@ final class ShortagesTest {
             new IOException("Input/output error"),
             new IOException("Read-only file system"),
             new IOException("Structure needs cleaning"),
-            new IOException("Auf dem Gerät ist kein Speicherplatz mehr verfügbar"),
             new IOException(),
             new AccessDeniedException("/data/x"),
             new FileSystemException("/data/No space left on device", null, "Input/output error"),

@@ -1,7 +1,9 @@
 package raftkv.peers;
 
 import io.grpc.Status;
+import java.io.IOException;
 import java.net.ConnectException;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.util.Locale;
@@ -56,6 +58,7 @@ final class LinkFailure {
     return description.lines().findFirst().orElse("closed").toLowerCase(Locale.ROOT);
   }
 
+  /** Goes by the type, because the system's messages are in the language of the process. */
   private static @Nullable String words(Throwable cause) {
     if (cause instanceof UnknownHostException) {
       return "unknown host";
@@ -64,8 +67,7 @@ final class LinkFailure {
       return "no answer";
     }
     if (cause instanceof ConnectException) {
-      String message = Causes.message(cause);
-      return message.contains("refused") ? "refused" : message.toLowerCase(Locale.ROOT);
+      return Causes.message(cause).contains("timed out") ? "no answer" : "refused";
     }
     if (cause instanceof SSLException) {
       return "TLS: " + Causes.rootMessage(cause);
@@ -74,6 +76,10 @@ final class LinkFailure {
     if (message != null && TLS_ALERT.matcher(message).find()) {
       return "TLS: the peer requires it";
     }
-    return message != null && message.contains("reset") ? "closed" : null;
+    if (cause instanceof SocketException) {
+      // Also thrown by a connect, as for a missing route. Java itself words a reset, in English.
+      return message != null && message.contains("reset") ? "closed" : null;
+    }
+    return cause instanceof IOException && cause.getCause() == null ? "closed" : null;
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.SocketException;
 import java.net.UnknownHostException;
 import java.nio.BufferUnderflowException;
 import java.security.cert.CertificateException;
@@ -21,6 +22,18 @@ class LinkFailureTest {
   }
 
   @Test
+  void translatedMessagesGiveTheSameWords() {
+    assertThat(words(new ConnectException("Bağlantı reddedildi"))).isEqualTo("refused");
+    assertThat(words(new IOException("Veri alınamıyor"))).isEqualTo("closed");
+  }
+
+  @Test
+  void unreachableHostIsNeitherRefusedNorClosed() {
+    assertThat(words(new ConnectException("Connection timed out"))).isEqualTo("no answer");
+    assertThat(words(new SocketException("Network is unreachable"))).isEqualTo("io exception");
+  }
+
+  @Test
   void refusedCertificateIsNamed() {
     SSLHandshakeException refused = new SSLHandshakeException("General problem");
     refused.initCause(new CertificateException("the certificate is of node 3, not of node 2"));
@@ -34,7 +47,7 @@ class LinkFailureTest {
     refused.initCause(new BufferUnderflowException());
 
     assertThat(words(refused)).isEqualTo("TLS: Insufficient buffer");
-    assertThat(words(new ConnectException())).isEqualTo("java.net.connectexception");
+    assertThat(words(new ConnectException())).isEqualTo("refused");
   }
 
   @Test
