@@ -2,6 +2,7 @@ package raftkv.storage;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,7 @@ import raftkv.ports.DiskFile;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 import raftkv.storage.io.IoCause;
+import raftkv.storage.io.QuietCleanup;
 import raftkv.storage.io.Shortages;
 import raftkv.storage.values.ValueFiles;
 import raftkv.storage.values.ValueNames;
@@ -45,6 +47,9 @@ public final class DataDirectory implements AutoCloseable {
   private final Disk disk;
   private final Disk.Lock lock;
   private final ValueFiles values;
+
+  /** Logs that were recovered but not started, as by a tool or a start that was refused. */
+  private final List<AutoCloseable> unstartedLogs = new ArrayList<>();
 
   /** The file worker changes it when the cluster becomes known; the disk worker reads it. */
   private volatile Identity identity;
@@ -185,9 +190,21 @@ public final class DataDirectory implements AutoCloseable {
     return true;
   }
 
+  /** Closes a recovered log together with the directory, until {@link #handOver} is called. */
+  public void own(AutoCloseable log) {
+    unstartedLogs.add(log);
+  }
+
+  /** From now on, the caller closes the log. */
+  public void handOver(AutoCloseable log) {
+    unstartedLogs.remove(log);
+  }
+
   /** Releases the lock. Nothing may be written afterwards. */
   @Override
   public void close() {
+    unstartedLogs.forEach(QuietCleanup::close);
+    unstartedLogs.clear();
     values.close();
     release(disk, lock);
   }

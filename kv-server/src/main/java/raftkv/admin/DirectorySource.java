@@ -77,6 +77,20 @@ final class DirectorySource implements RestoreSource {
     LogSalvage corrections =
         skipDamaged ? LogSalvage.correct(disk, Salvage::isWellFormed, notes) : null;
     DataDirectory opened = open(source, disk, corrections, notes);
+    try {
+      return load(opened, corrections, uncommitted, progress, notes);
+    } catch (RuntimeException failure) {
+      opened.close();
+      throw failure;
+    }
+  }
+
+  private static DirectorySource load(
+      DataDirectory opened,
+      @Nullable LogSalvage corrections,
+      boolean uncommitted,
+      Progress progress,
+      Consumer<String> notes) {
     progress.begin("loading the index", 0);
     DirectorySource state = new DirectorySource(opened, corrections, notes);
     progress.begin("replaying the log", 0);

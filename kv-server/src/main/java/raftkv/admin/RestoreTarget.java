@@ -161,9 +161,15 @@ final class RestoreTarget implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    try (directory) {
-      if (!complete) {
-        remove();
+    try {
+      try (directory) {
+        if (!complete) {
+          remove();
+        }
+      }
+      // Windows keeps a directory while its lock file is open.
+      if (!complete && created) {
+        Files.delete(path);
       }
     } finally {
       closed.countDown();
@@ -176,9 +182,6 @@ final class RestoreTarget implements AutoCloseable {
       if (DataDirectory.isNodeFile(name)) {
         directory.disk().delete(name);
       }
-    }
-    if (created) {
-      Files.delete(path);
     }
   }
 }

@@ -45,7 +45,8 @@ final class ScratchFile implements AutoCloseable {
             ("not enough scratch space in " + directory + ": " + Progress.megabytes(maxBytes))
                 + (" needed, " + Progress.megabytes(free) + " free" + REMEDY));
       }
-      Path path = Files.createTempFile(directory, "kv-server-", ".scratch");
+      // Windows lists the file until it is closed. With a dot, restore does not take it for data.
+      Path path = Files.createTempFile(directory, ".kv-server-", ".scratch");
       this.file = FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE);
     } catch (IOException failure) {
       throw unusable(IoCause.of(failure));

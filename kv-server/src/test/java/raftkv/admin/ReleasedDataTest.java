@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
@@ -83,10 +84,8 @@ class ReleasedDataTest {
     unpack("5349f795.zip", directory);
     List<String> notes = new ArrayList<>();
 
-    KvStateMachine committed =
-        DirectorySource.read(directory, false, false, quiet, notes::add).machine();
-    KvStateMachine whole =
-        DirectorySource.read(directory, true, false, quiet, notes::add).machine();
+    KvStateMachine committed = state(false, notes::add);
+    KvStateMachine whole = state(true, notes::add);
 
     // The last put was acknowledged, but no later WAL record says that it is committed.
     assertThat(notes).singleElement().asString().contains("may include acknowledged writes");
@@ -108,8 +107,7 @@ class ReleasedDataTest {
         .contains("cluster f3296022e9c092e5decf1c5474583487");
     assertThat(BackupSource.read(backup, quiet).machine().recomputeHash())
         .hasToString("e46cc5a3cca819077a0867e685007737");
-    assertThat(DirectorySource.read(directory, false, false, quiet, note -> {}).machine().level())
-        .isEqualTo(2);
+    assertThat(state(false, note -> {}).level()).isEqualTo(2);
   }
 
   @Test
@@ -229,6 +227,13 @@ class ReleasedDataTest {
 
   private static Bytes bytes(String text) {
     return Bytes.wrap(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private KvStateMachine state(boolean uncommitted, Consumer<String> notes) {
+    try (DirectorySource source =
+        DirectorySource.read(directory, uncommitted, false, quiet, notes)) {
+      return source.machine();
+    }
   }
 
   private List<String> largeValues(RestoreSource source) {

@@ -135,6 +135,7 @@ public final class LogRecovery {
             config,
             replay,
             new SegmentWriter.Resume(tail.segment, tail.sizeBytes, tail.end));
+    directory.own(writer);
     if (tail.unforced != null) {
       writeAgain(tail.unforced);
     }

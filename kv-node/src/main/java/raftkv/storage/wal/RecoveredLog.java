@@ -144,6 +144,7 @@ public final class RecoveredLog {
 
   /** Creates the log that appends; from now on its disk worker owns the files. */
   public SegmentedWal start(SegmentedWal.Dependencies dependencies, LogStore.Listener listener) {
+    directory.handOver(writer);
     SegmentedWal wal = new SegmentedWal(directory, config, writer, dependencies, listener);
     wal.begin(preparedAhead);
     return wal;

@@ -32,7 +32,7 @@ import raftkv.storage.io.Shortages;
  * <p>A failed force is never repeated. It throws a {@link StorageFailure} that names file and
  * offset, as any other error does; the writer must not be used afterwards.
  */
-final class SegmentWriter {
+final class SegmentWriter implements AutoCloseable {
   private final DataDirectory directory;
   private final WalConfig config;
   private final GroupBuffer group = new GroupBuffer();
@@ -304,6 +304,11 @@ final class SegmentWriter {
         throw Segments.writeFailed("close", describe(), position, e);
       }
     }
+  }
+
+  @Override
+  public void close() {
+    closeFile();
   }
 
   private boolean endsInside(int groupBytes) {
