@@ -1,7 +1,6 @@
 package raftkv.server;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.File;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -40,7 +39,8 @@ final class ConfigValue {
    */
   static String path(String written) {
     String literal = written.replaceFirst("^\"(.*)\"$", "$1");
-    if (!literal.isEmpty() && Files.exists(Path.of(literal))) {
+    // Path.of would throw on Windows, whose paths cannot have every character.
+    if (!literal.isEmpty() && new File(literal).exists()) {
       return literal;
     }
     String value = text(written);
