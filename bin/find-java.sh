@@ -38,7 +38,8 @@ find_java() {
   fi
   java_version=
   java_build=
-  java_real=$(readlink -f "$java")
+  # Before macOS 12.3, readlink has no -f.
+  java_real=$(readlink -f "$java" 2>/dev/null) || java_real=$java
   release=${java_real%/bin/java}/release
   if [ -r "$release" ]; then read_release "$release"; fi
   if [ -z "$java_build" ]; then ask_java; fi
@@ -66,8 +67,8 @@ set_locale() {
   export LC_ALL="$utf8" LANGUAGE=C
 }
 
-# Sets utf8 to C.UTF-8, or to the first UTF-8 locale if the system has no C.UTF-8. Only the second case starts
-# another program.
+# Sets utf8 to C.UTF-8. If the system lacks it, as older macOS does, takes en_US.UTF-8 or else the first UTF-8
+# locale. Only that search starts another program.
 find_utf8() {
   utf8=C.UTF-8
   if [ -d /usr/lib/locale/C.utf8 ] || [ -d /usr/lib/locale/C.UTF-8 ]; then return; fi
@@ -77,6 +78,7 @@ find_utf8() {
   for name in $(locale -a 2>/dev/null); do
     case $name in
       C.[Uu][Tt][Ff]8 | C.[Uu][Tt][Ff]-8) return ;;
+      en_US.UTF-8) first=$name ;;
       *.[Uu][Tt][Ff]8 | *.[Uu][Tt][Ff]-8) first=${first:-$name} ;;
     esac
   done

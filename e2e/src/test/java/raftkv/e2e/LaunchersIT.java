@@ -17,8 +17,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
@@ -28,6 +32,7 @@ import raftkv.e2e.cluster.Program;
  * directories. Most tests replace Java by a script that prints its arguments. Text outside of ASCII
  * is made by printf, because the locale of this test changes what Java passes to a process.
  */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "these launchers need sh, which Windows lacks")
 class LaunchersIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static final String TELLS =
@@ -87,7 +92,7 @@ class LaunchersIT {
     for (String program : List.of("kv-cli", "kv-server")) {
       List<String> output = javaArguments(Installation.launcher(program), german);
 
-      assertThat(output.get(0)).isEqualTo("C.UTF-8/C caller de_DE.UTF-8/de");
+      assertThat(output.get(0)).matches("(C|en_US)\\.UTF-8/C caller de_DE\\.UTF-8/de");
     }
   }
 
@@ -224,6 +229,22 @@ class LaunchersIT {
       assertThat(version.out()).startsWith(program + " ");
       assertThat(version.err()).isEmpty();
     }
+  }
+
+  /** With CDPATH, {@code cd} prints the directory, and may choose another one of that name. */
+  @ParameterizedTest
+  @ValueSource(strings = {"kv-cli", "kv-server", "kv-cluster", "make-archives"})
+  void relativePathWorksWithCdpath(String script) throws IOException {
+    Files.createDirectory(directory.resolve("bin"));
+    Map<String, String> environment =
+        Map.of("CDPATH", directory + ":.", "JAVA_HOME", telling.toString());
+
+    Program help =
+        Program.run(
+            Installation.home(), environment, LIMIT, List.of("sh", "bin/" + script, "--help"));
+
+    assertThat(help.exitCode()).as("%s", help).isZero();
+    assertThat(help.err()).isEmpty();
   }
 
   @Test
