@@ -14,6 +14,9 @@
         <include>kv-*</include>
         <include>make-archives</include>
       </includes>
+      <excludes>
+        <exclude>*.cmd</exclude>
+      </excludes>
       <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
