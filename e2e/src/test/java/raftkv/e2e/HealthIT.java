@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +24,9 @@ import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.Program;
 
 /** Tests {@code kv-server health}, which reports the health of a node without starting Java. */
+@DisabledOnOs(
+    value = OS.WINDOWS,
+    disabledReason = "kv-server health is a script for sh, which Windows lacks")
 class HealthIT {
   private static final Duration LIMIT = Duration.ofMinutes(1);
 

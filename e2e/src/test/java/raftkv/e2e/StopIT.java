@@ -20,6 +20,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.KvClient;
@@ -34,6 +36,7 @@ import raftkv.proto.etcd.RangeRequest;
 /**
  * After SIGTERM or Ctrl-C, a node hands leadership over without failed requests and ends quickly.
  */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no SIGTERM")
 class StopIT {
   private static final long LIMIT_MILLIS = 2_000;
 

@@ -158,7 +158,7 @@ interface DiskConformance {
   @Test
   default void knowsItsFreeSpaceAndNamesItsFiles() throws IOException {
     assertThat(disk().freeSpaceBytes()).isPositive();
-    assertThat(disk().describe("a")).endsWith("/a");
+    assertThat(disk().describe("a")).matches(".*[/\\\\]a");
   }
 
   private static ByteBuffer[] buffers(String... texts) {

@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
@@ -38,6 +40,9 @@ final class FileDiskTest implements DiskConformance {
 
   /** An error does not mean that a file is missing: a fence that cannot be read still holds. */
   @Test
+  @DisabledOnOs(
+      value = OS.WINDOWS,
+      disabledReason = "on Windows, only administrators may create symbolic links")
   void aFileThatCannotBeReadIsNotMissing() throws IOException {
     Files.createSymbolicLink(parent.resolve("deep/data/loop"), Path.of("loop"));
 
@@ -47,6 +52,7 @@ final class FileDiskTest implements DiskConformance {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no file modes")
   void onlyTheOwnerMayReadWhatIsCreated() throws IOException {
     disk.create("segment").close();
     disk.tryLock("lock").release();
@@ -57,6 +63,7 @@ final class FileDiskTest implements DiskConformance {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no file modes")
   void existingDirectoryKeepsItsMode() throws IOException {
     Files.setPosixFilePermissions(parent, PosixFilePermissions.fromString("rwxr-x---"));
 
@@ -103,6 +110,9 @@ final class FileDiskTest implements DiskConformance {
   }
 
   @Test
+  @DisabledOnOs(
+      value = OS.WINDOWS,
+      disabledReason = "on Windows, only administrators may create symbolic links")
   void seesTheLockThroughAnotherPath() throws IOException {
     Path link = Files.createSymbolicLink(parent.resolve("link"), parent.resolve("deep/data"));
 

@@ -24,6 +24,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.admin.etcd.EtcdSnapshot;
@@ -84,8 +85,10 @@ final class ExportEtcdToolTest extends ArchiveFixture {
     assertThat(exported().entries()).isEqualTo(entriesOf(old.machine));
     assertThat(exported().leases()).map(Lease::id).containsExactly(-5L, 7L, 9L);
     assertThat(exported().leases()).map(Lease::ttlMillis).containsExactly(60_000L, 60_000L, 3_000L);
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(output)))
-        .isEqualTo("rw-------");
+    if (!OS.WINDOWS.isCurrentOs()) {
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(output)))
+          .isEqualTo("rw-------");
+    }
     assertThat(outputs.toFile().list()).containsExactly("etcd.db");
   }
 
@@ -248,7 +251,10 @@ final class ExportEtcdToolTest extends ArchiveFixture {
             backup(),
             hook -> {
               hook.run();
-              assertThat(outputs).isEmptyDirectory();
+              // Windows may list a deleted file until it is closed.
+              if (!OS.WINDOWS.isCurrentOs()) {
+                assertThat(outputs).isEmptyDirectory();
+              }
             });
 
     assertThat(run.expect(UNAVAILABLE).err()).contains("interrupted: no file was written");

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.ExitCode;
+import raftkv.os.LineFeeds;
 import raftkv.ports.Disk;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Compare;
@@ -52,7 +53,7 @@ final class LargeValueToolsTest {
 
   private final ValueDirectory source = new ValueDirectory();
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
-  private final PrintStream printer = new PrintStream(output, true, StandardCharsets.UTF_8);
+  private final PrintStream printer = new LineFeeds(output);
   private final Progress quiet = new Progress(line -> {}, () -> 0);
   private Function<Path, Disk> disks = FileDisk::open;
   private int names;

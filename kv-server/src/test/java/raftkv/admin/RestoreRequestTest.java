@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +18,9 @@ final class RestoreRequestTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"-dash", "@file", "\"quoted\"", "${env:HOME}", "a=b"})
+  @DisabledOnOs(
+      value = OS.WINDOWS,
+      disabledReason = "Windows forbids some of these characters in file names")
   void takesPathsAndValuesLiterally(String word) throws ToolArguments.Wrong {
     RestoreRequest request = parse(word + " --cluster " + word + REST);
 

@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class AuditFileTest {
@@ -26,8 +27,10 @@ class AuditFileTest {
     assertThat(directory.toFile().list()).hasSize(1 + AuditFile.OLD_FILES);
     assertThat(directory.resolve("audit.log")).hasContent("line 28\nline 29\n");
     assertThat(directory.resolve("audit.log.4")).hasContent("line 20\nline 21\n");
-    assertThat(Files.getPosixFilePermissions(directory.resolve("audit.log")))
-        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    if (!OS.WINDOWS.isCurrentOs()) {
+      assertThat(Files.getPosixFilePermissions(directory.resolve("audit.log")))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
     assertThat(warnings).isEmpty();
   }
 

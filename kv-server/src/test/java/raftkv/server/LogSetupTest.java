@@ -1,6 +1,7 @@
 package raftkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,6 +16,7 @@ import org.apache.logging.log4j.core.impl.Log4jLogEvent;
 import org.apache.logging.log4j.core.layout.PatternLayout;
 import org.apache.logging.log4j.message.SimpleMessage;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,6 +28,8 @@ class LogSetupTest {
   @ParameterizedTest
   @ValueSource(strings = {"plain", "100%", "my%20data", "%d%i", "${sys:user.name}", "a\\tb"})
   void logIsRotatedWithinADirectoryOfAnyName(String name) throws IOException {
+    assumeFalse(
+        OS.WINDOWS.isCurrentOs() && name.matches(".*[:\\\\].*"), "not a file name on Windows");
     Path data = Files.createDirectory(directory.resolve(name));
     LogSetup setup = new LogSetup("info", ServerConfig.LogTarget.FILE, false);
 

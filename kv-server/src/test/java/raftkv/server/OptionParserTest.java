@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -71,6 +73,9 @@ class OptionParserTest {
 
   /** picocli would replace such arguments by the contents of a file or variable. */
   @Test
+  @DisabledOnOs(
+      value = OS.WINDOWS,
+      disabledReason = "Windows forbids some of these characters in file names")
   void wordsAreTakenAsTheyAre(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("options"), "--id 7 --port 7");
 

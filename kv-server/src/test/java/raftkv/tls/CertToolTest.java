@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -87,8 +88,11 @@ final class CertToolTest {
 
   private void assertOnlyTheOwnerReadsKeys() throws Exception {
     for (String file : List.of("authority/ca.key", "node1/tls.key", "client-web/tls.key")) {
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(certs.resolve(file))))
-          .isEqualTo("rw-------");
+      if (!OS.WINDOWS.isCurrentOs()) {
+        assertThat(
+                PosixFilePermissions.toString(Files.getPosixFilePermissions(certs.resolve(file))))
+            .isEqualTo("rw-------");
+      }
     }
     assertThat(certs.resolve("node1/ca.key")).doesNotExist();
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -77,11 +78,17 @@ class EtcdMetricsTest {
         "etcd_network_peer_round_trip_time_seconds_bucket To= le=\"+Inf\"",
         "grpc_server_started_total grpc_type=\"unary\"",
         "grpc_server_handled_total grpc_type=\"unary\" grpc_method=\"Put\" grpc_code=\"OK\"",
-        "grpc_server_handling_seconds_bucket grpc_type=\"unary\" grpc_method=\"Put\" le=\"+Inf\"",
-        "process_resident_memory_bytes"
+        "grpc_server_handling_seconds_bucket grpc_type=\"unary\" grpc_method=\"Put\" le=\"+Inf\""
       })
   void leaderAndFollowerMeasure(String selector) {
     awaitCondition(selector, () -> sum(1, selector) > 0 && sum(2, selector) > 0);
+  }
+
+  @Test
+  void residentMemoryIsMeasuredWhereTheSystemReportsIt() {
+    double bytes = sum(1, "process_resident_memory_bytes");
+
+    assertThat(bytes > 10_000_000).isEqualTo(Files.exists(Path.of("/proc/self/status")));
   }
 
   @Test

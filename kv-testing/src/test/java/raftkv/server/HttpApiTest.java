@@ -224,7 +224,7 @@ class HttpApiTest {
 
     assertThat(metrics())
         .containsPattern("grpc_server_handled_total.*\"Delete\".*\"OK\".* 1\n")
-        .containsPattern("process_resident_memory_bytes \\d{8}");
+        .containsPattern("process_start_time_seconds \\d");
   }
 
   @Test

@@ -2,6 +2,7 @@ package raftkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -254,10 +255,14 @@ class MonitoringTest {
     try (KvCluster cluster = Internals.clusterIn(directory, 1).build();
         ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       String option = "" + taken.getLocalPort();
+      // The words depend on the system and its language.
+      String inUse =
+          catchThrowable(() -> new ServerSocket(port, 1, taken.getInetAddress()).close())
+              .getMessage();
 
       assertThatThrownBy(() -> cluster.startNode(1, "--http-port", option))
           .isInstanceOf(StartFailure.class)
-          .hasMessage("--http-port %s on 127.0.0.1 cannot be used: Address already in use", option);
+          .hasMessage("--http-port %s on 127.0.0.1 cannot be used: %s", option, inUse);
     }
   }
 }

@@ -1,6 +1,5 @@
 package raftkv.bench.machine;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -78,7 +77,7 @@ public final class Launcher {
   public Process start(Path output) throws IOException {
     return builder
         .redirectErrorStream(true)
-        .redirectInput(new File("/dev/null"))
+        .redirectInput(ProcessBuilder.Redirect.DISCARD.file())
         .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()))
         .start();
   }

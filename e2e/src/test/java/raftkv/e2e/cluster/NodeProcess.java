@@ -18,6 +18,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.condition.OS;
 import raftkv.bench.machine.Launcher;
 
 /**
@@ -169,7 +170,12 @@ public final class NodeProcess {
 
   /** Sends SIGKILL and waits until the process has ended. */
   public void kill() {
+    // On Windows, the launcher stays as the node's parent.
+    List<ProcessHandle> children =
+        OS.WINDOWS.isCurrentOs() ? running().descendants().toList() : List.of();
     running().destroyForcibly();
+    children.forEach(ProcessHandle::destroyForcibly);
+    children.forEach(child -> child.onExit().join());
     exitCode();
   }
 

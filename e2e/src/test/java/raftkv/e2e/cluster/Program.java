@@ -30,7 +30,7 @@ public record Program(int exitCode, String out, String err, long elapsedMillis) 
       try {
         ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
         builder.redirectOutput(out.toFile()).redirectError(err.toFile());
-        builder.redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
+        builder.redirectInput(ProcessBuilder.Redirect.DISCARD.file());
         builder.environment().putAll(environment);
         long start = System.nanoTime();
         Process process = builder.start();

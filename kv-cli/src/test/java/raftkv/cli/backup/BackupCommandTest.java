@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -61,8 +62,10 @@ class BackupCommandTest {
     assertThat(text.err()).contains("100%");
     assertThat(json.out()).contains("\"index\":1,\"keys\":1,\"bytes\":1106,\"state_hash\":\"");
     assertThat(names()).containsExactly("backup");
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(Path.of(file()))))
-        .isEqualTo("rw-------");
+    if (!OS.WINDOWS.isCurrentOs()) {
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(Path.of(file()))))
+          .isEqualTo("rw-------");
+    }
   }
 
   @Test

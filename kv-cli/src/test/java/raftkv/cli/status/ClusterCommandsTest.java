@@ -17,6 +17,7 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -302,8 +303,10 @@ class ClusterCommandsTest {
     }
     assertThat(names)
         .containsExactly("status.txt", "threads.txt", "status.txt", "threads.txt", "no-answer.txt");
-    assertThat(Files.getPosixFilePermissions(Path.of(file)))
-        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    if (!OS.WINDOWS.isCurrentOs()) {
+      assertThat(Files.getPosixFilePermissions(Path.of(file)))
+          .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+    }
     assertThat(fixture.call("diagnose", file).err()).contains("exists already");
   }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.condition.OS;
 import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.PrefixUsageResponse;
 import raftkv.proto.kv.v1.ResponseHeader;
@@ -324,13 +325,17 @@ public final class FakeNode implements AutoCloseable {
 
   /**
    * Binds a socket that never listens. While the node is stopped, connections to its port are
-   * refused, and the port is not given to a node of another test.
+   * refused, and the port is not given to a node of another test. Windows lets no two sockets share
+   * a port, so there the socket only chooses it.
    */
   private static Socket reservePort() {
     try {
       Socket socket = new Socket();
       socket.setReuseAddress(true);
       socket.bind(null);
+      if (OS.WINDOWS.isCurrentOs()) {
+        socket.close();
+      }
       return socket;
     } catch (IOException e) {
       throw new UncheckedIOException(e);

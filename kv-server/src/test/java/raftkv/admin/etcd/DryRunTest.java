@@ -162,6 +162,7 @@ final class DryRunTest extends DryRunFixture {
     Run fit = withTls(Usage.BOTH, "--client-cert-auth", "dns:kv2", "ip:10.0.0.2");
     assertThat(fit.code()).as(fit.out()).isEqualTo(ExitCode.CLEAN);
     assertThat(fit.options())
+        .map(line -> line.replace("'", ""))
         .contains("tls-ca = " + directory.resolve("ca.crt"), "tls-client-auth = yes");
 
     assertThat(withTls(Usage.SERVER, "", "dns:kv2", "ip:10.0.0.2").section("Blockers: 1"))
