@@ -150,7 +150,7 @@ class DataCommandsTest {
     assertThat(twice.code()).isEqualTo(2);
     assertThat(twice.err()).contains("duplicate key 'a'");
     assertThat(missing.code()).isEqualTo(2);
-    assertThat(missing.err()).contains("no/such/file");
+    assertThat(missing.err()).contains(Path.of("no/such/file").toString());
     assertThat(fixture.cluster().store().applied()).isEmpty();
   }
 

@@ -127,7 +127,7 @@ class OutputTest {
   private static PrintStream broken() {
     return new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8) {
       @Override
-      public void println(String line) {
+      public void write(byte[] bytes, int offset, int length) {
         throw new IllegalArgumentException("simulated bug");
       }
     };

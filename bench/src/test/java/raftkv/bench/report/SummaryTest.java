@@ -55,7 +55,7 @@ class SummaryTest {
     } finally {
       System.setOut(out);
     }
-    return printed.toString(StandardCharsets.UTF_8);
+    return printed.toString(StandardCharsets.UTF_8).replace(System.lineSeparator(), "\n");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package raftkv.e2e.cluster;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -38,8 +39,8 @@ public record Program(int exitCode, String out, String err, long elapsedMillis) 
         long elapsed = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
         return new Program(code, read(out), read(err), elapsed);
       } finally {
-        Files.delete(out);
-        Files.delete(err);
+        discard(out.toFile());
+        discard(err.toFile());
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -64,6 +65,13 @@ public record Program(int exitCode, String out, String err, long elapsedMillis) 
     process.destroyForcibly();
     throw new AssertionError(
         "still running after " + limit + ": " + String.join(" ", command) + "\n" + read(out));
+  }
+
+  /** Windows cannot delete a file while a child of the program still has it open. */
+  private static void discard(File file) {
+    if (!file.delete()) {
+      file.deleteOnExit();
+    }
   }
 
   private static String read(Path file) throws IOException {

@@ -1,5 +1,6 @@
 package raftkv.e2e.docs;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +24,7 @@ final class SourceTree {
 
   private static final Path DECISIONS = Path.of("docs/internals/adr");
   private static final Pattern RULE_HEADING = Pattern.compile("(?m)^### (\\d+\\.\\d+) \\S");
-  private static final Pattern DECISION_NAME = Pattern.compile("/(\\d{4})-[^/]+$");
+  private static final Pattern DECISION_NAME = Pattern.compile("^(\\d{4})-");
 
   private final Path home = Installation.home();
   private final Map<Path, String> texts = new TreeMap<>();
@@ -57,7 +58,7 @@ final class SourceTree {
   }
 
   private static boolean isWritten(Path file) throws IOException {
-    String name = file.toString();
+    String name = file.toString().replace(File.separatorChar, '/');
     String ending = name.substring(Math.max(name.lastIndexOf('.'), name.lastIndexOf('/')));
     return switch (ending) {
       case ".java", ".proto", ".sh", ".bug", ".md" -> true;
@@ -102,7 +103,7 @@ final class SourceTree {
   Set<Integer> decisions() throws IOException {
     try (Stream<Path> pages = Files.list(home.resolve(DECISIONS))) {
       return pages
-          .flatMap(page -> DECISION_NAME.matcher(page.toString()).results())
+          .flatMap(page -> DECISION_NAME.matcher(page.getFileName().toString()).results())
           .map((MatchResult found) -> Integer.valueOf(found.group(1)))
           .collect(Collectors.toSet());
     }
