@@ -39,6 +39,12 @@ final class ImportedProperties {
         .toList();
   }
 
+  /** Whether a source is that of an import, or contains one. */
+  static boolean isIn(PropertySource<?> source) {
+    return leaves(Stream.of(source))
+        .anyMatch(leaf -> leaf.getSource() instanceof ImportedProperties);
+  }
+
   /** Whether there are imports, and all are optional. */
   static boolean areOptional(ConfigurableEnvironment environment) {
     List<ImportedProperties> imports = in(environment);

@@ -71,6 +71,9 @@ final class ConfigImportTest {
   @ConfigurationProperties(prefix = "quota", ignoreUnknownFields = false)
   record Quota(@Max(100) int percent) {}
 
+  @ConfigurationProperties("site")
+  record Site(@DefaultValue Map<Integer, String> pages, @DefaultValue List<Pool> pools) {}
+
   @BeforeEach
   void clear() {
     store.deleteRange(KeyRange.prefix("config/"));
@@ -258,6 +261,43 @@ final class ConfigImportTest {
       await().until(() -> quota.get().percent() == 100);
       assertThat(context.getEnvironment().getProperty("url")).isEqualTo("http://b");
       awaitState(context, "applied");
+    }
+  }
+
+  @Test
+  void aListWithAGapIsRejectedButAMapWithNumericKeysIsNot() {
+    List.of("0", "1", "2").forEach(index -> store.put("config/app/pool/hosts/" + index, index));
+    store.put("config/app/site/pages/404", "lost");
+    store.put("config/app/site/pools/0/min-size", "1");
+    try (var context = start(cluster, IMPORT)) {
+      Supplier<Pool> pool = bind(context, Pool.class);
+      Supplier<Site> site = bind(context, Site.class);
+      for (String index : List.of("1", "0")) {
+        store.delete("config/app/pool/hosts/" + index);
+        awaitState(context, "rejected the changes of [pool.hosts." + index + "]");
+        assertThat(pool.get().hosts()).containsExactly("0", "1", "2");
+        store.put("config/app/pool/hosts/" + index, index);
+      }
+      store.put("config/app/site/pools/2/min-size", "1");
+      awaitState(context, "rejected the changes of [site.pools.2.min-size]");
+
+      store.put("config/app/site/pools/1/min-size", "1");
+      await().until(() -> site.get().pools().size() == 3);
+      assertThat(site.get().pages()).isEqualTo(Map.of(404, "lost"));
+      assertThat(context.getEnvironment().getProperty("pool.hosts.2")).isEqualTo("2");
+    }
+  }
+
+  @Test
+  void aListWithAGapFailsAtStartupUnlessItIsOverridden() {
+    store.put("config/app/pool/hosts/1", "b");
+    store.put("config/app/site/pools/1/min-size", "1");
+    try (var context = start(cluster, IMPORT, "site.pools[0].min-size=2")) {
+      assertThat(bind(context, Site.class).get().pools())
+          .containsExactly(new Pool(2, 8, List.of()));
+      assertThatThrownBy(() -> bind(context, Pool.class))
+          .rootCause()
+          .hasMessageContainingAll("pool.hosts.1", "unbound");
     }
   }
 

@@ -94,6 +94,7 @@ final class FreshStartTest {
           "shop.percent=13",
           "shop.delay=soon",
           "shop.hosts[1]=second",
+          "shop.hosts.2=third",
           "logging.level.shop=loud",
           "raftkv.typo=1");
 
