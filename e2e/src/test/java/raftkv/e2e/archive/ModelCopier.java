@@ -50,10 +50,15 @@ final class ModelCopier {
 
   /** Is killed in the middle of a file, if more than this many are new. */
   void copyUntilKilled(int files) throws IOException {
+    copy(files, false);
+  }
+
+  private void copy(int files, boolean comparesTimes) throws IOException {
     int left = files;
     for (Path file : filesOf(site.archive)) {
       Path target = directory.resolve(file.getFileName());
-      if (site.modifiedMillis(file) == target.toFile().lastModified()) {
+      if (Files.size(file) == target.toFile().length()
+          && (!comparesTimes || site.modifiedMillis(file) == target.toFile().lastModified())) {
         continue;
       }
       Files.deleteIfExists(target);
@@ -86,7 +91,7 @@ final class ModelCopier {
 
   /** The daily job. It deletes only if the archive has a recent base, and was just copied. */
   void deleteByAge() throws IOException {
-    copy();
+    copy(Integer.MAX_VALUE, true);
     if (filesOf(site.archive).stream()
         .anyMatch(file -> file.toString().endsWith(".snap") && ageOf(file) < 2 * Site.DAY)) {
       for (Path file : filesOf(directory)) {

@@ -127,6 +127,25 @@ class OffSiteCopyIT {
   }
 
   @Test
+  void onlyTheDailyJobSendsAFileThatWasReplacedWithOneOfTheSameSize() throws IOException {
+    try (Site site = new Site(archive, 7, 5)) {
+      site.startArchiver();
+      site.run(5_000, 1);
+    }
+    cron();
+    setAge(Duration.ofMinutes(1));
+    Path base = ModelCopier.filesOf(archive).get(0);
+    byte[] damaged = new byte[(int) Files.size(base)];
+    Path copied = Files.write(copy.resolve(base.getFileName()), damaged);
+
+    cron();
+    assertThat(copied).hasBinaryContent(damaged);
+    Program job = shell(blocks.get(2));
+    assertThat(job.exitCode()).as(job.out() + job.err()).isZero();
+    assertThat(copied).hasSameBinaryContentAs(base);
+  }
+
+  @Test
   void deletesByAgeOnlyWhileTheArchiveIsAlive() throws IOException {
     try (Site site = new Site(archive, 7, 5)) {
       site.startArchiver();

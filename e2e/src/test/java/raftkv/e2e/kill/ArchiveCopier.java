@@ -59,6 +59,8 @@ final class ArchiveCopier implements AutoCloseable {
         List.of(
             "rclone",
             "copy",
+            "--size-only",
+            "--use-server-modtime",
             "--order-by=modtime",
             "--include=/*.{seg,snap}",
             archive.toString(),
