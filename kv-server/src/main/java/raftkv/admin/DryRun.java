@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -25,7 +27,8 @@ import raftkv.ports.DiskFile;
 record DryRun(PrintStream out, Consumer<String> notes, Progress progress) {
   static final String OPTION = "--dry-run";
   static final String USAGE =
-      "kv-server restore FILE --dry-run [--data-dir DIR] [--etcd-config FILE] [-- ETCD_FLAGS]";
+      "kv-server restore FILE --dry-run [--data-dir DIR] [--etcd-config FILE] [--accept NAME]"
+          + " [-- ETCD_FLAGS]";
 
   /** The options that only a dry run has. */
   static final class Words {
@@ -43,6 +46,14 @@ record DryRun(PrintStream out, Consumer<String> notes, Progress progress) {
         description =
             "with --dry-run, etcd's configuration file, its environment file, or its pod's manifest")
     @Nullable String etcdConfig;
+
+    @Option(
+        names = "--accept",
+        paramLabel = "NAME",
+        split = ",",
+        description =
+            "with --dry-run, accept the risk of a blocker that offers this name; repeatable")
+    Set<String> accepted = new HashSet<>();
   }
 
   private static final class Options {
@@ -74,7 +85,7 @@ record DryRun(PrintStream out, Consumer<String> notes, Progress progress) {
     check(options.directory.matches("\\P{Cc}+"), "--data-dir needs the name of a directory");
     List<String> flags = arguments.subList(Math.min(end + 1, arguments.size()), arguments.size());
     EtcdConfig config = EtcdConfigReader.read(options.words.etcdConfig, flags);
-    Plan plan = Plan.of(config, survey(source, options), options.directory);
+    Plan plan = Plan.of(config, survey(source, options), options.directory, options.words.accepted);
     plan.lines().forEach(out::println);
     if (out.checkError()) {
       throw new StorageFailure(ExitCode.UNAVAILABLE, "the output cannot be written");

@@ -164,6 +164,7 @@ record RestoreRequest(
     String source = ToolArguments.onePath(options.sources, "FILE");
     check(!options.dryRun.isDryRun, DryRun.OPTION + " takes no value");
     check(options.dryRun.etcdConfig == null, "--etcd-config needs " + DryRun.OPTION);
+    check(options.dryRun.accepted.isEmpty(), "--accept needs " + DryRun.OPTION);
     check(!options.id.isBlank(), "--id is required");
     check(!options.members.isBlank(), "--members is required");
     check(!options.directory.isBlank(), "--data-dir is required");

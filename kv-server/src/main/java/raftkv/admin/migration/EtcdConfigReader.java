@@ -39,6 +39,9 @@ public final class EtcdConfigReader {
   private static final Pattern FLAG = Pattern.compile("(?s)--?([a-z][a-z0-9-]*)(?:=(.*))?");
   private static final Pattern ASSIGNMENT = Pattern.compile("(?:export\\h+)?(\\w+)\\h*=\\h*(.*)");
 
+  /** A value that another of etcd's variables follows, as in {@code export A=1 ETCD_B=2}. */
+  private static final Pattern SECOND_ASSIGNMENT = Pattern.compile("[^#]*?[\\h;]ETCD_\\w+=");
+
   /** A value in single quotes, or one without anything that a shell would expand; a comment. */
   private static final Pattern VALUE =
       Pattern.compile("(?:'([^']*)'|\"([^\"$`\\\\]*)\"|([^'\"$`\\\\]*?))(?:\\h+#.*)?");
@@ -111,7 +114,18 @@ public final class EtcdConfigReader {
       throw error(place + " is not of the form NAME=value");
     }
     String name = assignment.group(1);
+    if (SECOND_ASSIGNMENT.matcher(assignment.group(2)).lookingAt()) {
+      throw error(place + ": write each variable on a line of its own");
+    }
     if (!name.startsWith(PREFIX) && !name.equals(DEBIAN_FLAGS)) {
+      if (assignment.group(2).matches("[\"']?\\h*--?[a-z].*")) {
+        throw error(
+            (place
+                    + ": "
+                    + name
+                    + " seems to hold flags. Delete the line in a copy of the file, and")
+                + " if etcd gets these flags, put them after --");
+      }
       return;
     }
     Matcher value = VALUE.matcher(assignment.group(2));

@@ -53,8 +53,7 @@ public final class EtcdFlags {
           new Row(
               "--peer-client-cert-auth --peer-cert-allowed-*",
               "use --cluster-secret-file; under TLS, peers also need a certificate"),
-          new Row(
-              "--client-cert-allowed-hostname", "use --tls-allowed-names, which matches the CN"),
+          new Row("--client-cert-allowed-*", "use --tls-allowed-names, which matches the CN"),
           new Row(
               "--auto-tls --peer-auto-tls --self-signed-cert-validity",
               "create certificates with kv-server cert init"),

@@ -58,7 +58,7 @@ final class EtcdYaml {
           switch (name) {
             case "client-transport-security" -> addSecurity(value, "", "client", settings);
             case "peer-transport-security" -> addSecurity(value, "peer-", "peer", settings);
-            default -> settings.put(name, joined(value));
+            default -> add(name, value, settings);
           }
         });
     return settings;
@@ -68,9 +68,17 @@ final class EtcdYaml {
     fields(section)
         .forEach(
             (name, value) ->
-                settings.put(
+                add(
                     name.startsWith("allowed-") ? side + "-cert-" + name : prefix + name,
-                    joined(value)));
+                    value,
+                    settings));
+  }
+
+  /** etcd ignores a TLS setting outside its section, so that one must not win here. */
+  private void add(String name, Node value, Map<String, String> settings) {
+    if (settings.put(name, joined(value)) != null) {
+      throw error(value, name + " is set both inside and outside its section");
+    }
   }
 
   List<String> podCommand() {
@@ -84,6 +92,10 @@ final class EtcdYaml {
 
   Map<String, String> podVariables() {
     Map<String, String> variables = new TreeMap<>();
+    List<Node> sources = items(container().get("envFrom"));
+    if (!sources.isEmpty()) {
+      throw error(sources.get(0), "replace envFrom with its variables under env");
+    }
     for (Node item : items(container().get("env"))) {
       Map<String, Node> variable = fields(item);
       String name = text(variable.get("name"));
@@ -110,6 +122,10 @@ final class EtcdYaml {
       mapping.getValue().forEach(pair -> fields.put(text(pair.getKeyNode()), pair.getValueNode()));
     } else if (node != null && !node.getTag().equals(Tag.NULL)) {
       throw error(node, "expected indented lines of name: value");
+    }
+    Node merged = fields.get("<<");
+    if (merged != null) {
+      throw error(merged, "replace the << that refers to this with the lines themselves");
     }
     return fields;
   }

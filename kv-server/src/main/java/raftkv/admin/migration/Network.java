@@ -83,10 +83,14 @@ final class Network {
 
   /** The first address that other machines can reach, or else the first. */
   private static NodeAddress best(EtcdMember member, List<String> urls) {
-    return Url.parse("member " + member.name(), urls).stream()
+    return parse(member, urls).stream()
         .map(Url::address)
         .min(Comparator.comparing(NodeAddress::isLoopback))
         .orElse(NodeAddress.parse(DEFAULT_CLIENT_URL));
+  }
+
+  private static List<Url> parse(EtcdMember member, List<String> urls) {
+    return Url.parse("member " + member.name(), urls);
   }
 
   /** Behind a port mapping, the others' ports are unknown, and are taken to be like this one's. */
@@ -114,13 +118,12 @@ final class Network {
   }
 
   boolean encryptsPeerTraffic() {
-    return hasPeers() && peerUrls.stream().anyMatch(Url::isSecure);
+    return hasPeers() && (Url.anySecure(peerUrls) || Url.anySecure(parse(self, self.peerUrls())));
   }
 
-  /** Whether only local clients could reach etcd, but any can reach the node. */
-  boolean exposesLocalPort() {
-    return clientUrls.stream().allMatch(url -> url.address().isLoopback())
-        && !new NodeAddress(listenHost(), port).isLoopback();
+  /** Whether the snapshot tells clients to use TLS, whatever the given settings say. */
+  boolean advertisesTls() {
+    return Url.anySecure(parse(self, self.clientUrls()));
   }
 
   private String listenHost() {
@@ -178,11 +181,12 @@ final class Network {
         plan.block("A node has one port. Move the clients of " + url + " to port " + port + ".");
       }
     }
-    if (clientUrls.stream().noneMatch(url -> NodeAddress.isWildcard(url.address().host()))
-        && NodeAddress.isWildcard(listenHost())) {
-      plan.change(
-          "A node listens on one address or on all. etcd used several, so the node accepts clients"
-              + " on every interface.");
+    if (Url.isWider(listenHost(), clientUrls)) {
+      plan.risk(
+          CLIENT_URLS,
+          ("etcd accepts clients only at %s. A node has one address for clients and peers, so it"
+                  + " would listen on %s. Restrict port %d with a firewall.")
+              .formatted(clientUrls, listenHost(), port));
     }
   }
 

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import raftkv.admin.etcd.EtcdSurvey;
 import raftkv.units.ByteSizes;
 
@@ -19,18 +20,23 @@ public final class Plan {
   private final List<String> blockers = new ArrayList<>();
   private final List<String> changes = new ArrayList<>();
   private final List<String> lines = new ArrayList<>();
+  private final Set<String> accepted;
   private boolean needsUpgrade;
 
-  private Plan() {}
+  private Plan(Set<String> accepted) {
+    this.accepted = accepted;
+  }
 
   /**
    * Makes the plan.
    *
    * @param directory the node's data directory
+   * @param accepted the settings whose risk the operator accepts, as flags without their dashes
    * @throws raftkv.errors.StorageFailure if a setting is invalid, or belongs to another cluster
    */
-  public static Plan of(EtcdConfig etcd, EtcdSurvey snapshot, String directory) {
-    Plan plan = new Plan();
+  public static Plan of(
+      EtcdConfig etcd, EtcdSurvey snapshot, String directory, Set<String> accepted) {
+    Plan plan = new Plan(accepted);
     snapshot.blockers().forEach(sentence -> plan.block(capitalized(sentence)));
     snapshot.warnings().forEach(sentence -> plan.change(capitalized(sentence)));
     Network network = new Network(etcd, snapshot.members(), plan);
@@ -39,6 +45,12 @@ public final class Plan {
     etcd.skip("data-dir");
     new Security(etcd, network, snapshot.hasAuthentication(), plan).translate();
     new Tuning(etcd, plan).translate();
+    for (String name : etcd.remaining().keySet()) {
+      if (EtcdFlags.advice("--" + name).isEmpty()) {
+        plan.risk(
+            name, "This check does not know --" + name + ", which may keep clients out of etcd.");
+      }
+    }
     plan.change(
         "The history is not imported, and revisions jump by 10^9. Watchers must list again.");
     plan.change("etcdutl cannot read the nodes' snapshots. Use 'kv-server verify' and 'restore'.");
@@ -75,9 +87,18 @@ public final class Plan {
     needsUpgrade = true;
   }
 
-  /** Notes what would make the import fail, break clients, or weaken security. */
+  /** Notes what would make the import fail, or break clients. */
   void block(String sentence) {
     blockers.add(sentence);
+  }
+
+  /** Notes what may let in clients that etcd refused. It blocks until its setting is accepted. */
+  void risk(String setting, String sentence) {
+    if (accepted.contains(setting)) {
+      change("Accepted: " + sentence);
+    } else {
+      block(sentence + " To go on regardless, add --accept=" + setting);
+    }
   }
 
   /** Notes what behaves differently after the move. */

@@ -13,23 +13,34 @@ record Security(EtcdConfig etcd, Network network, boolean hasAuthentication, Pla
   private static final long ETCD_TOKEN_SECONDS = 300;
   private static final long MAX_TOKEN_SECONDS = 365 * 86_400;
 
+  /** Settings by which etcd refuses TLS connections that a node accepts. */
+  private static final List<String> TLS_RESTRICTIONS =
+      List.of(
+          "client-crl-file",
+          "peer-crl-file",
+          "client-cert-allowed-cn",
+          "client-cert-allowed-hostname",
+          "cipher-suites");
+
   void translate() {
-    boolean needsCertificate = false;
-    if (network.clientUrls().stream().anyMatch(Url::isSecure)) {
-      needsCertificate = translateTls();
+    if (Url.anySecure(network.clientUrls())) {
+      translateTls();
+    } else if (network.advertisesTls()) {
+      plan.risk(
+          "advertise-client-urls",
+          "The snapshot lists this member with https, but the given settings have no TLS, so the"
+              + " node would have none. Pass all of etcd's settings, also the flags in its unit.");
     } else if (network.encryptsPeerTraffic()) {
-      plan.block(
+      plan.risk(
+          "listen-peer-urls",
           "etcd encrypts only the traffic between members, but a node has TLS for all or for none."
               + " Move the clients to TLS, or accept unencrypted replication.");
     }
     if (network.hasPeers()) {
       plan.set("cluster-secret-file", "/etc/raftkv/cluster.secret");
     }
-    if (network.exposesLocalPort() && !needsCertificate && !hasAuthentication) {
-      plan.block(
-          "etcd accepts only local clients, but a node shares its port with its peers, so anyone who"
-              + " reaches it has full access. Enable authentication, or restrict it with a firewall.");
-    }
+    checkMetrics();
+    checkHttp();
     translateTokens();
     // One certificate and the cluster secret replace these. Without https URLs, they had no effect.
     etcd.skip("cert-file", "key-file", "trusted-ca-file", "client-cert-auth", "auto-tls");
@@ -37,16 +48,28 @@ record Security(EtcdConfig etcd, Network network, boolean hasAuthentication, Pla
     etcd.skip("peer-auto-tls", "peer-cert-allowed-cn", "peer-cert-allowed-hostname");
   }
 
-  /** Returns whether clients need a certificate. */
-  private boolean translateTls() {
+  /** A CA alone makes etcd require certificates, but only the flag makes them name a user. */
+  private boolean needsCertificate() {
+    return etcd.isOn("client-cert-auth") || !etcd.text("trusted-ca-file").isEmpty();
+  }
+
+  private void translateTls() {
     String clientCa = etcd.text("trusted-ca-file");
-    // A CA alone makes etcd require certificates, but only this flag makes them name a user.
-    boolean namesUsers = etcd.isOn("client-cert-auth");
-    boolean needsCertificate = namesUsers || !clientCa.isEmpty();
     translateFiles(clientCa.isEmpty() ? etcd.text("peer-trusted-ca-file") : clientCa);
-    plan.set("tls-client-auth", needsCertificate ? "yes" : "no");
-    if (needsCertificate && !namesUsers && hasAuthentication) {
-      plan.block(
+    plan.set("tls-client-auth", needsCertificate() ? "yes" : "no");
+    if (clientCa.isEmpty() && plan.has("tls-ca")) {
+      // The snapshot cannot show whether the settings are incomplete.
+      plan.risk(
+          "trusted-ca-file",
+          "The given settings have no --trusted-ca-file, so the node would accept clients "
+              + (needsCertificate()
+                  ? "with a certificate of the peers' CA."
+                  : "without a certificate.")
+              + " Pass all of etcd's settings, also the flags in its unit.");
+    }
+    if (needsCertificate() && !etcd.isOn("client-cert-auth") && hasAuthentication) {
+      plan.risk(
+          "client-cert-auth",
           "etcd runs without --client-cert-auth, but a node logs a client in as the user in its"
               + " certificate's CN. Check that no certificate names a user that it should not.");
     }
@@ -55,23 +78,46 @@ record Security(EtcdConfig etcd, Network network, boolean hasAuthentication, Pla
         plan.block("A node with TLS accepts no plaintext. Move the clients of " + url + " to TLS.");
       }
     }
-    for (String name :
-        List.of("client-crl-file", "peer-crl-file", "client-cert-allowed-hostname")) {
+    for (String name : TLS_RESTRICTIONS) {
       if (!etcd.text(name).isEmpty()) {
-        plan.block(
-            "--%s has no equivalent, so certificates that etcd rejects would be accepted: %s."
+        plan.risk(
+            name,
+            "--%s is not carried over, so the node would accept connections that etcd rejects: %s."
                 .formatted(name, EtcdFlags.advice("--" + name).orElseThrow()));
       }
     }
     if (etcd.text("tls-min-version").equals("TLS1.3")) {
-      plan.block("--tls-min-version is TLS1.3, but nodes also accept TLS 1.2.");
+      plan.risk("tls-min-version", "--tls-min-version is TLS1.3, but nodes also accept TLS 1.2.");
     }
-    if (needsCertificate && etcd.text("listen-metrics-urls").contains("https://")) {
-      plan.block(
+  }
+
+  private void checkMetrics() {
+    String name = "listen-metrics-urls";
+    List<Url> urls = Url.parse(name, etcd.list(name, ""));
+    if (Url.isWider(Url.commonHost(urls), urls)) {
+      plan.risk(
+          name,
+          ("etcd serves metrics only at " + urls + ", but the monitoring port would listen on all")
+              + " addresses. Restrict it with a firewall, or keep one address in http-listen.");
+    }
+    if (Url.anySecure(urls) && needsCertificate()) {
+      plan.risk(
+          name,
           "The monitoring port serves metrics without a client certificate, even with TLS. Restrict"
               + " it with a firewall, or scrape the client port.");
     }
-    return needsCertificate;
+  }
+
+  private void checkHttp() {
+    String gateway = "enable-grpc-gateway";
+    if (!etcd.text(gateway).isEmpty() && !etcd.isOn(gateway)) {
+      plan.risk(gateway, "etcd's JSON API is turned off, but nodes always serve theirs.");
+    }
+    if (!List.of("", "*").contains(etcd.text("host-whitelist"))) {
+      plan.risk(
+          "host-whitelist",
+          "--host-whitelist is not carried over, so nodes accept requests for other host names.");
+    }
   }
 
   private void translateFiles(String ca) {

@@ -28,15 +28,27 @@ record Url(boolean isSecure, NodeAddress address) {
 
   /** The one address on which a port must listen to cover all of these. */
   static String commonHost(List<Url> urls) {
-    List<String> hosts =
-        urls.stream()
-            .map(url -> url.address.host().replaceFirst("^localhost$", "127.0.0.1"))
-            .distinct()
-            .toList();
+    List<String> hosts = urls.stream().map(Url::host).distinct().toList();
     if (hosts.size() == 1) {
       return hosts.get(0);
     }
     return urls.stream().allMatch(url -> url.address.isLoopback()) ? "127.0.0.1" : "0.0.0.0";
+  }
+
+  /** Whether a port on this host can be reached at an address that none of these listens on. */
+  static boolean isWider(String host, List<Url> urls) {
+    return !new NodeAddress(host, 1).isLoopback()
+        && urls.stream()
+            .map(Url::host)
+            .noneMatch(its -> its.equals(host) || NodeAddress.isWildcard(its));
+  }
+
+  static boolean anySecure(List<Url> urls) {
+    return urls.stream().anyMatch(Url::isSecure);
+  }
+
+  private String host() {
+    return address.host().replaceFirst("^localhost$", "127.0.0.1");
   }
 
   @Override

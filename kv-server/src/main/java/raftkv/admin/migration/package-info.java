@@ -8,7 +8,7 @@
  * </pre>
  *
  * <p>Each of the three translators takes the settings that it understands out of the configuration.
- * The plan lists those that remain, so that none is dropped silently.
+ * The plan lists those that remain, so that none is dropped silently, and blocks on unknown ones.
  *
  * <p>This package only reads files. It does not know the server's option parser.
  */

@@ -84,6 +84,15 @@ final class DryRunFilesTest extends DryRunFixture {
   }
 
   @Test
+  void settingsOfATlsSectionThatAreNotTranslatedBlock() throws IOException {
+    Run run =
+        withFile(
+            YAML.replace("client-transport-security:", "client-transport-security: {only: me}"));
+
+    assertThat(run.section("Blockers: 1")).contains("does not know --only");
+  }
+
+  @Test
   void precedenceIsEtcds() throws IOException {
     assertThat(withFile(VARIABLES, "--name=c").options()).contains("id = 3");
 
@@ -109,6 +118,12 @@ final class DryRunFilesTest extends DryRunFixture {
           ETCD_NAME=b\\nETCD_DATA_DIR          | etcd.conf line 2 is not of the form NAME=value
           ETCD_NAME=$(hostname)                | line 1: write the value of ETCD_NAME on one line
           ETCD_NAME="b                         | line 1: write the value of ETCD_NAME on one line
+          export A=1 ETCD_CLIENT_CERT_AUTH=1   | line 1: write each variable on a line of its own
+          ETCD_DATA_DIR=d;ETCD_CORS=c          | line 1: write each variable on a line of its own
+          ETCD_NAME=b\\nOPTS="--cors=c"         | line 2: OPTS seems to hold flags
+          {key-file: a, client-transport-security: {key-file: b}}        | inside and outside
+          {kind: Pod, spec: {containers: [{envFrom: [{prefix: ETCD_}]}]}} | replace envFrom
+          {kind: Pod, x: &x {args: [-a]}, spec: {containers: [{<<: *x}]}} | replace the <<
           ~# ETCD_NAME=b~                      | found no settings of etcd
           """)
   void mistakeIsNamed(String text, String error) throws IOException {

@@ -124,7 +124,7 @@ final class DryRunTest extends DryRunFixture {
           --listen-metrics-urls http://0.0.0.0:2381 | http-port = 2381
           --log-level fatal                         | log-level = error
           --enable-v2=false --wal-dir /wal          | # - --wal-dir=/wal: the log is always in --data-dir
-          --pre-vote --new-flag 1                   | # - --new-flag=1: unknown to this check; look it up in etcd
+          --pre-vote --host-whitelist *             | # - --pre-vote=true: always on
           """)
   void settingIsTranslated(String flags, String line) throws IOException {
     Run run = withFlags(single(), flags);
@@ -140,13 +140,11 @@ final class DryRunTest extends DryRunFixture {
           """
           --max-txn-ops 65537                                    | at most 65536 operations
           --max-request-bytes 1835009                            | at most 1835008 bytes
-          --listen-metrics-urls http://a:2381,http://b:2382      | clients of http://b:2382 to port 2381
+          --listen-metrics-urls http://a:2381,http://a:2382      | clients of http://a:2382 to port 2381
           --enable-v2                                            | The v2 API is enabled
           --cors https://example.com                             | requests from web pages
           --listen-client-urls http://0.0.0.0:2379,unix://s:0    | no Unix socket
           --listen-client-http-urls http://0.0.0.0:2382          | clients of http://0.0.0.0:2382 to port 2379
-          --listen-client-urls http://127.0.0.1:2379             | accepts only local clients
-          --listen-peer-urls https://10.0.0.2:2380               | unencrypted replication
           --listen-client-urls https://0.0.0.0:2379 --auto-tls   | do not generate certificates
           """)
   void settingIsABlocker(String flags, String blocker) throws IOException {
@@ -155,6 +153,65 @@ final class DryRunTest extends DryRunFixture {
     assertThat(run.code()).isEqualTo(ExitCode.USAGE);
     assertThat(run.section("Blockers: 1")).contains(blocker);
     assertThat(run.err()).contains("blockers: 1");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          listen-client-urls  | http://127.0.0.1:2379                      | would listen on 0.0.0.0
+          listen-client-urls  | http://127.0.0.1:2379,http://10.0.0.2:2379 | would listen on 0.0.0.0
+          listen-client-urls  | http://192.168.0.2:2379                    | would listen on 0.0.0.0
+          listen-metrics-urls | http://127.0.0.1:2381,http://10.0.0.2:2381 | on all addresses
+          listen-peer-urls    | https://10.0.0.2:2380                      | unencrypted replication
+          enable-grpc-gateway | false                                      | JSON API is turned off
+          host-whitelist      | kv2                                        | other host names
+          new-flag            | 1                                          | does not know --new-flag
+          """)
+  void riskBlocksUntilItsSettingIsAccepted(String name, String value, String risk)
+      throws IOException {
+    String flags = " --no-checksum -- " + MEMBER_B + " --" + name + "=" + value;
+    Run blocked = run(three().build(), flags.strip().split(" "));
+    assertThat(blocked.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(blocked.section("Blockers: 1")).contains(risk, "--accept=" + name);
+
+    assertThat(run(three().build(), ("--accept=other" + flags).split(" "))).isEqualTo(blocked);
+    Run accepted = run(three().build(), ("--accept=other," + name + flags).split(" "));
+    assertThat(accepted.code()).isEqualTo(ExitCode.CLEAN);
+    assertThat(accepted.section("Changed")).contains("Accepted: ", risk);
+  }
+
+  @Test
+  void oneAddressForClientsAndPeersIsNoRisk() throws IOException {
+    Run run = withFlags(three(), MEMBER_B + " --listen-client-urls http://10.0.0.2:2379");
+
+    assertThat(run.code()).as(run.out()).isEqualTo(ExitCode.CLEAN);
+    assertThat(run.options()).contains("listen = 10.0.0.2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"http, https, lists this member with https", "https, http, unencrypted replication"})
+  void tlsThatOnlyTheSnapshotShowsIsABlocker(String peers, String clients, String blocker)
+      throws IOException {
+    DatabaseBuilder etcd =
+        new DatabaseBuilder()
+            .member(member("a", peers + "://10.0.0.1:2380", clients + "://kv1:2379"))
+            .member(member("b", peers + "://10.0.0.2:2380", clients + "://kv2:2379"));
+
+    assertThat(withFlags(etcd, MEMBER_B).section("Blockers: 1")).contains(blocker);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, without a certificate", "true, of the peers' CA"})
+  void tlsWithoutACaForClientsIsABlocker(boolean clientCertAuth, String blocker)
+      throws IOException {
+    String flags =
+        "--trusted-ca-file= --client-cert-auth=%s --peer-trusted-ca-file=%s"
+            .formatted(clientCertAuth, directory.resolve("ca.crt"));
+
+    assertThat(withTls(Usage.BOTH, flags, "dns:kv2", "ip:10.0.0.2").section("Blockers: 1"))
+        .contains(blocker);
   }
 
   @Test
@@ -178,6 +235,10 @@ final class DryRunTest extends DryRunFixture {
   @ParameterizedTest
   @CsvSource({
     "--tls-min-version=TLS1.3, also accept TLS 1.2",
+    "--client-cert-allowed-cn=app, use --tls-allowed-names",
+    "--client-cert-allowed-hostname=app, use --tls-allowed-names",
+    "--cipher-suites=TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384, --cipher-suites is not carried over",
+    "--listen-client-urls=https://127.0.0.1:2379, would listen on 0.0.0.0",
     "--listen-metrics-urls=https://0.0.0.0:2381, metrics without a client certificate"
   })
   void weakerTlsIsABlocker(String flag, String blocker) throws IOException {
