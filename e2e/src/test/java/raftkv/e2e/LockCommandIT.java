@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -17,7 +18,7 @@ import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
 
-/** What {@code kv-cli lock} does with signals and the environment, through its launcher. */
+/** What {@code kv-cli} does with signals and the environment of a command that it runs. */
 @Tag("long")
 class LockCommandIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -54,6 +55,35 @@ class LockCommandIT {
     Program shown = lock("echo $LC_ALL ${LANGUAGE-unset} ${KV_STDIN_TTY-unset} $name $archive");
 
     assertThat(shown.out()).as("%s", shown).isEqualTo("POSIX unset unset nightly a.tar\n");
+  }
+
+  @Test
+  void commandGetsVariablesThatAShellCannotName() {
+    Map<String, String> environment = Map.of("app.mode", "a=b\nc", "KV_TIMEOUT", "30s");
+
+    Program shown = kvCli(environment, "lock", "job", "--", "env");
+
+    assertThat(shown.out()).contains("app.mode=a=b\nc\n").doesNotContain("KV_CALLER");
+  }
+
+  /** The command never reads its value, which is larger than a pipe's buffer. */
+  @Test
+  void sigtermStopsTheCommandOfAWatchGracefully() {
+    Map<String, String> environment = Map.of("KV_TIMEOUT", "30s");
+    assertThat(kvCli(environment, "put", "k", "v".repeat(100_000)).exitCode()).isZero();
+    String script = "(trap 'sleep 0.2; echo clean; exit' TERM; sleep 50 & kill $PPID; wait) & wait";
+
+    Program stopped = kvCli(environment, "watch", "--from", "1", "--exec", script);
+
+    assertThat(stopped.exitCode()).as("%s", stopped).isEqualTo(143);
+    assertThat(stopped.out()).isEqualTo("clean\n");
+  }
+
+  private Program kvCli(Map<String, String> environment, String... arguments) {
+    List<String> command = new ArrayList<>(List.of(Installation.launcher("kv-cli").toString()));
+    command.addAll(List.of("--endpoints", cluster.node(1).endpoint()));
+    command.addAll(List.of(arguments));
+    return Program.run(directory, environment, Duration.ofMinutes(1), command);
   }
 
   private Program lock(String script) {

@@ -1,8 +1,8 @@
 package raftkv.cli;
 
-import java.io.IOException;
-import java.io.OutputStream;
+import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,7 +31,7 @@ import raftkv.client.WatchOptions;
     footer = {
       "",
       "Each line has put or del, the key, and the value. The watch fails over without"
-          + " losing events. With --exec, 'sh -c COMMAND' runs for each change in turn,"
+          + " losing events. With --exec, sh (on Windows, cmd) runs COMMAND for each change in turn,"
           + " with KV_EVENT (put or del), KV_KEY and KV_INDEX in its environment and the"
           + " value on stdin.",
     })
@@ -58,7 +58,7 @@ final class WatchCommand implements Subcommand {
   }
 
   @Override
-  public Integer call() throws InterruptedException, IOException {
+  public Integer call() throws InterruptedException {
     if (limit < 1 || fromIndex < 0) {
       throw new UsageError("--limit must be at least 1, and --from at least 0");
     }
@@ -82,8 +82,7 @@ final class WatchCommand implements Subcommand {
     }
   }
 
-  private void tell(ResultPrinter printer, WatchEvent event)
-      throws InterruptedException, IOException {
+  private void tell(ResultPrinter printer, WatchEvent event) throws InterruptedException {
     String wanted = command;
     if (wanted == null) {
       printer.changed(event);
@@ -98,24 +97,25 @@ final class WatchCommand implements Subcommand {
               + ": KV_KEY cannot hold a key that has a zero byte or is not UTF-8; use --escape-keys");
       return;
     }
-    ProcessBuilder shell =
-        new ProcessBuilder("sh", "-c", wanted)
-            .redirectOutput(ProcessBuilder.Redirect.INHERIT)
-            .redirectError(ProcessBuilder.Redirect.INHERIT);
-    CallerEnvironment.restore(shell.environment());
-    shell.environment().put("KV_EVENT", event.isDelete() ? "del" : "put");
-    shell.environment().put("KV_KEY", key);
-    shell.environment().put("KV_INDEX", Long.toString(event.index()));
-    Process process = shell.start();
+    Map<String, String> variables =
+        Map.of(
+            "KV_EVENT",
+            event.isDelete() ? "del" : "put",
+            "KV_KEY",
+            key,
+            "KV_INDEX",
+            Long.toString(event.index()));
     KvEntry entry = event.entry();
-    try (OutputStream in = process.getOutputStream()) {
-      in.write(entry == null ? new byte[0] : entry.value().toBytes());
-    } catch (IOException commandReadsNothing) {
-      // Its exit code says whether it failed.
+    byte[] value = entry == null ? new byte[0] : entry.value().toBytes();
+    OptionalInt code;
+    try (DelayedExit exit = new DelayedExit()) {
+      code =
+          ChildProcess.start(ChildProcess.inShell(wanted), variables, value)
+              .await(exit.requested());
     }
-    int code = process.waitFor();
-    if (code != 0) {
-      printer.note("the command exited with code " + code + " for '" + event.key() + "'");
+    if (code.isPresent() && code.getAsInt() != 0) {
+      printer.note(
+          "the command exited with code " + code.getAsInt() + " for '" + event.key() + "'");
     }
   }
 }

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,6 +49,7 @@ class GuardedCommandTest {
   @ParameterizedTest
   @ValueSource(strings = {"lock", "elect"})
   @Tag("long")
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the command is a script for sh")
   void grandchildGetsItsGracePeriodWhenTheKeyIsDeleted(String command) {
     CompletableFuture<Call> call =
         start(
@@ -64,6 +67,7 @@ class GuardedCommandTest {
 
   @Tag("long")
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the command is a script for sh")
   void commandThatIgnoresSigtermIsDeadBeforeTheLeaseExpires() throws IOException {
     CompletableFuture<Call> call =
         start("lock", "6s", "trap '' TERM; echo $$ >pid; : >up; exec sleep 50");

@@ -14,6 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -68,9 +70,14 @@ class LeaseAndLockTest {
   @Test
   void commandRunsUnderTheLockAndItsCodeIsReturned() throws IOException {
     Path seen = directory.resolve("token");
-    String script = "echo $KV_LOCK_TOKEN > " + seen + "; exit 7";
+    String target = " > \"" + seen + '"';
 
-    Call call = fixture.call("lock", "job", "--", "sh", "-c", script);
+    Call call =
+        OS.WINDOWS.isCurrentOs()
+            ? fixture.call(
+                "lock", "job", "--", "cmd", "/c", "echo %KV_LOCK_TOKEN%" + target + " & exit 7")
+            : fixture.call(
+                "lock", "job", "--", "sh", "-c", "echo $KV_LOCK_TOKEN" + target + "; exit 7");
 
     assertThat(call.code()).isEqualTo(7);
     assertThat(Long.parseLong(Files.readString(seen).strip())).isPositive();
@@ -79,6 +86,7 @@ class LeaseAndLockTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the command is a script for sh")
   void lockNamesItsCommandWithoutTheArgumentsUnlessItHasAValue() throws IOException {
     assertThat(valueWhileLocked()).matches("sh \\(pid \\d+ on \\S+\\)");
     assertThat(valueWhileLocked("--value", "nightly")).isEqualTo("nightly");
@@ -140,6 +148,7 @@ class LeaseAndLockTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the command is a script for sh")
   void commandIsEndedWhenTheLockIsLost() {
     Path started = directory.resolve("started");
     String script = "touch " + started + "; sleep 50";
@@ -165,6 +174,7 @@ class LeaseAndLockTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the command is a script for sh")
   void leaderRunsTheCommandAndOthersSeeItsValue() throws IOException {
     assertThat(fixture.call("elect", "boss").code()).isEqualTo(ExitCode.NOT_MET);
     Path go = directory.resolve("go");
@@ -194,6 +204,7 @@ class LeaseAndLockTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the command is a script for sh")
   void watchRunsACommandForEachChange() throws IOException {
     fixture.store("k", KvValue.of("value"));
     Path seen = directory.resolve("seen");
@@ -210,6 +221,23 @@ class LeaseAndLockTest {
 
     assertThat(Files.readString(seen)).isEqualTo("put k 1 value\n");
     assertThat(call.err()).contains("the command exited with code 3 for 'k'");
+  }
+
+  @Test
+  void watchPassesAKeyAsTextToTheSystemsShell() throws IOException {
+    fixture.store("a & exit 9", KvValue.of("unread ".repeat(50_000)));
+    Path seen = directory.resolve("the key");
+    String line =
+        OS.WINDOWS.isCurrentOs()
+            ? "echo !KV_KEY!> \"%s\" & exit 3"
+            : "echo \"$KV_KEY\" > \"%s\"; exit 3";
+
+    Call call =
+        fixture.call(
+            "watch", "--from=1", "--limit=1", "--exec", line.replace("%s", seen.toString()));
+
+    assertThat(call.err()).contains("the command exited with code 3");
+    assertThat(Files.readString(seen).strip()).isEqualTo("a & exit 9");
   }
 
   @Test
@@ -233,6 +261,7 @@ class LeaseAndLockTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the command is a script for sh")
   void watchSkipsAKeyThatTheEnvironmentCannotHold() {
     fixture.store("a\0b", KvValue.of("1"));
     fixture.store("c", KvValue.of("2"));

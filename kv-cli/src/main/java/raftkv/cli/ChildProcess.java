@@ -1,0 +1,179 @@
+package raftkv.cli;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Futures;
+import raftkv.cli.common.RemainingTime;
+import raftkv.cli.common.UsageError;
+import raftkv.os.OperatingSystem;
+
+/**
+ * The user's command in {@code lock}, {@code elect} and {@code watch --exec}. It gets the
+ * environment of kv-cli's caller, and is stopped together with its descendants.
+ */
+final class ChildProcess {
+  /** The longest time from SIGTERM to SIGKILL. */
+  static final Duration GRACE = Duration.ofSeconds(2);
+
+  private static final Duration TREE_REFRESH = Duration.ofMillis(500);
+  private static final long POLL_NANOS = 20_000_000L;
+
+  /** Higher exit codes mean that a signal ended the process. */
+  private static final int SIGNAL_BASE = 128;
+
+  private static final List<String> TERMINAL_FLAGS =
+      List.of("KV_STDIN_TTY", "KV_STDOUT_TTY", "KV_STDERR_TTY");
+
+  private final Process process;
+
+  /** Completes when the process has exited, and nothing is being written to it any more. */
+  private final CompletableFuture<?> end;
+
+  /**
+   * A process that outlives its parent is no longer a descendant, so those that were seen once are
+   * remembered until they exit. Parents come first, so that a killed child is not restarted.
+   */
+  private final Set<ProcessHandle> tree = new LinkedHashSet<>();
+
+  private ChildProcess(Process process, byte @Nullable [] stdin) {
+    this.process = process;
+    this.end =
+        stdin == null
+            ? process.onExit()
+            : CompletableFuture.allOf(process.onExit(), feed(process, stdin));
+    tree.add(process.toHandle());
+  }
+
+  /** Returns the words that run a command line in the system's shell. */
+  static List<String> inShell(String line) {
+    // cmd expands %NAME% before it parses the line. /v:on adds !NAME!, whose value stays text.
+    return OperatingSystem.isWindows()
+        ? List.of("cmd.exe", "/d", "/v:on", "/s", "/c", '"' + line + '"')
+        : List.of("sh", "-c", line);
+  }
+
+  /**
+   * Starts a program, which shares stdout and stderr with this process.
+   *
+   * @param stdin the program's input, or null to share stdin too
+   * @throws UsageError if it cannot be started
+   */
+  static ChildProcess start(
+      List<String> words, Map<String, String> variables, byte @Nullable [] stdin) {
+    ProcessBuilder program = new ProcessBuilder(words).inheritIO();
+    if (stdin != null) {
+      program.redirectInput(ProcessBuilder.Redirect.PIPE);
+    }
+    undoLauncher(program.environment());
+    program.environment().putAll(variables);
+    try {
+      return new ChildProcess(program.start(), stdin);
+    } catch (IOException noSuchProgram) {
+      throw new UsageError("cannot run '" + words.get(0) + "': " + noSuchProgram.getMessage());
+    }
+  }
+
+  /** Undoes the changes that {@code bin/kv-cli} and its shell make to the environment. */
+  private static void undoLauncher(Map<String, String> environment) {
+    environment.remove(UndecodableArgument.AS_TYPED);
+    if (!environment.keySet().containsAll(TERMINAL_FLAGS)) {
+      return;
+    }
+    TERMINAL_FLAGS.forEach(environment::remove);
+    for (String name : List.of("LC_ALL", "LANGUAGE")) {
+      String original = environment.remove("KV_CALLER_" + name);
+      environment.compute(name, (key, launchers) -> original);
+    }
+    String dropped = environment.remove("KV_CALLER_DROPPED");
+    byte[] variables = Base64.getMimeDecoder().decode(dropped == null ? "" : dropped);
+    for (String variable : new String(variables, StandardCharsets.UTF_8).split("\0", -1)) {
+      int equals = variable.indexOf('=');
+      if (equals > 0) {
+        environment.putIfAbsent(variable.substring(0, equals), variable.substring(equals + 1));
+      }
+    }
+  }
+
+  /** Writes on a thread of its own, because the write blocks if the program does not read. */
+  private static CompletableFuture<Void> feed(Process process, byte[] stdin) {
+    return CompletableFuture.runAsync(
+        () -> {
+          try (OutputStream pipe = process.getOutputStream()) {
+            pipe.write(stdin);
+          } catch (IOException notRead) {
+            // The program's exit code says whether it failed.
+          }
+        },
+        task -> new Thread(task, "kv-cli-stdin").start());
+  }
+
+  /**
+   * Waits for the program, and returns its exit code, or nothing if it had to be stopped.
+   *
+   * @param stop the program is stopped when this completes
+   * @param timeToRun it is also stopped when this becomes negative
+   * @param grace the time that it then has to exit, if that is less than {@link #GRACE}
+   */
+  OptionalInt await(
+      CompletableFuture<?> stop, Supplier<Duration> timeToRun, Supplier<Duration> grace)
+      throws InterruptedException {
+    CompletableFuture<?> event = CompletableFuture.anyOf(end, stop);
+    boolean hasExited;
+    try {
+      while (!event.isDone() && !timeToRun.get().isNegative()) {
+        Futures.await(event, Collections.min(List.of(TREE_REFRESH, timeToRun.get())));
+        refreshTree();
+      }
+    } finally {
+      hasExited = !process.isAlive();
+      // Ctrl-C reaches the program directly, which may leave its children behind.
+      if (!hasExited || stop.isDone() || process.exitValue() > SIGNAL_BASE) {
+        stopTree(Collections.min(List.of(GRACE, grace.get())));
+      }
+    }
+    return hasExited ? OptionalInt.of(process.exitValue()) : OptionalInt.empty();
+  }
+
+  /** The same without a time limit. */
+  OptionalInt await(CompletableFuture<?> stop) throws InterruptedException {
+    return await(stop, () -> TREE_REFRESH, () -> GRACE);
+  }
+
+  /** Adds new descendants, and forgets processes that have exited. */
+  private void refreshTree() {
+    tree.removeIf(member -> !member.isAlive());
+    Set<ProcessHandle> found = new LinkedHashSet<>();
+    for (ProcessHandle member : tree) {
+      if (!found.contains(member)) {
+        member.descendants().forEach(found::add);
+      }
+    }
+    tree.addAll(found);
+  }
+
+  /** Sends SIGTERM to all processes, and SIGKILL to those that outlast the grace period. */
+  private void stopTree(Duration grace) {
+    RemainingTime time = new RemainingTime(grace);
+    refreshTree();
+    tree.forEach(ProcessHandle::destroy);
+    while (!tree.isEmpty() && !time.isOver()) {
+      LockSupport.parkNanos(Math.min(POLL_NANOS, time.rest().toNanos()));
+      refreshTree();
+    }
+    tree.forEach(ProcessHandle::destroyForcibly);
+    process.onExit().join();
+  }
+}
