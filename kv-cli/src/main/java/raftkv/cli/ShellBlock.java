@@ -39,7 +39,7 @@ final class ShellBlock extends InputStream {
     if (isCancelled || exitCode < ExitCode.USAGE) {
       return false;
     }
-    if (command.isTxn() || command.isTxnClause()) {
+    if (command.isTxn()) {
       return exitCode == ExitCode.USAGE;
     }
     return content == null && command.namesStdin();

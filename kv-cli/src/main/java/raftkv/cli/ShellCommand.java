@@ -20,7 +20,7 @@ import raftkv.cli.common.UsageError;
     footer = {
       "",
       "Quote arguments that contain spaces. A command's stdin follows its line, up to an empty"
-          + " line; a quoted \"-\" is a value, not stdin. A malformed transaction stops a script.",
+          + " line; a quoted \"-\" is a value, not stdin. A syntax error stops a script.",
       "On a terminal, Tab completes commands and keys, and 'exit' or Ctrl-D ends the shell. From a"
           + " pipe, the exit code is the highest of all commands.",
     })
@@ -63,19 +63,20 @@ final class ShellCommand implements Subcommand {
   }
 
   private static int run(RootCommand shared, ShellInput input, String text) throws IOException {
-    ShellBlock stdin;
-    int code;
+    ShellLine line;
     try {
-      ShellLine line = new ShellLine(Word.all(text));
+      line = new ShellLine(Word.all(text));
       if (line.isTxnClause()) {
         throw new UsageError("'" + text.strip() + "' is outside a transaction");
       }
-      stdin = new ShellBlock(input, line);
-      code = line.words().isEmpty() ? ExitCode.DONE : execute(shared, stdin, line);
-    } catch (UsageError mistake) {
-      stdin = new ShellBlock(input, ShellLine.approximate(text));
-      code = report(shared, mistake);
+    } catch (UsageError syntax) {
+      // Nobody can tell where this command ends: a quoted value may continue on the next lines.
+      int code = report(shared, syntax);
+      input.discard(new ResultPrinter(shared));
+      return code;
     }
+    ShellBlock stdin = new ShellBlock(input, line);
+    int code = line.words().isEmpty() ? ExitCode.DONE : execute(shared, stdin, line);
     if (stdin.mayContinueAfter(code)) {
       input.discard(new ResultPrinter(shared));
     }

@@ -6,7 +6,7 @@ import java.util.Set;
 
 /** A line of the shell, examined for whether the lines after it are commands or its input. */
 record ShellLine(List<Word> words) {
-  private static final Set<String> READING_STDIN = Set.of("put", "cas", "load");
+  private static final Set<String> READING_STDIN = Set.of("put", "cas", "load", "revert");
   private static final Set<String> FILE_OPTIONS = Set.of("--from", "--from-file");
 
   /** Splits a line without regard to quotes, so that even a malformed line can be examined. */

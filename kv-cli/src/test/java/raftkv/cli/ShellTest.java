@@ -65,9 +65,9 @@ class ShellTest {
 
   @Test
   void mistakeInALineDoesNotEndTheShell() {
-    Call call = shell("put a \"1\nfrobnicate\nput a 1\n");
+    Call call = shell("put a\nfrobnicate\nput a 1\n");
 
-    assertThat(call.err()).contains("unterminated quote", "unknown command 'frobnicate'");
+    assertThat(call.err()).contains("requires a key and a value", "unknown command 'frobnicate'");
     assertThat(call.out()).contains("stored");
     assertThat(call.code()).isEqualTo(ExitCode.USAGE);
   }
@@ -91,6 +91,12 @@ class ShellTest {
         "txn\nif owner absent\nput a 1\n \nput b 2\n",
         "put script - --tll 5\nput a 1\n",
         "load --rwa -\nput a 1\n",
+        "revert --prefx a --from -\nput a 1\n",
+        "put script \"first\nput a 1\nlast\"\n",
+        "put script 'first\nput a 1\nlast'\n",
+        "put script \"c:\\dir\nput a 1\nlast\"\n",
+        "put script \"say \"hello\nput a 1\nlast\"\n",
+        "put script “first\nput a 1\nlast”\n",
       })
   void inputOfAMalformedCommandNeverRunsAsCommands(String script) {
     Call call = shell(script);
