@@ -91,7 +91,7 @@ final class DelCommand implements Subcommand {
       throw new UsageError("--if-index, --client-id and --seq require a single key");
     }
     ResultPrinter printer = new ResultPrinter(shared);
-    BulkWriter deletes = new BulkWriter();
+    BulkRequests deletes = new BulkRequests(BulkRequests.LARGE_RESPONSES);
     for (String key : keys) {
       deletes.send(
           () -> {

@@ -1,6 +1,5 @@
 package raftkv.cli;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -39,15 +38,19 @@ final class GetCommand implements Subcommand {
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
     keys = keys.stream().map(shared::key).toList();
-    List<CompletableFuture<GetResult>> gets = new ArrayList<>();
+    if (keys.size() == 1) {
+      // The most common call loads no class that it does not need.
+      return print(shared, keys.get(0), shared.client().async().get(keys.get(0), flags.mode()));
+    }
+    BulkRequests gets = new BulkRequests(BulkRequests.LARGE_RESPONSES);
     for (String key : keys) {
-      gets.add(shared.client().async().get(key, flags.mode()));
+      gets.send(
+          () -> {
+            CompletableFuture<GetResult> get = shared.client().async().get(key, flags.mode());
+            return () -> print(shared, key, get);
+          });
     }
-    int code = ExitCode.DONE;
-    for (int i = 0; i < keys.size(); i++) {
-      code = ExitCode.worse(code, print(shared, keys.get(i), gets.get(i)));
-    }
-    return code;
+    return gets.end(new ResultPrinter(shared));
   }
 
   private static int print(RootCommand shared, String key, CompletableFuture<GetResult> get) {

@@ -2,7 +2,6 @@ package raftkv.cli;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,6 +51,11 @@ import raftkv.client.session.Outcome;
           + " stops the command; a rejected line is reported and skipped.",
     })
 final class PutCommand implements Subcommand {
+  /** The file of --from is held in memory. This leaves room for the copies in flight. */
+  private static final int MAX_FROM_BYTES = 32 << 20;
+
+  private static final int ENTRY_OVERHEAD_BYTES = 128;
+
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private WriteFlags flags = new WriteFlags();
 
@@ -134,13 +138,17 @@ final class PutCommand implements Subcommand {
    */
   private static Map<String, KvValue> valuesOf(String file, RootCommand shared) throws IOException {
     Map<String, KvValue> values = new LinkedHashMap<>();
-    boolean isStdin = file.equals("-");
-    InputStream in = isStdin ? shared.terminal().in() : Input.of(Path.of(file));
-    String name = isStdin ? "stdin" : file;
+    InputStream in = Input.of(file, shared.terminal().in());
+    String name = file.equals("-") ? "stdin" : file;
+    long heldBytes = 0;
     FormatWarnings doubts = new FormatWarnings();
     try (LoadFile.Lines lines =
         new LoadFile.Lines(in, name, LoadEntry.Style.RAW, LoadEntry.Limits.NONE)) {
       for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
+        heldBytes += ENTRY_OVERHEAD_BYTES + entry.bytes();
+        if (heldBytes > MAX_FROM_BYTES) {
+          throw new UsageError(name + " is too large for --from: use 'kv-cli load --raw'");
+        }
         // Values that are not UTF-8 get a note of their own.
         doubts.add(
             lines.number(), entry.value() instanceof KvValue.Raw ? null : lines.otherFormat());
@@ -169,7 +177,7 @@ final class PutCommand implements Subcommand {
       printer.note("values that are not UTF-8, stored as bytes: " + bytes);
     }
     AtomicInteger stored = new AtomicInteger();
-    BulkWriter writes = new BulkWriter();
+    BulkRequests writes = new BulkRequests(BulkRequests.SMALL_RESPONSES);
     values.forEach(
         (key, value) ->
             writes.send(

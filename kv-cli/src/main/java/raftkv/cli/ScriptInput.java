@@ -1,33 +1,31 @@
 package raftkv.cli;
 
-import java.io.BufferedReader;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.Input;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.common.Utf8;
 
 /** Lines from a pipe or a file. The writer of a pipe may wait for each result. */
 final class ScriptInput implements ShellInput {
-  /** The size of the largest request, and so of the largest transaction. */
-  private static final int PREVIEW_BYTES = 4 << 20;
+  private final InputStream in;
 
-  /** Maps bytes to characters one to one, so that a decoding error belongs to its own line. */
-  private final BufferedReader reader;
-
+  /** Has one character for each byte, so that a decoding error belongs to its own line. */
   private final Deque<String> previewed = new ArrayDeque<>();
+
   private long previewedBytes;
   private int lineNumber;
   private boolean isDiscarded;
 
   ScriptInput(InputStream in) {
-    reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.ISO_8859_1));
+    this.in = new BufferedInputStream(in);
   }
 
   @Override
@@ -47,18 +45,28 @@ final class ScriptInput implements ShellInput {
   }
 
   private boolean readLine() throws IOException {
-    String line = reader.readLine();
-    if (line != null) {
+    byte[] bytes;
+    try {
+      bytes = Input.line(in, Input.MAX_BYTES, "line " + (lineNumber + previewed.size() + 1));
+    } catch (UsageError tooLong) {
+      isDiscarded = true;
+      throw new UsageError(tooLong.getMessage() + ": the script stops here");
+    }
+    if (bytes == null) {
+      return false;
+    }
+    // A carriage return alone ends a line too.
+    for (String line : (new String(bytes, StandardCharsets.ISO_8859_1) + '\n').lines().toList()) {
       previewed.add(line);
       previewedBytes += line.length() + 1;
     }
-    return line != null;
+    return true;
   }
 
   @Override
   public Stream<String> preview() throws IOException {
     boolean hasMore = true;
-    while (hasMore && previewedBytes < PREVIEW_BYTES && reader.ready()) {
+    while (hasMore && previewedBytes < Input.MAX_BYTES && in.available() > 0) {
       hasMore = readLine();
     }
     return previewed.stream()

@@ -8,9 +8,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Input;
 import raftkv.cli.common.UsageError;
 
-/** The stdin of a command in the shell: the lines up to an empty one, read on first use. */
+/** The stdin of a command in the shell: the lines up to an empty one, read on demand. */
 final class ShellBlock extends InputStream {
   private static final String PROMPT = "  > ";
 
@@ -18,6 +19,7 @@ final class ShellBlock extends InputStream {
   private final ShellLine command;
   private @Nullable InputStream content;
   private boolean isCancelled;
+  private boolean hasEnded;
 
   ShellBlock(ShellInput input, ShellLine command) {
     this.input = input;
@@ -42,34 +44,23 @@ final class ShellBlock extends InputStream {
     if (command.isTxn()) {
       return exitCode == ExitCode.USAGE;
     }
-    return content == null && command.namesStdin();
+    return !hasEnded && command.namesStdin();
   }
 
   private InputStream content() throws IOException {
     if (content == null) {
-      // Commands fetch the value "-" from stdin, so that is where a literal one goes.
-      String text = command.hasLiteralDash() ? "-" : readLines();
-      if (command.isTxn()) {
-        checkComplete(text);
+      if (command.hasLiteralDash()) {
+        // Commands fetch the value "-" from stdin, so that is where a literal one goes.
+        content = new ByteArrayInputStream(new byte[] {'-'});
+      } else if (command.isTxn()) {
+        byte[] txn = Input.all(new Lines(), "the transaction");
+        checkComplete(new String(txn, StandardCharsets.UTF_8));
+        content = new ByteArrayInputStream(txn);
+      } else {
+        content = new Lines();
       }
-      content = new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
     }
     return content;
-  }
-
-  private String readLines() throws IOException {
-    StringBuilder text = new StringBuilder();
-    try {
-      String line = input.next(PROMPT);
-      while (line != null && !line.isEmpty()) {
-        text.append(line).append('\n');
-        line = input.next(PROMPT);
-      }
-    } catch (InterruptedIOException cancelled) {
-      isCancelled = true;
-      throw cancelled;
-    }
-    return text.toString();
   }
 
   /** Rejects a transaction that was evidently not meant to end where it does. */
@@ -95,5 +86,41 @@ final class ShellBlock extends InputStream {
 
   private static Stream<ShellLine> statements(Stream<String> lines) {
     return lines.map(ShellLine::approximate).filter(line -> !line.words().isEmpty());
+  }
+
+  /** Holds one line at a time, so that the reader decides how much input is too much. */
+  private final class Lines extends InputStream {
+    private InputStream line = InputStream.nullInputStream();
+
+    @Override
+    public int read() throws IOException {
+      return unread().read();
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+      return length == 0 ? 0 : unread().read(into, offset, length);
+    }
+
+    private InputStream unread() throws IOException {
+      if (line.available() == 0 && !hasEnded) {
+        String text = next();
+        if (text == null || text.isEmpty()) {
+          hasEnded = true;
+        } else {
+          line = new ByteArrayInputStream((text + '\n').getBytes(StandardCharsets.UTF_8));
+        }
+      }
+      return line;
+    }
+
+    private @Nullable String next() throws IOException {
+      try {
+        return input.next(PROMPT);
+      } catch (InterruptedIOException cancelled) {
+        isCancelled = true;
+        throw cancelled;
+      }
+    }
   }
 }

@@ -54,8 +54,8 @@ final class ShellCommand implements Subcommand {
           return worst;
         }
         worst = ExitCode.worse(worst, run(shared, input, text));
-      } catch (UsageError undecodable) {
-        return ExitCode.worse(worst, report(shared, undecodable));
+      } catch (UsageError unreadable) {
+        return ExitCode.worse(worst, report(shared, unreadable));
       } catch (InterruptedIOException lineIsGivenUp) {
         // The next one follows.
       }

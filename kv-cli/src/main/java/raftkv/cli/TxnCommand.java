@@ -2,8 +2,7 @@ package raftkv.cli;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -14,6 +13,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
+import raftkv.cli.common.Input;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
@@ -62,10 +62,10 @@ final class TxnCommand implements Subcommand {
   @Override
   public Integer call() throws IOException {
     RootCommand shared = Objects.requireNonNull(root);
-    byte[] bytes =
-        file.equals("-")
-            ? shared.terminal().in().readAllBytes()
-            : Files.readAllBytes(Path.of(file));
+    byte[] bytes;
+    try (InputStream in = Input.of(file, shared.terminal().in())) {
+      bytes = Input.all(in, "the transaction");
+    }
     Utf8.begin(new ByteArrayInputStream(bytes), "the transaction");
     String text = Utf8.text(bytes, 0, bytes.length);
     if (text == null) {

@@ -1,6 +1,7 @@
 package raftkv.cli;
 
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -64,10 +65,10 @@ final class TxnScript {
   static Txn parse(String text, UnaryOperator<String> keyOf) {
     TxnScript script = new TxnScript(keyOf);
     int number = 0;
-    for (String line : text.lines().toList()) {
+    for (Iterator<String> lines = text.lines().iterator(); lines.hasNext(); ) {
       number++;
       try {
-        script.add(Word.all(line));
+        script.add(Word.all(lines.next()));
       } catch (UsageError mistake) {
         throw new UsageError("line " + number + ": " + mistake.getMessage());
       }

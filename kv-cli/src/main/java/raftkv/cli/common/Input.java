@@ -1,16 +1,24 @@
 package raftkv.cli.common;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A file that the user names. It may be a pipe, so it is only ever read in sequence. The other
- * methods of the JDK's file streams ask for the file's position, depending on the JDK's version,
- * and then fail with "Illegal seek".
+ * The user's input: stdin, or a file. Whatever is held in memory has a limit, which is checked
+ * while reading.
+ *
+ * <p>A file may be a pipe, so it is only ever read in sequence. The other methods of the JDK's file
+ * streams ask for the file's position, depending on the JDK's version, and then fail with "Illegal
+ * seek".
  */
 public final class Input extends InputStream {
+  /** The limit for a value, a transaction or a line. No cluster accepts a larger write. */
+  public static final int MAX_BYTES = 4 << 20;
+
   private final InputStream source;
 
   private Input(InputStream source) {
@@ -19,6 +27,47 @@ public final class Input extends InputStream {
 
   public static Input of(Path file) throws IOException {
     return new Input(Files.newInputStream(file));
+  }
+
+  /** Opens a file by its name; - means stdin. */
+  public static InputStream of(String name, InputStream stdin) throws IOException {
+    return name.equals("-") ? stdin : of(Path.of(name));
+  }
+
+  /**
+   * Reads to the end.
+   *
+   * @param what the subject of the error message
+   * @throws UsageError as soon as there are more than {@link #MAX_BYTES}
+   */
+  public static byte[] all(InputStream in, String what) throws IOException {
+    byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+    if (bytes.length > MAX_BYTES) {
+      throw tooLong(what, MAX_BYTES);
+    }
+    return bytes;
+  }
+
+  /**
+   * Returns the bytes before the next line feed, or null at the end. Reads no further.
+   *
+   * @throws UsageError as soon as there are more than {@code maxBytes}
+   */
+  public static byte @Nullable [] line(InputStream in, int maxBytes, String what)
+      throws IOException {
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    int next = in.read();
+    for (; next >= 0 && next != '\n'; next = in.read()) {
+      if (line.size() == maxBytes) {
+        throw tooLong(what, maxBytes);
+      }
+      line.write(next);
+    }
+    return next < 0 && line.size() == 0 ? null : line.toByteArray();
+  }
+
+  private static UsageError tooLong(String what, int maxBytes) {
+    return new UsageError(what + " is longer than " + maxBytes + " bytes");
   }
 
   @Override

@@ -86,15 +86,12 @@ final class Passwords {
 
   /** Reads no further than the line's end, which may be LF or CRLF. Spaces are significant. */
   private static String firstLine(InputStream in, String what) throws IOException {
-    byte[] line = new byte[MAX_BYTES];
-    int length = 0;
-    for (int next = in.read(); next >= 0 && next != '\n'; next = in.read()) {
-      if (length == MAX_BYTES) {
-        throw new UsageError(what + " is longer than " + MAX_BYTES + " bytes");
-      }
-      line[length++] = (byte) next;
+    byte[] line = Input.line(in, MAX_BYTES, what);
+    if (line == null) {
+      throw new UsageError(what + " is empty");
     }
-    int mark = (line[0] & 0xff) << 8 | (line[1] & 0xff);
+    int length = line.length;
+    int mark = length < 2 ? 0 : (line[0] & 0xff) << 8 | (line[1] & 0xff);
     if (mark == 0xfffe || mark == 0xfeff) {
       throw new UsageError(what + " is UTF-16: save it as UTF-8");
     }

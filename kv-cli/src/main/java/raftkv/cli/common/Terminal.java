@@ -3,6 +3,7 @@ package raftkv.cli.common;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
@@ -24,7 +25,7 @@ public record Terminal(
     BooleanSupplier outIsPipe) {
   /** Returns the value for an argument: the word itself, or all of stdin for "-". */
   public KvValue value(String word) throws IOException {
-    return word.equals("-") ? Utf8.value(in.readAllBytes()) : KvValue.of(word);
+    return word.equals("-") ? Utf8.value(Input.all(in, "the value")) : KvValue.of(word);
   }
 
   /** Whether stdout is a terminal. Java cannot find out, so the launcher sets a variable. */
@@ -63,11 +64,9 @@ public record Terminal(
   public boolean confirm(String question) throws IOException {
     err.print("kv-cli: " + question);
     err.flush();
-    StringBuilder answer = new StringBuilder();
-    for (int one = in.read(); one >= 0 && one != '\n'; one = in.read()) {
-      answer.append((char) one);
-    }
-    return answer.toString().strip().toLowerCase(Locale.ROOT).matches("y|yes");
+    byte[] line = Input.line(in, Input.MAX_BYTES, "the answer");
+    String answer = line == null ? "" : new String(line, StandardCharsets.UTF_8);
+    return answer.strip().toLowerCase(Locale.ROOT).matches("y|yes");
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Escapes;
+import raftkv.cli.common.Input;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.common.Utf8;
 import raftkv.client.Keys;
@@ -44,7 +45,7 @@ public record LoadEntry(String key, KvValue value, int bytes) {
 
   /** The maximum sizes of key and value after decoding. */
   public record Limits(int maxKeyBytes, int maxValueBytes) {
-    /** No limits: the servers refuse what is too large. */
+    /** Limits only the length of a line: the servers refuse what is too large. */
     public static final Limits NONE = new Limits(Integer.MAX_VALUE, Integer.MAX_VALUE);
 
     /**
@@ -52,6 +53,9 @@ public record LoadEntry(String key, KvValue value, int bytes) {
      * file.
      */
     long maxLineBytes(Style style) {
+      if (equals(NONE)) {
+        return Input.MAX_BYTES;
+      }
       long perByte = style == Style.PROPERTIES ? 6 : 4;
       return perByte * maxKeyBytes + perByte * maxValueBytes + 1 + BYTES.length();
     }
