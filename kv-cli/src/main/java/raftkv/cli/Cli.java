@@ -1,11 +1,11 @@
 package raftkv.cli;
 
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.file.InvalidPathException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -66,7 +66,7 @@ public final class Cli {
       return ExitCode.USAGE;
     }
     prepare(line, root, command);
-    int code = line.execute(args.length == 0 ? new String[] {"--help"} : args);
+    int code = parseAndExecute(line, root, args.length == 0 ? new String[] {"--help"} : args);
     return terminal.out().checkError() ? withoutOutput(code, line.getParseResult()) : code;
   }
 
@@ -123,10 +123,21 @@ public final class Cli {
     line.setOut(LineFeeds.forHelp(terminal.out()));
     line.setErr(LineFeeds.forHelp(terminal.err()));
     line.setCaseInsensitiveEnumValuesAllowed(true);
-    line.setParameterExceptionHandler(this::onUsageError);
-    line.setExecutionExceptionHandler((failure, of, parsed) -> onFailure(failure, of, root));
-    line.setExecutionStrategy(parsed -> execute(parsed, root));
     line.setUsageHelpAutoWidth(false);
+  }
+
+  /**
+   * Avoids {@link CommandLine#execute}, which returns 1 for an exception that it did not expect.
+   */
+  private int parseAndExecute(CommandLine line, RootCommand root, String[] args) {
+    try {
+      return execute(line.parseArgs(args), root);
+    } catch (CommandLine.ParameterException mistake) {
+      return onUsageError(mistake, args);
+    } catch (CommandLine.ExecutionException failed) {
+      return onFailure(
+          Objects.requireNonNullElse(failed.getCause(), failed), failed.getCommandLine(), root);
+    }
   }
 
   /** Runs the command, or shows the requested help. */
@@ -169,7 +180,7 @@ public final class Cli {
     return ExitCode.USAGE;
   }
 
-  private int onFailure(Exception failure, CommandLine of, RootCommand root) {
+  private int onFailure(Throwable failure, CommandLine of, RootCommand root) {
     if (failure instanceof KvException refused) {
       return new FailureReporter(root).report(of.getCommandName(), refused);
     }
@@ -186,10 +197,14 @@ public final class Cli {
       terminal.err().println("kv-cli: cannot read: " + Excerpt.of(FileError.describe(failure)));
       return ExitCode.USAGE;
     }
-    StringWriter trace = new StringWriter();
-    failure.printStackTrace(new PrintWriter(trace));
-    terminal.err().println("kv-cli: internal error, please report it: " + trace);
+    reportCrash(failure, terminal.err());
     // A read has changed nothing, and would fail again.
     return changesCluster(of.getCommand()) ? ExitCode.UNKNOWN : ExitCode.REFUSED;
+  }
+
+  static void reportCrash(Throwable failure, PrintStream err) {
+    err.print("kv-cli: internal error, please report it: ");
+    failure.printStackTrace(err);
+    err.flush();
   }
 }

@@ -35,6 +35,7 @@ public final class Main {
 
   /** Runs one command and exits with its code. */
   public static void main(String[] args) {
+    Thread.setDefaultUncaughtExceptionHandler(Main::crash);
     configureNetty();
     disableGrpcLog();
     PrintStream out = utf8(FileDescriptor.out);
@@ -44,6 +45,21 @@ public final class Main {
     out.flush();
     err.flush();
     System.exit(code);
+  }
+
+  /**
+   * Ends the process after a throwable that nobody caught, on any thread. Java would exit with 1,
+   * which means "condition not met", or continue without that thread. Shutdown hooks are skipped,
+   * because they may wait for it. So the command of a lock is killed here.
+   */
+  private static void crash(Thread thread, Throwable failure) {
+    try {
+      ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
+      // Only now, because a write to stderr can block.
+      Cli.reportCrash(failure, utf8(FileDescriptor.err));
+    } finally {
+      Runtime.getRuntime().halt(ExitCode.UNKNOWN);
+    }
   }
 
   private static int run(Terminal terminal, String[] args) {
