@@ -54,15 +54,15 @@ public final class Cli {
   int run(Clients clients, String... args) {
     String unreadable = UndecodableArgument.in(args);
     if (unreadable != null) {
-      terminal.err().println("kv-cli: " + Excerpt.of(unreadable));
+      terminal.message("kv-cli: " + Excerpt.of(unreadable));
       return ExitCode.USAGE;
     }
     RootCommand root = new RootCommand(terminal, plain, clients);
     CommandLine line = new CommandLine(root);
     String command = CommandFinder.in(line.getCommandSpec(), args);
     if (command != null && !Commands.names().contains(command)) {
-      terminal.err().println("kv-cli: " + Excerpt.of(ArgumentErrors.unknownCommand(command)));
-      terminal.err().println("  Try 'kv-cli --help'.");
+      terminal.message("kv-cli: " + Excerpt.of(ArgumentErrors.unknownCommand(command)));
+      terminal.message("  Try 'kv-cli --help'.");
       return ExitCode.USAGE;
     }
     prepare(line, root, command);
@@ -85,7 +85,7 @@ public final class Cli {
     if (!changing && !(ran instanceof ExportCommand) && terminal.outIsPipe().getAsBoolean()) {
       return code;
     }
-    terminal.err().println("kv-cli: could not write all of the output");
+    terminal.message("kv-cli: could not write all of the output");
     if (code != ExitCode.DONE) {
       return code;
     }
@@ -172,11 +172,11 @@ public final class Cli {
   private int onUsageError(CommandLine.ParameterException mistake, String[] args) {
     CommandLine.Model.CommandSpec command = mistake.getCommandLine().getCommandSpec();
     String sentence = ArgumentErrors.describe(mistake, args);
-    terminal.err().println("kv-cli: " + Excerpt.of(sentence));
+    terminal.message("kv-cli: " + Excerpt.of(sentence));
     if (sentence.startsWith("unknown option") && command.parent() != null) {
-      terminal.err().println("  Put '--' before a value that starts with '-'.");
+      terminal.message("  Put '--' before a value that starts with '-'.");
     }
-    terminal.err().println("  Try '" + command.qualifiedName() + " --help'.");
+    terminal.message("  Try '" + command.qualifiedName() + " --help'.");
     return ExitCode.USAGE;
   }
 
@@ -185,16 +185,16 @@ public final class Cli {
       return new FailureReporter(root).report(of.getCommandName(), refused);
     }
     if (failure instanceof UsageError || failure instanceof InvalidPathException) {
-      terminal.err().println("kv-cli: " + Excerpt.of(String.valueOf(failure.getMessage())));
-      terminal.err().println("  Try 'kv-cli " + of.getCommandName() + " --help'.");
+      terminal.message("kv-cli: " + Excerpt.of(String.valueOf(failure.getMessage())));
+      terminal.message("  Try 'kv-cli " + of.getCommandName() + " --help'.");
       return ExitCode.USAGE;
     }
     if (failure instanceof InterruptedException) {
-      terminal.err().println("kv-cli: " + of.getCommandName() + " was interrupted");
+      terminal.message("kv-cli: " + of.getCommandName() + " was interrupted");
       return ExitCode.DONE;
     }
     if (failure instanceof IOException || failure instanceof UncheckedIOException) {
-      terminal.err().println("kv-cli: cannot read: " + Excerpt.of(FileError.describe(failure)));
+      terminal.message("kv-cli: cannot read: " + Excerpt.of(FileError.describe(failure)));
       return ExitCode.USAGE;
     }
     reportCrash(failure, terminal.err());

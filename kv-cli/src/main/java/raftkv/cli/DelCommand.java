@@ -7,13 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 import raftkv.cli.common.AtExit;
-import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Futures;
@@ -46,7 +43,6 @@ import raftkv.client.session.Outcome;
     })
 final class DelCommand implements Subcommand {
   @ParentCommand private @Nullable RootCommand root;
-  @Spec private @Nullable CommandSpec spec;
   @Mixin private WriteFlags flags = new WriteFlags();
 
   @Option(
@@ -114,7 +110,7 @@ final class DelCommand implements Subcommand {
       }
     }
     PrefixDeletion deletion = new PrefixDeletion(shared, begin, options);
-    UndoPrinter undo = new UndoPrinter(shared, Objects.requireNonNull(spec), range);
+    UndoPrinter undo = new UndoPrinter(shared, range);
     AtExit interrupt = new AtExit(() -> printPartial(undo, deletion, "the interrupt"));
     try {
       deletion.run(!flags.hasId());
@@ -167,9 +163,7 @@ final class DelCommand implements Subcommand {
 
   private static String question(String begin, long count) {
     String which =
-        begin.isEmpty()
-            ? "all " + count + " keys"
-            : count + " keys with prefix '" + Escapes.printable(begin) + "'";
+        begin.isEmpty() ? "all " + count + " keys" : count + " keys with prefix '" + begin + "'";
     return "delete " + which + "? [y/N] ";
   }
 

@@ -77,7 +77,7 @@ final class ElectCommand implements Subcommand {
       return ExitCode.NOT_MET;
     }
     Json json = ResultPrinter.entry(leader).withKey("name", name).with("found", true);
-    printer.print(leader.value().toText(), json);
+    printer.printVerbatim(leader.value().toText(), json);
     return ExitCode.DONE;
   }
 }

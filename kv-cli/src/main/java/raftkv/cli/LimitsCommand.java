@@ -110,7 +110,7 @@ final class LimitsCommand implements Subcommand {
     }
     GetLimitsResponse response = Futures.on(cluster.limits());
     LimitsReport report = new LimitsReport(response.getLimits(), response.getUsage());
-    new ResultPrinter(shared).print(report.text(), report.json());
+    new ResultPrinter(shared).printVerbatim(report.text(), report.json());
     return ExitCode.DONE;
   }
 

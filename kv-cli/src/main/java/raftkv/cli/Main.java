@@ -3,7 +3,6 @@ package raftkv.cli;
 import io.grpc.netty.shaded.io.netty.util.internal.logging.InternalLoggerFactory;
 import io.grpc.netty.shaded.io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.BufferedOutputStream;
-import java.io.File;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -17,6 +16,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Terminal;
+import raftkv.os.OperatingSystem;
 
 /** The entry point of the process. */
 public final class Main {
@@ -63,12 +63,12 @@ public final class Main {
   }
 
   private static int run(Terminal terminal, String[] args) {
-    if (File.separatorChar == '\\') {
+    if (OperatingSystem.isWindows()) {
       Charset codePage = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
       String asTyped = terminal.environment().get(UndecodableArgument.AS_TYPED);
       String damaged = UndecodableArgument.onWindows(codePage, asTyped, args);
       if (damaged != null) {
-        terminal.err().println("kv-cli: " + damaged);
+        terminal.message("kv-cli: " + damaged);
         return ExitCode.USAGE;
       }
     }

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ClusterView;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Futures;
@@ -116,7 +117,9 @@ final class UpgradeCommand implements Subcommand {
     String held = holding(view);
     String end = held.isEmpty() ? "nothing holds the newest format back" : "held back: " + held;
     new ResultPrinter(shared)
-        .print(table + "\n" + end, new Json().with("nodes", nodes).with("held_back", held));
+        .printVerbatim(
+            table + "\n" + Escapes.visible(end),
+            new Json().with("nodes", nodes).with("held_back", held));
     return complete && held.isEmpty() ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
 }

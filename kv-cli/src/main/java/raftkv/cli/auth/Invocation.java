@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.UsageError;
 import raftkv.client.AuthCalls;
@@ -54,11 +55,19 @@ record Invocation(RootCommand context, String command, String action, List<Strin
   /** Prints one name per line. */
   int printNames(Json json, String field, CompletableFuture<List<String>> request) {
     List<String> names = Futures.on(request);
-    return print(String.join("\n", names), json.withStrings(field, names));
+    return print(names, json.withStrings(field, names));
   }
 
   int print(String text, Json json) {
-    context.print(text, json);
+    return print(List.of(text), json);
+  }
+
+  int print(List<String> lines, Json json) {
+    if (new ResultPrinter(context).isJson()) {
+      context.print("", json);
+    } else {
+      lines.forEach(line -> context.print(line, json));
+    }
     return ExitCode.DONE;
   }
 }

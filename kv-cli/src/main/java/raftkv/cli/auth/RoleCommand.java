@@ -128,7 +128,7 @@ public final class RoleCommand implements Subcommand {
     Table table = new Table("ACCESS", "KEYS");
     permissions.forEach(each -> table.row(PermissionText.access(each), PermissionText.keys(each)));
     List<Json> objects = permissions.stream().map(PermissionText::json).toList();
-    return call.print(table.toString(), json(role).with("permissions", objects));
+    return call.print(table.toString().lines().toList(), json(role).with("permissions", objects));
   }
 
   private static int delete(Invocation call) {

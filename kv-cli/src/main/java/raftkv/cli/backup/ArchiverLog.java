@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.Map;
+import raftkv.cli.common.Escapes;
 
 /** The archiver's log: timestamped lines, with a lasting fault once a minute. Thread-safe. */
 final class ArchiverLog {
@@ -52,7 +53,7 @@ final class ArchiverLog {
             + " "
             + level
             + " "
-            + message);
+            + Escapes.visible(message));
     err.flush();
   }
 }

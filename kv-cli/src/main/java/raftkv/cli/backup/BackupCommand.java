@@ -160,7 +160,7 @@ public final class BackupCommand implements Subcommand {
     } catch (IOException failed) {
       code.complete(notWritten(shared, failed));
     } catch (Archiver.WrongCluster wrong) {
-      shared.terminal().err().println("kv-cli: backup: cannot follow " + wrong.getMessage());
+      shared.terminal().message("kv-cli: backup: cannot follow " + wrong.getMessage());
       code.complete(ExitCode.REFUSED);
     } finally {
       atExit.forget();

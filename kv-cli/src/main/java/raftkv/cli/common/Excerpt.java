@@ -10,7 +10,7 @@ public final class Excerpt {
 
   /** Returns the text, or its beginning and end if it is long. */
   public static String of(String whole) {
-    String text = Escapes.printable(whole);
+    String text = Escapes.visible(whole);
     if (text.length() <= MAX_LENGTH) {
       return text;
     }

@@ -61,9 +61,10 @@ public final class FailureReporter {
   /** Reports why no node has returned its status. */
   public int reportSilence(String what, ClusterView view) {
     if (view.lacksQuorumToLogIn()) {
-      var err = root.terminal().err();
-      err.println("kv-cli: " + what + ": failed: NO_LEADER, cannot log in without a quorum");
-      err.println("  Hint: a node's status page and /metrics show the details without a login");
+      Terminal terminal = root.terminal();
+      terminal.message("kv-cli: " + what + ": failed: NO_LEADER, cannot log in without a quorum");
+      terminal.message(
+          "  Hint: a node's status page and /metrics show the details without a login");
       reportTlsFailure(what, view);
     } else if (!reportTlsFailure(what, view)) {
       reportOnStderr(what, view.failures().get(0));
@@ -72,13 +73,13 @@ public final class FailureReporter {
   }
 
   private int reportOnStderr(String what, KvException failure, String ifUnknown) {
-    var err = root.terminal().err();
+    Terminal terminal = root.terminal();
     boolean isWhole = UNABRIDGED.contains(what) || failure.tlsProblem() != null;
     String why = isWhole ? why(failure) : Excerpt.of(why(failure));
-    err.println("kv-cli: " + Excerpt.of(what) + ": " + verdict(failure) + ": " + why);
+    terminal.message("kv-cli: " + Excerpt.of(what) + ": " + verdict(failure) + ": " + why);
     String now = whatNow(failure, ifUnknown);
     if (!now.isEmpty()) {
-      err.println("  Hint: " + now);
+      terminal.message("  Hint: " + now);
     }
     return codeOf(failure);
   }
@@ -196,15 +197,13 @@ public final class FailureReporter {
         : "wait until the node is ready: 'kv-cli status --wait healthy'";
   }
 
-  private static String unknown(@Nullable RequestId id) {
+  private String unknown(@Nullable RequestId id) {
     if (id == null) {
       return "check whether it took effect before retrying";
     }
-    return "'kv-cli outcome --client-id "
-        + id.clientId()
-        + " --seq "
-        + id.seqNum()
-        + (id.sessionStart() == 0 ? "" : " --session-start " + id.sessionStart())
-        + "' shows the outcome; add --cancel to prevent it from being applied later";
+    return "this shows the outcome, and with --cancel keeps the write from being applied later: "
+        + (CommandText.kvCli(root) + " outcome " + CommandText.option("--client-id", id.clientId()))
+        + (" --seq " + id.seqNum())
+        + (id.sessionStart() == 0 ? "" : " --session-start " + id.sessionStart());
   }
 }

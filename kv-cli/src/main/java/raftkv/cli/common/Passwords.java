@@ -63,8 +63,7 @@ final class Passwords {
       throw new UsageError(required);
     }
     try (HiddenInput input = new HiddenInput()) {
-      terminal.err().print(question + ": ");
-      terminal.err().flush();
+      terminal.ask(question + ": ");
       try {
         return firstLine(input.stream(), "the password");
       } finally {

@@ -14,7 +14,7 @@ import raftkv.export.ExportFormat;
 public final class ResultPrinter {
   private final Format format;
   private final PrintStream out;
-  private final PrintStream err;
+  private final Terminal terminal;
 
   /** Whether stdout is a terminal. If so, lists escape line ends and control characters. */
   private final boolean watched;
@@ -24,7 +24,7 @@ public final class ResultPrinter {
   public ResultPrinter(RootCommand root) {
     this.format = root.format();
     this.out = root.terminal().out();
-    this.err = root.terminal().err();
+    this.terminal = root.terminal();
     this.watched = root.terminal().isOutTerminal();
     this.escapesKeys = root.escapesKeys();
   }
@@ -33,9 +33,16 @@ public final class ResultPrinter {
     return format == Format.JSON;
   }
 
-  /** Prints a sentence in text and raw format, or an object in JSON. */
+  /** Prints a sentence as one line in text and raw format, or an object in JSON. */
   public void print(String sentence, Json json) {
-    out.println(isJson() ? json.toString() : Escapes.printable(sentence));
+    printVerbatim(Escapes.visible(sentence), json);
+  }
+
+  /**
+   * The same without escaping, for a value, or for lines that are escaped already, as a table's.
+   */
+  public void printVerbatim(String text, Json json) {
+    out.println(isJson() ? json.toString() : text);
   }
 
   /**
@@ -46,14 +53,14 @@ public final class ResultPrinter {
     if (isJson()) {
       out.println(json);
     } else {
-      err.println("kv-cli: " + Excerpt.of(sentence));
+      terminal.message("kv-cli: " + Excerpt.of(sentence));
     }
   }
 
   /** Prints a note on stderr. It is flushed at once, because the call may be interrupted. */
   public void note(String sentence) {
-    err.println("kv-cli: " + Excerpt.of(sentence));
-    err.flush();
+    terminal.message("kv-cli: " + Excerpt.of(sentence));
+    terminal.err().flush();
   }
 
   /** Reports that a lock or an election was not won in time, and which key was in the way. */

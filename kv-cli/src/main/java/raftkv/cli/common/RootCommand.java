@@ -6,9 +6,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -43,6 +45,16 @@ public final class RootCommand implements Callable<Integer> {
   private static final Duration FIRST_HANDSHAKE = Duration.ofSeconds(2);
 
   private static final int MAX_PORT = 65_535;
+
+  private static final List<String> CONNECTION_OPTIONS =
+      List.of(
+          "--endpoints",
+          "--port",
+          "--tls-ca",
+          "--tls-cert",
+          "--tls-key",
+          "--user",
+          "--password-file");
 
   @Option(
       names = "--endpoints",
@@ -148,7 +160,39 @@ public final class RootCommand implements Callable<Integer> {
       environment.put("KV_TIMEOUT", timeout.toMillis() + "ms");
     }
     access.export(environment);
+    environment.putAll(connectionOptions());
     return new Terminal(plain.out(), plain.err(), in, environment, terminal.outIsPipe());
+  }
+
+  /**
+   * Returns the options for the cluster and the user that were typed, by their names. A shell
+   * passes its own on to its commands under the same names, as if they were variables.
+   */
+  Map<String, String> connectionOptions() {
+    Map<String, String> options = new LinkedHashMap<>();
+    boolean hasOwnAddress = typed("--endpoints") != null || typed("--port") != null;
+    for (String name : CONNECTION_OPTIONS) {
+      String value = typed(name);
+      boolean isAddress = name.equals("--endpoints") || name.equals("--port");
+      if (value == null && !(isAddress && hasOwnAddress)) {
+        value = terminal.environment().get(name);
+      }
+      if (value != null) {
+        options.put(name, value);
+      }
+    }
+    return options;
+  }
+
+  /** Returns the value of an option before or after the command, or null if it was not typed. */
+  private @Nullable String typed(String name) {
+    CommandLine.ParseResult parsed = Objects.requireNonNull(spec).commandLine().getParseResult();
+    String value = null;
+    for (; parsed != null; parsed = parsed.subcommand()) {
+      CommandLine.Model.OptionSpec option = parsed.matchedOption(name);
+      value = option == null ? value : String.join(",", option.originalStringValues());
+    }
+    return value;
   }
 
   public Clients clients() {
@@ -363,7 +407,7 @@ public final class RootCommand implements Callable<Integer> {
   }
 
   private void trace(String line) {
-    terminal.err().println("kv-cli: " + line);
+    terminal.message("kv-cli: " + line);
     terminal.err().flush();
   }
 
@@ -391,10 +435,7 @@ public final class RootCommand implements Callable<Integer> {
   /** Runs if no command was given. */
   @Override
   public Integer call() {
-    CommandLine.Model.CommandSpec mine = spec;
-    if (mine == null) {
-      throw new IllegalStateException("picocli did not inject the command's spec");
-    }
-    throw new CommandLine.ParameterException(mine.commandLine(), "missing command");
+    throw new CommandLine.ParameterException(
+        Objects.requireNonNull(spec).commandLine(), "missing command");
   }
 }

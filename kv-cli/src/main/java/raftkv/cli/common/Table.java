@@ -1,9 +1,10 @@
 package raftkv.cli.common;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
-/** A text table. Each column is as wide as its widest cell. */
+/** A text table. Each column is as wide as its widest cell, and hidden characters are escaped. */
 public final class Table {
   private final List<String[]> rows = new ArrayList<>();
 
@@ -12,7 +13,7 @@ public final class Table {
   }
 
   public Table row(String... cells) {
-    rows.add(cells);
+    rows.add(Arrays.stream(cells).map(Escapes::visible).toArray(String[]::new));
     return this;
   }
 

@@ -60,10 +60,23 @@ public record Terminal(
     return environment.getOrDefault("KV_STDIN_TTY", "").equals("1");
   }
 
+  /**
+   * Prints a line on stderr. Keys and names in it may contain anything, so line ends and other
+   * hidden characters are escaped.
+   */
+  public void message(String line) {
+    err.println(Escapes.visible(line));
+  }
+
+  /** The same for a prompt, which has no line end. */
+  void ask(String prompt) {
+    err.print(Escapes.visible(prompt));
+    err.flush();
+  }
+
   /** Asks a question, and returns whether the answer is yes. */
   public boolean confirm(String question) throws IOException {
-    err.print("kv-cli: " + question);
-    err.flush();
+    ask("kv-cli: " + question);
     byte[] line = Input.line(in, Input.MAX_BYTES, "the answer");
     String answer = line == null ? "" : new String(line, StandardCharsets.UTF_8);
     return answer.strip().toLowerCase(Locale.ROOT).matches("y|yes");

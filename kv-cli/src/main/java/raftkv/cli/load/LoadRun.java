@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.CommandText;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Futures;
@@ -78,7 +79,7 @@ public final class LoadRun {
     if (!facts.doubts().isEmpty()) {
       printer.note(facts.doubts());
     }
-    String resume = style.option + "--client-id " + identity.clientId();
+    String resume = style.option + CommandText.option("--client-id", identity.clientId());
     printer.note(
         facts.entries() == 0
             ? FormatWarnings.noEntries(file.name())
@@ -118,7 +119,8 @@ public final class LoadRun {
     return switch (failure.reason()) {
       case "SEQ_NUM_REUSED" -> "different data was loaded under " + clientId + ": use a new id";
       case "SESSION_EXPIRED" -> "a new id will store all entries again";
-      default -> "to resume, repeat the command with --client-id " + clientId;
+      default ->
+          "to resume, repeat the command with " + CommandText.option("--client-id", clientId);
     };
   }
 

@@ -2,7 +2,9 @@ package raftkv.cli.member;
 
 import java.util.List;
 import java.util.stream.Collectors;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.proto.kv.v1.Member;
 
@@ -21,15 +23,16 @@ record ChangeReport(RootCommand context, int nodeId, boolean changed) {
             .orElse(REMOVED);
     String endpoints =
         members.stream().map(ChangeReport::forClients).collect(Collectors.joining(","));
-    context.print(
-        "node " + nodeId + sentence(role, endpoints),
-        new Json()
-            .with("node_id", nodeId)
-            .with("changed", changed)
-            .with("role", role)
-            .with("configuration_index", configurationIndex)
-            .with("voters", MemberText.voters(members))
-            .with("endpoints", endpoints));
+    new ResultPrinter(context)
+        .printVerbatim(
+            "node " + nodeId + sentence(role, endpoints),
+            new Json()
+                .with("node_id", nodeId)
+                .with("changed", changed)
+                .with("role", role)
+                .with("configuration_index", configurationIndex)
+                .with("voters", MemberText.voters(members))
+                .with("endpoints", endpoints));
     warnIfEven(members);
   }
 
@@ -40,7 +43,10 @@ record ChangeReport(RootCommand context, int nodeId, boolean changed) {
 
   private String sentence(String role, String endpoints) {
     return switch (role) {
-      case REMOVED -> (changed ? " was removed" : " is not a member") + "\nendpoints: " + endpoints;
+      case REMOVED ->
+          (changed ? " was removed" : " is not a member")
+              + "\nendpoints: "
+              + Escapes.visible(endpoints);
       case "wiped" -> " awaits readmission";
       default -> " is a " + role;
     };

@@ -6,9 +6,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Table;
 import raftkv.client.ClusterCalls;
@@ -43,7 +45,7 @@ final class MemberListing {
     if (!list.getFromLeader()) {
       context.note("this is what node " + list.getHeader().getNodeId() + " knows");
     }
-    context.print(table(list) + "\n" + summary(list), json(list));
+    new ResultPrinter(context).printVerbatim(table(list) + "\n" + summary(list), json(list));
     return code;
   }
 
@@ -87,7 +89,9 @@ final class MemberListing {
       summary += ", " + list.getSpareVoters() + " more may fail";
     }
     String blocker = list.getChangeBlockedBy();
-    return blocker.isEmpty() ? summary : summary + "\nchanges are blocked: " + blocker;
+    return blocker.isEmpty()
+        ? summary
+        : summary + "\nchanges are blocked: " + Escapes.visible(blocker);
   }
 
   private static Json json(MembersResponse list) {

@@ -62,7 +62,7 @@ public final class MembersCommand implements Subcommand {
       String why = notAsked && leader != 0 ? "node " + leader + " leads" : "no leader responded";
       printer.note(why + ": this is what node " + said.getHeader().getNodeId() + " sees");
     }
-    printer.print(table(said).toString(), json(said));
+    printer.printVerbatim(table(said).toString(), json(said));
     return ExitCode.DONE;
   }
 

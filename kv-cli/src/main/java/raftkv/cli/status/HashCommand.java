@@ -98,7 +98,8 @@ public final class HashCommand implements Subcommand {
     String shown = alone ? "one node asked, nothing compared" : verdict;
     Json json = new Json().with("index", at).with("verdict", verdict).with("nodes", nodes);
     boolean any = diverged || !hashes.isEmpty();
-    new ResultPrinter(shared).print(table + "\n" + shown + (any ? " at index " + at : ""), json);
+    new ResultPrinter(shared)
+        .printVerbatim(table + "\n" + shown + (any ? " at index " + at : ""), json);
     return code();
   }
 

@@ -1,6 +1,5 @@
 package raftkv.cli.status;
 
-import java.io.PrintStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -13,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.ClusterView;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.Terminal;
 import raftkv.cli.member.MemberText;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
@@ -100,15 +100,15 @@ public record HealthReport(HealthResponse health, boolean hasFailed) {
         : health.getSummary();
   }
 
-  void print(PrintStream out) {
-    out.println("Cluster health: " + state() + " (" + health.getSummary() + ")");
+  void print(Terminal terminal) {
+    terminal.message("Cluster health: " + state() + " (" + health.getSummary() + ")");
     for (HealthProblem problem : health.getProblemsList()) {
       String label = problem.getWarning() ? "  warning: " : "  problem: ";
-      out.println(label + problem.getDescription() + "; see " + problem.getRunbook());
+      terminal.message(label + problem.getDescription() + "; see " + problem.getRunbook());
     }
     // Earlier releases do not report backups.
     if (health.hasBackups()) {
-      out.println(backups());
+      terminal.message(backups());
     }
   }
 

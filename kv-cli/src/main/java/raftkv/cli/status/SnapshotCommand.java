@@ -79,7 +79,7 @@ public final class SnapshotCommand implements Subcommand {
     if (shared.discovers()) {
       addUnreached(UnreachedMembers.of(cluster, view, time.atMost(statusTimeout)));
     }
-    new ResultPrinter(shared).print(table.toString(), new Json().with("nodes", nodes));
+    new ResultPrinter(shared).printVerbatim(table.toString(), new Json().with("nodes", nodes));
     return complete && !requests.isEmpty() ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
 

@@ -210,11 +210,11 @@ public final class StatusCommand implements Subcommand {
       printer.print("", health == null ? json : json.with("health", health.json()));
       return;
     }
-    printer.print(table(rows).toString(), new Json());
+    printer.printVerbatim(table(rows).toString(), new Json());
     if (health != null) {
       // Scripts parse the table on stdout.
       shared.terminal().out().flush();
-      health.print(shared.terminal().err());
+      health.print(shared.terminal());
     }
   }
 

@@ -77,7 +77,7 @@ public final class TopCommand implements Subcommand {
     }
     ClusterActivity activity = fetch(shared);
     if (printer.isJson() || !activity.nodes.isEmpty()) {
-      printer.print(text(activity), json(activity));
+      printer.printVerbatim(text(activity), json(activity));
     }
     warnings(activity).forEach(printer::note);
     return activity.missing.isEmpty() ? ExitCode.DONE : ExitCode.UNAVAILABLE;
@@ -97,7 +97,7 @@ public final class TopCommand implements Subcommand {
       ClusterActivity activity = fetch(shared);
       shared.terminal().clearScreen();
       out.println(text(activity));
-      warnings(activity).forEach(out::println);
+      warnings(activity).forEach(warning -> out.println(Escapes.visible(warning)));
       if (out.checkError()) {
         return ExitCode.DONE;
       }

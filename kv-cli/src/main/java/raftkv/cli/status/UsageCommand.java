@@ -19,6 +19,7 @@ import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.RemainingTime;
+import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Table;
@@ -88,7 +89,7 @@ public final class UsageCommand implements Subcommand {
             .with("folders", usage.getFoldersList().stream().map(UsageCommand::json).toList())
             .with("omitted_folders", usage.getOmittedFolders())
             .with("total", json(usage.getTotal()));
-    shared.print(text(usage), json);
+    new ResultPrinter(shared).printVerbatim(text(usage), json);
     return ExitCode.DONE;
   }
 

@@ -8,10 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.Pages;
@@ -42,7 +40,6 @@ public final class HistoryCommand implements Subcommand {
   private static final Duration MARKS_TIMEOUT = Duration.ofSeconds(2);
 
   @ParentCommand private @Nullable RootCommand root;
-  @Spec private @Nullable CommandSpec spec;
   @Mixin private KeyOrPrefix selection = new KeyOrPrefix();
 
   @Option(
@@ -64,7 +61,7 @@ public final class HistoryCommand implements Subcommand {
     RootCommand shared = Objects.requireNonNull(root);
     KeyRange keys = selection.range(shared);
     PointInTime start = PointInTime.parse(since == null ? "1" : since, UsageError::new);
-    UndoPrinter printer = new UndoPrinter(shared, Objects.requireNonNull(spec), keys);
+    UndoPrinter printer = new UndoPrinter(shared, keys);
     CountResult now = shared.client().count(keys, ReadMode.LINEARIZABLE);
     Timeline times = timeline(shared, now, start);
     if (start instanceof PointInTime.Time && times.isEmpty()) {

@@ -9,10 +9,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
-import picocli.CommandLine.Spec;
 import raftkv.cli.common.AtExit;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
@@ -58,7 +56,6 @@ public final class RevertCommand implements Subcommand {
   private static final LoadEntry.Limits FILE_LIMITS = new LoadEntry.Limits(64 << 10, 7 << 18);
 
   @ParentCommand private @Nullable RootCommand root;
-  @Spec private @Nullable CommandSpec spec;
   @Mixin private KeyOrPrefix selection = new KeyOrPrefix();
 
   @Option(names = "--to", paramLabel = "WHEN", description = "The state to return to.")
@@ -137,7 +134,7 @@ public final class RevertCommand implements Subcommand {
       this.keys = keys;
       this.plan = plan;
       this.results = new ResultPrinter(shared);
-      this.printer = new UndoPrinter(shared, Objects.requireNonNull(spec), keys);
+      this.printer = new UndoPrinter(shared, keys);
     }
 
     int run() throws IOException, InterruptedException {

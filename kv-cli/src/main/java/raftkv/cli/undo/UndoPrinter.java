@@ -3,9 +3,7 @@ package raftkv.cli.undo;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.ParseResult;
+import raftkv.cli.common.CommandText;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.ResultPrinter;
@@ -15,13 +13,11 @@ import raftkv.client.KeyRange;
 /** Prints what del, history and revert have in common: changes, and commands to paste. */
 public final class UndoPrinter {
   private final RootCommand root;
-  private final CommandSpec command;
   private final KeyRange keys;
   private final ResultPrinter printer;
 
-  public UndoPrinter(RootCommand root, CommandSpec command, KeyRange keys) {
+  public UndoPrinter(RootCommand root, KeyRange keys) {
     this.root = root;
-    this.command = command;
     this.keys = keys;
     this.printer = new ResultPrinter(root);
   }
@@ -49,17 +45,16 @@ public final class UndoPrinter {
   /** Prints how to get a state that is older than the history. */
   void printArchiveHint(String until) {
     hint("an older state can be recovered from an archive ('kv-cli backup --follow') or a backup:");
-    String prefix = quote(Escapes.printable(KeyOrPrefix.text(keys)));
-    PrintStream err = root.terminal().err();
-    err.println(
-        "  kv-server extract ARCHIVE --prefix " + prefix + " --until " + quote(until) + " > FILE");
-    err.println("  " + revertCommand("--from FILE"));
+    String prefix = CommandText.option("--prefix", Escapes.printable(KeyOrPrefix.text(keys)));
+    String time = CommandText.option("--until", until);
+    root.terminal().message("  kv-server extract ARCHIVE " + prefix + " " + time + " > FILE");
+    root.terminal().message("  " + revertCommand("--from FILE"));
   }
 
   /** Prints a note that is never shortened, since it may contain a command. */
   public void hint(String text) {
     root.terminal().out().flush();
-    root.terminal().err().println("kv-cli: " + text);
+    root.terminal().message("kv-cli: " + text);
     root.terminal().err().flush();
   }
 
@@ -70,32 +65,12 @@ public final class UndoPrinter {
   private String revertCommand(String target) {
     String text = KeyOrPrefix.text(keys);
     boolean escapes = root.escapesKeys() || !Escapes.visible(text).equals(text);
-    String word = quote(escapes ? Escapes.ofKey(text) : text);
-    String start = "kv-cli" + addressOptions() + (escapes ? " --escape-keys" : "") + " revert ";
-    boolean looksLikeOption = text.startsWith("-");
+    String key = escapes ? Escapes.ofKey(text) : text;
+    String start = CommandText.kvCli(root) + (escapes ? " --escape-keys" : "") + " revert ";
     if (keys instanceof KeyRange.Prefix) {
-      return start + "--prefix" + (looksLikeOption ? "=" : " ") + word + " " + target;
+      return start + CommandText.option("--prefix", key) + " " + target;
     }
-    return start + (looksLikeOption ? target + " -- " + word : word + " " + target);
-  }
-
-  /** Without these, a pasted command could revert another cluster. */
-  private String addressOptions() {
-    StringBuilder options = new StringBuilder();
-    ParseResult parsed = command.root().commandLine().getParseResult();
-    for (; parsed != null; parsed = parsed.subcommand()) {
-      for (String name : List.of("--endpoints", "--port")) {
-        OptionSpec option = parsed.matchedOption(name);
-        if (option != null) {
-          String value = String.join(",", option.originalStringValues());
-          options.append(' ').append(name).append(' ').append(quote(value));
-        }
-      }
-    }
-    return options.toString();
-  }
-
-  private static String quote(String word) {
-    return word.matches("[\\w/.:,@%+-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    String word = CommandText.word(key);
+    return start + (key.startsWith("-") ? target + " -- " + word : word + " " + target);
   }
 }

@@ -73,7 +73,7 @@ class FailureReporterTest {
     assertThat(put.code()).isEqualTo(4);
     assertThat(put.err())
         .contains("OUTCOME UNKNOWN")
-        .containsPattern("kv-cli outcome --client-id [0-9a-f]{32} --seq 1");
+        .containsPattern("kv-cli --port \\d+ outcome --client-id [0-9a-f]{32} --seq 1");
   }
 
   /** After an eviction, servers need the session's start to find a later session. */
@@ -86,7 +86,7 @@ class FailureReporterTest {
     Call json = fixture.timeOutAfter("session_start", 1, "put k v -o json");
 
     assertThat(put.err())
-        .containsPattern("'kv-cli outcome --client-id [0-9a-f]{32} --seq 1 --session-start 500'");
+        .containsPattern(" outcome --client-id [0-9a-f]{32} --seq 1 --session-start 500\n");
     assertThat(json.out())
         .containsPattern("\"client_id\":\"[0-9a-f]{32}\",\"seq_num\":1,\"session_start\":500");
   }
@@ -149,7 +149,7 @@ class FailureReporterTest {
     assertThat(write.err())
         .contains("put 'k': OUTCOME UNKNOWN, it may have been applied: ")
         .contains("timed out waiting for a response\n")
-        .contains("Hint: 'kv-cli outcome --client-id me --seq 1' shows");
+        .contains("Hint: this shows the outcome", " outcome --client-id me --seq 1\n");
     assertThat(read.code()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(read.err())
         .contains("get 'k': failed: ", "timed out waiting for a response\n")
