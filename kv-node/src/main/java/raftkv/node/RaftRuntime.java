@@ -44,6 +44,7 @@ import raftkv.raft.LogEntry;
 import raftkv.raft.LogSpan;
 import raftkv.raft.NodeId;
 import raftkv.raft.Notice;
+import raftkv.raft.RaftMessage;
 import raftkv.raft.RaftNode;
 import raftkv.raft.ReadOutcome;
 import raftkv.raft.Ready;
@@ -149,6 +150,7 @@ public final class RaftRuntime {
   private void begin() {
     context.tick(loop.nowNanos());
     context.updateAbilities();
+    context.lag.start();
     replicas.start();
     snapshots.start();
     notices.start();
@@ -311,6 +313,8 @@ public final class RaftRuntime {
   private void checkParts() {
     members.checkStanding();
     partial.check(persistedTicket);
+    context.lag.check(ports.machine().appliedIndex());
+    routers.reads.releaseHeld();
     routers.checkLeadership();
     leases.check();
     snapshots.check();
@@ -408,7 +412,7 @@ public final class RaftRuntime {
 
   private void onMessage(NodeId peer, PeerMessage message) {
     if (message instanceof PeerMessage.Core core) {
-      raft.step(core.envelope());
+      step(peer, core.envelope());
     } else if (message instanceof PeerMessage.Digest digest) {
       replicas.onStatement(peer, digest.index(), digest.hash());
     } else if (message instanceof PeerMessage.DigestWanted wanted) {
@@ -423,6 +427,15 @@ public final class RaftRuntime {
       snapshots.deletes.onTable(peer, deletes.table());
     } else {
       snapshots.sending.onWanted(peer, ((PeerMessage.SnapshotWanted) message).minIndex());
+    }
+  }
+
+  private void step(NodeId peer, Envelope envelope) {
+    raft.step(envelope);
+    if (envelope.message() instanceof RaftMessage.AppendEntries append
+        && envelope.term() == raft.term()
+        && peer.equals(raft.leader())) {
+      context.lag.onLeaderCommit(append.leaderCommit());
     }
   }
 

@@ -121,14 +121,20 @@ final class StatusReport {
     if (ports.machine().appliedIndex() < context.replayTarget()) {
       return new Condition(Kind.RECOVERING);
     }
-    if (view.leader() == null) {
-      return new Condition(Kind.NO_LEADER);
-    }
     boolean inContact = contactAgeNanos >= 0 && contactAgeNanos <= view.longestTimeoutNanos();
-    if (!inContact) {
-      return new Condition(Kind.NO_CONTACT);
+    if (view.leader() != null && inContact) {
+      return conditionInContact();
     }
+    return context.lag.isCatchingUpAfterStart()
+        ? NodeContext.CATCHING_UP
+        : new Condition(view.leader() == null ? Kind.NO_LEADER : Kind.NO_CONTACT);
+  }
+
+  private Condition conditionInContact() {
     Condition storage = storageCondition();
+    if (storage.isServing() && context.lag.isBehind()) {
+      return NodeContext.CATCHING_UP;
+    }
     return storage.isHealthy() && context.awaitsReadIndex()
         ? new Condition(Kind.RECOVERING)
         : storage;

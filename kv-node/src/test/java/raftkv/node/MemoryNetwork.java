@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -72,6 +73,9 @@ public final class MemoryNetwork {
 
   /** Called for each core and digest message that is sent. */
   Consumer<PeerMessage> tap = message -> {};
+
+  /** Gives the message that arrives in place of one that was sent. */
+  UnaryOperator<PeerMessage> alters = UnaryOperator.identity();
 
   public MemoryNetwork(VirtualTime time) {
     this.time = time;
@@ -212,7 +216,7 @@ public final class MemoryNetwork {
           () -> {
             if (target != null && !target.dead && !dead) {
               target.onDialed(this);
-              target.receiver().received(self, message, 100);
+              target.receiver().received(self, alters.apply(message), 100);
             }
           });
     }

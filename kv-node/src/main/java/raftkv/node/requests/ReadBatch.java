@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Linearizable reads that a leader confirms together, in the order of arrival. The leader may never
- * answer, so reads whose deadline has passed are removed when they are more than half of the batch.
- * Owned by the loop.
+ * Reads that wait for the same event, such as a leader's confirmation, in the order of arrival. It
+ * may never come, so reads whose deadline has passed are removed when they are more than half of
+ * the batch. Owned by the loop.
  */
 final class ReadBatch {
   private List<ReadCall> calls = new ArrayList<>();

@@ -26,7 +26,7 @@ final class ReadCall extends PendingRequest<Long> {
     return consistency instanceof Stale stale ? stale : null;
   }
 
-  /** Notes that the read waits for a leader's confirmation, in this batch. */
+  /** Notes that the read waits in this batch. */
   void waitsIn(ReadBatch waitingBatch) {
     batch = waitingBatch;
   }

@@ -27,7 +27,8 @@ import raftkv.raft.ReadResult;
  * linearizable reads of one turn together. After that they wait until the read index is applied.
  * Stale reads wait only for the index that they name. After a restart they also wait until the
  * entries that were known to be committed are applied again (safety rule 2.3). A node with a
- * partial state treats them as linearizable (2.5). Owned by the loop.
+ * partial state treats them as linearizable (2.5), and one that catches up after its start holds
+ * them (2.6). Owned by the loop.
  */
 public final class ReadRouter {
   /**
@@ -37,8 +38,8 @@ public final class ReadRouter {
    */
   private static final int MAX_ASKED = 1_024;
 
-  /** How long a stale read waits on a partial state, before its client tries another node. */
-  private static final long PARTIAL_WAIT_NANOS = 2_000_000_000L;
+  /** How long a stale read waits for a catch-up, before its client tries another node. */
+  private static final long CATCH_UP_WAIT_NANOS = 2_000_000_000L;
 
   private final NodeContext context;
   private final StateMachine machine;
@@ -49,6 +50,9 @@ public final class ReadRouter {
   private ReadBatch unasked = new ReadBatch();
 
   private final Map<Long, ReadBatch> asked = new LinkedHashMap<>();
+
+  /** Stale reads that wait until this node has caught up after its start. */
+  private final ReadBatch awaitingCatchUp = new ReadBatch();
 
   /** Reads that wait until an index is applied. */
   private final Set<ReadCall> awaitingIndex = new LinkedHashSet<>();
@@ -66,8 +70,8 @@ public final class ReadRouter {
     ReadCall call = new ReadCall(request, answer);
     Stale stale = call.stale();
     long deadline =
-        stale != null && context.awaitsReadIndex()
-            ? Math.min(request.deadlineNanos(), context.now() + PARTIAL_WAIT_NANOS)
+        stale != null && waitsForCatchUp(stale)
+            ? Math.min(request.deadlineNanos(), context.now() + CATCH_UP_WAIT_NANOS)
             : request.deadlineNanos();
     if (!requests.admit(call, deadline)) {
       return;
@@ -77,8 +81,29 @@ public final class ReadRouter {
       finish(call, Outcome.refused(reportable.refusal()));
     } else if (stale == null || context.awaitsReadIndex()) {
       unasked.add(call);
+    } else if (context.lag.holdsStaleReads()) {
+      awaitingCatchUp.add(call);
     } else {
-      awaitApplied(call, Math.max(stale.minIndex(), context.replayTarget()));
+      awaitApplied(call, neededIndex(stale));
+    }
+  }
+
+  /** A read that has to wait for its index anyway keeps its whole deadline. */
+  private boolean waitsForCatchUp(Stale stale) {
+    return context.awaitsReadIndex()
+        || (context.lag.holdsStaleReads() && machine.appliedIndex() >= neededIndex(stale));
+  }
+
+  private long neededIndex(Stale stale) {
+    return Math.max(stale.minIndex(), context.replayTarget());
+  }
+
+  /** Called once a turn. Continues with the stale reads that have waited for the catch-up. */
+  public void releaseHeld() {
+    if (!awaitingCatchUp.isEmpty() && !context.lag.holdsStaleReads()) {
+      for (ReadCall call : awaitingCatchUp.takeAll()) {
+        awaitApplied(call, neededIndex(Check.present(call.stale(), "only stale reads are held")));
+      }
     }
   }
 
@@ -190,10 +215,12 @@ public final class ReadRouter {
       finish(call, Outcome.refused(NodeContext.COMPARING.refusal()));
     } else if (place != null) {
       finish(call, notApplied(call.stale(), place.index()));
+    } else if (waitsOnlyForFirstContact(call.stale())) {
+      settle(call);
     } else {
       Condition notReady = context.notReady();
       if (notReady == null && call.stale() != null) {
-        notReady = NodeContext.PARTIAL;
+        notReady = context.awaitsReadIndex() ? NodeContext.PARTIAL : NodeContext.CATCHING_UP;
       }
       finish(
           call,
@@ -201,6 +228,14 @@ public final class ReadRouter {
               ? Outcome.refused(Refusal.noLeader())
               : Outcome.refused(notReady.refusal()));
     }
+  }
+
+  /** There may be no quorum, and then even a stale read with a short deadline has to work. */
+  private boolean waitsOnlyForFirstContact(@Nullable Stale stale) {
+    return stale != null
+        && !context.awaitsReadIndex()
+        && !context.lag.isCatchingUpAfterStart()
+        && machine.appliedIndex() >= neededIndex(stale);
   }
 
   /** FUTURE_INDEX is only for reads that name an index. */
@@ -248,6 +283,7 @@ public final class ReadRouter {
       calls.addAll(batch.takeAll());
     }
     asked.clear();
+    calls.addAll(awaitingCatchUp.takeAll());
     calls.addAll(awaitingIndex);
     return calls;
   }

@@ -32,10 +32,15 @@ public final class NodeContext {
   public static final Condition PARTIAL =
       new Condition(Kind.RECOVERING, "this node's data is incomplete");
 
+  /** The condition while the state is far behind the leader's. */
+  public static final Condition CATCHING_UP =
+      new Condition(Kind.RECOVERING, "catching up with the leader");
+
   public final NodeConfig config;
   public final RaftNode raft;
   public final DeadlineQueue deadlines = new DeadlineQueue();
   public final ProcessPauses pauses = new ProcessPauses();
+  public final LagMonitor lag = new LagMonitor(this);
 
   /** Shared by all requests except those for leases and membership, which have their own limits. */
   public final PendingRequests.Limit requestLimit;
