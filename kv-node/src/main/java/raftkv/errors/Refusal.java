@@ -162,9 +162,7 @@ public record Refusal(
    * No majority has free disk space, or this leader has none and no other member could take over.
    */
   public static Refusal diskFull() {
-    return notApplied(
-        Reason.DISK_FULL,
-        "the disks are full: this write was not applied; delete keys, or free disk space");
+    return notApplied(Reason.DISK_FULL, "the disks are full: delete keys, or free disk space");
   }
 
   /** The data has reached the limit that the leader's heap sets. Waiting does not help. */
@@ -330,6 +328,22 @@ public record Refusal(
   public Refusal afterApply() {
     return new Refusal(
         reason, Fate.APPLIED, "the write was applied, but " + sentence, field, details);
+  }
+
+  /**
+   * This refusal of one attempt, as that of a write that may have had earlier ones (safety rule
+   * 3.3). Only a request that is invalid in any state is certain to have failed every time.
+   */
+  public Refusal ofAllAttempts() {
+    boolean isAlwaysRefused =
+        reason == Reason.INVALID_REQUEST
+            || reason == Reason.DUPLICATE_KEY
+            || reason == Reason.MESSAGE_TOO_LARGE;
+    if (fate != Fate.NOT_APPLIED || isAlwaysRefused) {
+      return this;
+    }
+    String caveat = " (this attempt had no effect; an earlier one may have been applied)";
+    return new Refusal(reason, Fate.UNKNOWN, sentence + caveat, field, details);
   }
 
   /** The same refusal with another fate. */

@@ -59,8 +59,8 @@ public interface StateMachine {
   Bytes apply(LogEntry entry);
 
   /**
-   * Returns the stored answer to a command. Needed when a snapshot replaced the state and the node
-   * did not apply the command itself.
+   * Returns the stored answer to a command. Needed when the node does not apply the command itself:
+   * a snapshot has replaced the state, or a retry cannot be proposed.
    *
    * @return null if the state does not contain the answer
    */

@@ -13,6 +13,7 @@ import raftkv.service.activity.Measurement;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Rejection;
+import raftkv.state.model.RequestIdentity;
 
 /** One request in flight: contains its failures, reserves its response's memory, and counts it. */
 final class Exchange<A> extends Measurement {
@@ -31,6 +32,9 @@ final class Exchange<A> extends Measurement {
   /** The size of the encoded command that stands for the request; 0 if there is none. */
   private int encodedBytes;
 
+  /** The identity of a write that has one. */
+  private @Nullable RequestIdentity identity;
+
   Exchange(Responder<A> responder, OutboundBudget.Limits limits, Activity activity) {
     this.responder = responder;
     this.limits = limits;
@@ -48,9 +52,21 @@ final class Exchange<A> extends Measurement {
     responder.succeed(response);
   }
 
+  /** Refuses this attempt, which says nothing about earlier ones of a write (safety rule 3.3). */
   void refuse(Refusal refusal) {
+    boolean mayBeRetry = identity != null && !responder.tracksAttempts(identity);
+    count(0, refusal);
+    responder.refuse(mayBeRetry ? refusal.ofAllAttempts() : refusal);
+  }
+
+  /** Passes on a refusal by the state machine, which has seen the write's session. */
+  void reject(Refusal refusal) {
     count(0, refusal);
     responder.refuse(refusal);
+  }
+
+  void setIdentity(@Nullable RequestIdentity ofWrite) {
+    identity = ofWrite;
   }
 
   void count(long responseBytes, @Nullable Refusal refusal) {

@@ -203,6 +203,7 @@ public final class KvService {
       Function<KvAnswer, Draft<A>> response) {
     exchange.measure(Activity.Operation.WRITE);
     exchange.setCommand(command);
+    exchange.setIdentity(command.identity());
     boolean identified = command.identity() != null;
     Consumer<KvCommand> propose =
         decoded -> {

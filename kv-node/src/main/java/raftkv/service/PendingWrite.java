@@ -4,8 +4,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.Written;
+import raftkv.raft.Bytes;
 import raftkv.service.activity.Cost;
 import raftkv.service.auth.AuthRefusals;
 import raftkv.service.auth.Credentials;
@@ -42,10 +44,27 @@ record PendingWrite<A>(
 
   private void submitUnlessLate(WriteWindow window) {
     if (scheduler.requests.nowNanos() - request.deadlineNanos() >= 0) {
-      exchange.refuse(Refusal.overloaded("memory for unread responses"));
+      turnAway(Refusal.overloaded("memory for unread responses"));
     } else {
       window.submit(this, decode());
     }
+  }
+
+  /** Refuses a write that the node has not seen, unless it is a retry whose answer is stored. */
+  void turnAway(Refusal refusal) {
+    Bytes first = request.identified() ? machine.answerTo(request.command()) : null;
+    if (first == null) {
+      exchange.refuse(refusal);
+      return;
+    }
+    // Only the node knows whether its state may be read. It does not get time to wait for that.
+    scheduler.requests.read(
+        new ReadRequest(new ReadRequest.Stale(0, 0), scheduler.requests.nowNanos()),
+        readable ->
+            exchange.run(
+                readable.isDone()
+                    ? () -> onAnswer(first, readable.get(), false)
+                    : () -> exchange.refuse(refusal)));
   }
 
   KvCommand decode() {
@@ -74,7 +93,9 @@ record PendingWrite<A>(
   void onOutcome(Outcome<Written> outcome) {
     Refusal refusal = outcome.refusal();
     exchange.run(
-        refusal == null ? () -> onWritten(outcome.get()) : () -> refuse(denialInsteadOf(refusal)));
+        refusal == null
+            ? () -> onWritten(outcome.get())
+            : () -> exchange.refuse(audited(denialInsteadOf(refusal))));
   }
 
   /** These refusals precede the check at apply. A caller without rights must not learn of them. */
@@ -91,26 +112,28 @@ record PendingWrite<A>(
     return denial == null ? refusal : denial;
   }
 
-  private void refuse(Refusal refusal) {
+  private Refusal audited(Refusal refusal) {
     Credentials caller = exchange.responder.credentials();
     if (AuthRefusals.lacksCredentials(refusal) && !caller.principal(machine).isAnonymous()) {
       // This node lags so far that its level did not allow the command to name its caller.
-      exchange.refuse(Refusal.notReady("catching up").withFate(refusal.fate()));
-      return;
+      return Refusal.notReady("catching up").withFate(refusal.fate());
     }
     caller.audit(refusal);
-    exchange.refuse(refusal);
+    return refusal;
   }
 
   private void onWritten(Written written) {
-    KvAnswer answer = AnswerCodec.decode(written.answer());
+    onAnswer(written.answer(), written.position().index(), written.otherCopyUndecided());
+  }
+
+  private void onAnswer(Bytes encoded, long index, boolean otherCopyUndecided) {
+    KvAnswer answer = AnswerCodec.decode(encoded);
     if (answer instanceof KvAnswer.Refused refused) {
-      refuse(refused.refusal(written.otherCopyUndecided()));
+      exchange.reject(audited(refused.refusal(otherCopyUndecided)));
       return;
     }
     exchange.touch(Cost.keysOf(answer));
-    if (acknowledge == KvService.Acknowledge.COMMITTED
-        || machine.appliedIndex() >= written.position().index()) {
+    if (acknowledge == KvService.Acknowledge.COMMITTED || machine.appliedIndex() >= index) {
       respond(response.apply(answer));
     } else {
       // A read fetches the leader's commit index at once. If it fails, the write still happened.

@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.ports.Worker;
 import raftkv.service.auth.Requester;
+import raftkv.state.model.RequestIdentity;
 
 /**
  * Receives the outcome of a request: one response, refusal or failure, on the loop. A request whose
@@ -39,6 +40,14 @@ public interface Responder<A> extends Requester {
    */
   default boolean isAbandoned() {
     return false;
+  }
+
+  /**
+   * Whether the caller knows of every attempt of the write with this identity, and combines their
+   * outcomes itself. It is then told NOT_APPLIED for a single attempt (safety rule 3.3).
+   */
+  default boolean tracksAttempts(RequestIdentity identity) {
+    return identity.isGeneratedByJavaClient();
   }
 
   /** The serialized size of a response. Also called on the read worker. */

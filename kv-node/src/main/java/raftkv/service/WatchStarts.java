@@ -69,7 +69,7 @@ public final class WatchStarts {
     return AnswerCodec.decode(written.answer()) instanceof KvAnswer.Result result
             && result.index() >= write.minIndex
         ? result.index()
-        : written.position().index();
+        : Math.max(write.minIndex, written.position().index());
   }
 
   /** An earlier watch includes all the writes of a later one, so the loop can stop early. */

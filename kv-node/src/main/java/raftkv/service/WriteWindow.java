@@ -62,7 +62,7 @@ final class WriteWindow {
       write = null;
       if (late != null) {
         Refusal cause = requests.header().leader() == null ? Refusal.noLeader() : OVERLOADED;
-        late.exchange().run(() -> late.exchange().refuse(cause));
+        late.exchange().run(() -> late.turnAway(cause));
       }
     }
   }
@@ -90,7 +90,7 @@ final class WriteWindow {
     if (cost <= lightCost) {
       propose(write, command, cost, true);
     } else if (waitingBytes + bytes > maxWaitingBytes + (first ? maxWaitingBytes / 8 : 0)) {
-      write.exchange().refuse(OVERLOADED);
+      write.turnAway(OVERLOADED);
     } else {
       waitingBytes += bytes;
       queue.add(client, new Waiting(write, bytes));

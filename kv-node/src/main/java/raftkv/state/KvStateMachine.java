@@ -186,11 +186,12 @@ public final class KvStateMachine implements StateMachine {
   @Override
   public @Nullable Bytes answerTo(Bytes command) {
     try {
+      if (!(CommandCodec.decode(command) instanceof KvCommand.Operation operation)) {
+        return null;
+      }
       long user = auth().rightsOf(CommandCodec.callerOf(command)).userId();
-      return CommandCodec.decode(command) instanceof KvCommand.Operation operation
-          ? sessions.answerTo(operation.identity(), user, operation.fingerprint())
-          : null;
-    } catch (Rejection unknownCaller) {
+      return sessions.answerTo(operation.identity(), user, operation.fingerprint());
+    } catch (Rejection | MalformedInput notAnswerable) {
       return null;
     }
   }

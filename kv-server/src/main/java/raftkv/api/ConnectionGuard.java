@@ -57,11 +57,13 @@ final class ConnectionGuard implements GuardedMethods.Guard {
     }
     MethodDescriptor<?, ?> method = call.getMethodDescriptor();
     CallKind kind = kindOf(method);
-    Runnable reject = () -> call.abort(errors.overloaded("memory for incoming requests"));
+    Runnable reject = () -> call.abort(errors.overloaded("memory for incoming requests", method));
     String exceeded = limit.admit(kind, method.getType().clientSendsOneMessage() ? reject : null);
     if (exceeded != null) {
       call.abort(
-          kind == CallKind.SHORT ? errors.overloaded(exceeded) : errors.tooManyStreams(exceeded));
+          kind == CallKind.SHORT
+              ? errors.overloaded(exceeded, method)
+              : errors.tooManyStreams(exceeded));
     }
     return exceeded == null;
   }
@@ -91,7 +93,8 @@ final class ConnectionGuard implements GuardedMethods.Guard {
   private void refuseConnection(GuardedCall<?, ?> call) {
     call.abort(
         errors.overloaded(
-            "connections: this node serves " + limit.maxClients() + " clients at a time"));
+            "connections: this node serves " + limit.maxClients() + " clients at a time",
+            call.getMethodDescriptor()));
     limit.close(
         Objects.requireNonNull(local(call.getAttributes())),
         Objects.requireNonNull(remote(call.getAttributes())));

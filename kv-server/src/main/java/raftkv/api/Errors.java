@@ -1,5 +1,6 @@
 package raftkv.api;
 
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.NodeHeader;
+import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.raft.Check;
 
 /**
@@ -90,9 +92,16 @@ public final class Errors {
         .build();
   }
 
-  /** The error of a call above a limit of the transport. No handler has seen it. */
-  StatusRuntimeException overloaded(String limit) {
-    return status(Refusal.overloaded(limit)).with("outcome", "NOT_APPLIED").build();
+  /**
+   * The error of a call above a limit of the transport. No handler has seen it, so a request of the
+   * native API may be the retry of an applied write, and gets no outcome. With UNKNOWN, kv-client
+   * would stop retrying requests without an id; without an outcome, it knows that this attempt
+   * failed.
+   */
+  StatusRuntimeException overloaded(String limit, MethodDescriptor<?, ?> method) {
+    ErrorStatus status = status(Refusal.overloaded(limit));
+    boolean mayBeRetry = KvServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
+    return (mayBeRetry ? status : status.with("outcome", "NOT_APPLIED")).build();
   }
 
   /** The error of a long-lived call above the limit. An immediate retry would fail too. */

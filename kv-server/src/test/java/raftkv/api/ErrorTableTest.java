@@ -22,7 +22,9 @@ import raftkv.errors.Refusal;
 import raftkv.ports.Fence;
 import raftkv.ports.StateHash;
 import raftkv.ports.Written;
+import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.kv.v1.GetRequest;
+import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PutRequest;
 import raftkv.raft.LogPosition;
 import raftkv.state.model.AnswerCodec;
@@ -76,14 +78,36 @@ class ErrorTableTest {
 
   @ParameterizedTest
   @MethodSource("refusedWrites")
-  void refusedWriteIsNotApplied(Outcome<Written> outcome, Code code, String reason, int retryMs) {
-    ServiceFixture.Seen seen = put(outcome, true);
+  void refusedWriteIsNotAppliedUnlessItMayBeARetry(
+      Outcome<Written> outcome, Code code, String reason, int retryMs) {
+    ServiceFixture.Seen seen = put(outcome, false);
 
     assertThat(seen.code()).isEqualTo(code);
     assertThat(seen.reason()).isEqualTo(reason);
     assertThat(seen.info().getDomain()).isEqualTo("kv.v1");
     assertThat(seen.value("outcome")).isEqualTo("NOT_APPLIED");
     assertRetry(seen, retryMs);
+
+    ServiceFixture.Seen identified = put(outcome, true);
+    boolean isAlwaysRefused = Set.of("INVALID_REQUEST", "MESSAGE_TOO_LARGE").contains(reason);
+    assertThat(identified.code()).isEqualTo(code);
+    assertThat(identified.reason()).isEqualTo(reason);
+    assertThat(identified.value("outcome")).isEqualTo(isAlwaysRefused ? "NOT_APPLIED" : "UNKNOWN");
+    assertRetry(identified, retryMs);
+  }
+
+  @Test
+  void anUnreadRequestHasAnOutcomeOnlyIfItCannotBeARetry() {
+    Errors errors = service.errors;
+
+    assertThat(
+            ServiceFixture.seen(errors.overloaded("calls", KvServiceGrpc.getPutMethod()))
+                .info()
+                .getMetadataMap())
+        .doesNotContainKey("outcome");
+    assertThat(
+            ServiceFixture.seen(errors.overloaded("calls", KVGrpc.getPutMethod())).value("outcome"))
+        .isEqualTo("NOT_APPLIED");
   }
 
   @Test

@@ -66,6 +66,7 @@ final class ServiceFixture implements AutoCloseable {
   final OutboundBudget budget;
   final TimeMarks timeMarks = new TimeMarks(List.of(), new TimeMarksTest.Saved(), () -> 1_000, 0);
   final ApiServer.Api api;
+  final Errors errors;
   final WatchRegistry watches;
   final KvServiceGrpc.KvServiceBlockingStub kv;
   final ClusterServiceGrpc.ClusterServiceBlockingStub cluster;
@@ -108,7 +109,7 @@ final class ServiceFixture implements AutoCloseable {
     addresses.put(new NodeId(2), "two:9002");
     addresses.put(new NodeId(3), "three:9003");
     Endpoints endpoints = new Endpoints(addresses, advertised::get, false);
-    Errors errors = new Errors(endpoints, ELECTION_NANOS, log);
+    errors = new Errors(endpoints, ELECTION_NANOS, log);
     RequestLayer.Limits limits =
         RequestLayer.Limits.of(1 << 30, 32 << 20).withWatches(WatchLimits.forHeap(64 << 20));
     RequestLayer layer =

@@ -128,7 +128,7 @@ public final class WriteRouter {
 
   /** Accepts a client's write, or refuses it at once. */
   public void begin(WriteRequest request, Consumer<Outcome<Written>> answer) {
-    begin(new WriteCall(request, 0, answer));
+    begin(request, 0, answer);
   }
 
   /** Accepts a write from another node, which is not forwarded again. */
@@ -140,10 +140,13 @@ public final class WriteRouter {
             WriteRequest.Routing.LEADER_ONLY,
             context.now() + Math.max(0, request.remainingNanos()),
             request.abandoned());
-    begin(new WriteCall(write, request.onlyInTerm(), reply));
+    begin(write, request.onlyInTerm(), reply);
   }
 
-  private void begin(WriteCall call) {
+  private void begin(WriteRequest request, long onlyInTerm, Consumer<Outcome<Written>> answer) {
+    WriteCall call =
+        new WriteCall(
+            request, onlyInTerm, outcome -> answer.accept(orFirstAnswer(request, outcome)));
     RaftConfig.Flow flow = context.config.raft().flow();
     if (!flow.fits(call.command()) && context.refusal() == null) {
       // Forwarding it would break the stream that other clients' writes share.
@@ -152,6 +155,22 @@ public final class WriteRouter {
     } else if (requests.admit(call, call.request.deadlineNanos())) {
       route(call);
     }
+  }
+
+  /**
+   * Replaces the refusal of a retry by the answer to its first attempt, if this node has applied
+   * that (safety rule 4.1). A stored answer never changes, so even an old state gives the right
+   * one.
+   */
+  private Outcome<Written> orFirstAnswer(WriteRequest request, Outcome<Written> outcome) {
+    long applied = ports.machine().appliedIndex();
+    if (outcome.isDone() || !request.identified() || !context.mayRead(applied)) {
+      return outcome;
+    }
+    Bytes first = ports.machine().answerTo(request.command());
+    return first == null
+        ? outcome
+        : Outcome.of(new Written(new LogPosition(applied, context.raft.term()), first, false));
   }
 
   /** Every wait ends here, or in {@link #forwardQueued}. */

@@ -235,6 +235,11 @@ public final class NodeContext {
     return fence == null && doubt == null;
   }
 
+  /** Whether clients may see the state at this applied index: it is trusted, whole and replayed. */
+  public boolean mayRead(long appliedIndex) {
+    return mayGiveResults() && absence == null && !awaitsReadIndex && appliedIndex >= replayTarget;
+  }
+
   /** The reason for refusing a read, or null if it must not be reported yet. */
   @Nullable
   public Fence reportable() {

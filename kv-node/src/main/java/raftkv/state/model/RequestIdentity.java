@@ -20,6 +20,8 @@ public record RequestIdentity(Bytes clientId, long seqNum, long ackSeq, long ses
   /** The maximum size of a client id. */
   public static final int MAX_CLIENT_ID_BYTES = 64;
 
+  private static final int GENERATED_ID_BYTES = 32;
+
   /** Checks the ranges. */
   public RequestIdentity {
     MalformedInput.unlessSized(clientId, MAX_CLIENT_ID_BYTES, "client_id");
@@ -49,5 +51,17 @@ public record RequestIdentity(Bytes clientId, long seqNum, long ackSeq, long ses
   /** Whether the request belongs to a windowed session. */
   public boolean isWindowed() {
     return ackSeq != NO_ACK;
+  }
+
+  /**
+   * Whether this has the form of the sessions that every release of kv-client opens for itself:
+   * windowed, with an id of 32 lower-case hex digits.
+   */
+  public boolean isGeneratedByJavaClient() {
+    return isWindowed()
+        && clientId.length() == GENERATED_ID_BYTES
+        && new String(clientId.toByteArray(), StandardCharsets.ISO_8859_1)
+            .chars()
+            .allMatch(digit -> "0123456789abcdef".indexOf(digit) >= 0);
   }
 }

@@ -37,6 +37,7 @@ import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.Principal;
 import raftkv.state.model.RangeQuery;
+import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
@@ -286,6 +287,12 @@ public final class ClientNetwork {
       NodeHeader header = requests.header();
       long index = result instanceof KvAnswer.Result write ? write.index() : header.appliedIndex();
       return new Reply.Answered(Reply.sighting(header), result, index, timeline.baseNanos());
+    }
+
+    /** The simulated clients use kv-client's rules. */
+    @Override
+    public boolean tracksAttempts(RequestIdentity identity) {
+      return true;
     }
 
     @Override

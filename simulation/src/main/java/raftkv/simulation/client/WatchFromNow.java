@@ -40,7 +40,7 @@ final class WatchFromNow implements ObservedRequests.Observer {
     return outcome -> {
       Refusal refusal = outcome.refusal();
       if (refusal == null) {
-        latest = Math.min(latest, outcome.get().position().index());
+        latest = Math.min(latest, Math.max(minIndex, outcome.get().position().index()));
         if (AnswerCodec.decode(outcome.get().answer()) instanceof KvAnswer.Result result) {
           earliest = Math.min(earliest, Math.max(minIndex, result.index()));
         }
