@@ -18,12 +18,14 @@ import raftkv.service.KvService;
 import raftkv.service.Responder;
 import raftkv.service.auth.Credentials;
 import raftkv.simulation.check.ClusterChecker;
+import raftkv.simulation.check.CommittedLog;
 import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.findings.Violations;
 import raftkv.simulation.node.ObservedRequests;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.KvStateMachine;
+import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvValue;
@@ -33,7 +35,7 @@ import raftkv.state.model.Put;
 /**
  * A client that sends more puts than the write window holds, and usually disconnects while some of
  * them wait. A put must never reach the committed log if its node had neither forwarded it nor
- * appended it by then, or has refused it as not applied.
+ * appended it by then. It must never take effect if it was refused as not applied.
  */
 public final class LeavingClient {
   private static final String CHECKER = "dropped writes";
@@ -83,10 +85,12 @@ public final class LeavingClient {
   /** Checks the entries that were committed since the last call. */
   public void check() {
     while (checkedIndex < checker.committed().lastIndex()) {
-      LogEntry entry = Objects.requireNonNull(checker.committed().at(++checkedIndex)).entry();
+      CommittedLog.Item item = Objects.requireNonNull(checker.committed().at(++checkedIndex));
+      LogEntry entry = item.entry();
       Write write = entry.kind() == EntryKind.COMMAND ? writeOf(entry.body()) : null;
       if (write != null) {
         write.committed = new LogPosition(entry.index(), entry.term());
+        write.tookEffect |= !(AnswerCodec.decode(item.answer()) instanceof KvAnswer.Refused);
         write.check();
       }
     }
@@ -170,6 +174,9 @@ public final class LeavingClient {
 
     @Nullable LogPosition committed;
 
+    /** The state machine may still reject a committed put, such as one whose user was deleted. */
+    boolean tookEffect;
+
     Write(Connection via, String value) {
       this.via = via;
       this.value = value;
@@ -182,7 +189,7 @@ public final class LeavingClient {
         return;
       }
       String put = "the put of \"" + value + "\" was committed at " + at;
-      if (notApplied != null && checker.areAllRightSince(sinceNanos)) {
+      if (tookEffect && notApplied != null && checker.areAllRightSince(sinceNanos)) {
         throw violations.violated(CHECKER, put + ", but refused as not applied: " + notApplied);
       }
       if (close != null && !forwarded && !close.isAtLeastAsUpToDateAs(at)) {
