@@ -36,8 +36,8 @@ import raftkv.raft.NodeId;
  * </pre>
  *
  * <p>The {@link Dialer} chooses the address of each attempt. Each has its own channel: that
- * resolves the host name again, has no backoff, and drops the queued messages when it ends (safety
- * rule 1.4).
+ * resolves the host name again, or joins the lookup that an earlier attempt began, has no backoff,
+ * and drops the queued messages when it ends (safety rule 1.4).
  */
 final class PeerLink {
   private static final Logger LOG = LogManager.getLogger(PeerLink.class);

@@ -14,13 +14,14 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a channel the addresses of one node, all that the system knows, and asks anew whenever a
- * connection failed or ended.
+ * connection failed or ended. Only a slow lookup is reused for a while ({@link HostLookups}).
  *
  * <p>gRPC's own resolver takes names through a URI, remembers them for 30 s, uses the proxy of
  * {@code https.proxyHost}, and loads 50 ms of classes.
@@ -31,6 +32,9 @@ public final class NodeResolver extends NameResolverProvider {
 
   private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1?[0-9]{1,2})";
   private static final Pattern IPV4 = Pattern.compile("(" + OCTET + "[.]){3}" + OCTET);
+
+  private static final HostLookups LOOKUPS =
+      new HostLookups(NodeResolver::addressesOf, System::nanoTime);
 
   private final NodeAddress address;
 
@@ -136,17 +140,15 @@ public final class NodeResolver extends NameResolverProvider {
       if (asking) {
         return;
       }
-      if (isKnown(address.host())) {
-        tell(lookUp());
-        return;
-      }
       asking = true;
-      args.getOffloadExecutor()
-          .execute(
-              () -> {
-                ResolutionResult found = lookUp();
-                args.getSynchronizationContext().execute(() -> tell(found));
-              });
+      Executor executor = isKnown(address.host()) ? Runnable::run : args.getOffloadExecutor();
+      var unused =
+          LOOKUPS
+              .addressesOf(address.host(), executor)
+              .whenComplete(
+                  (found, failure) ->
+                      args.getSynchronizationContext()
+                          .execute(() -> tell(resultOf(found, failure))));
     }
 
     private void tell(ResolutionResult found) {
@@ -157,21 +159,21 @@ public final class NodeResolver extends NameResolverProvider {
       }
     }
 
-    private ResolutionResult lookUp() {
+    private ResolutionResult resultOf(
+        @Nullable List<InetAddress> found, @Nullable Throwable failure) {
       ResolutionResult.Builder result = ResolutionResult.newBuilder();
-      try {
-        List<EquivalentAddressGroup> groups = new ArrayList<>();
-        for (InetAddress found : addressesOf(address.host())) {
-          groups.add(new EquivalentAddressGroup(new InetSocketAddress(found, address.port())));
-        }
-        return result.setAddressesOrError(StatusOr.fromValue(groups)).build();
-      } catch (UnknownHostException | SecurityException unknown) {
+      if (found == null) {
         Status failed =
             Status.UNAVAILABLE
                 .withDescription("Unable to resolve host " + address.host())
-                .withCause(unknown);
+                .withCause(failure);
         return result.setAddressesOrError(StatusOr.fromStatus(failed)).build();
       }
+      List<EquivalentAddressGroup> groups = new ArrayList<>();
+      for (InetAddress one : found) {
+        groups.add(new EquivalentAddressGroup(new InetSocketAddress(one, address.port())));
+      }
+      return result.setAddressesOrError(StatusOr.fromValue(groups)).build();
     }
 
     @Override

@@ -15,6 +15,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.BaseStream;
+import raftkv.address.NodeResolver;
 
 /**
  * Rules against calls that make runs differ, and against calls that end the process from the wrong
@@ -75,7 +76,7 @@ final class BannedCalls {
         .should()
         .accessTargetWhere(any("a clock, a random source, or a thread", BannedCalls::isHiddenInput))
         .as(
-            "clocks, random sources and threads are called only in server.runtime, Main, client, cli, bench")
+            "clocks, random sources and threads are called only in server.runtime, Main, NodeResolver, client, cli, bench")
         .allowEmptyShould(true);
   }
 
@@ -121,9 +122,12 @@ final class BannedCalls {
     DescribedPredicate<JavaClass> main = describe("Main", BannedCalls::isMain);
     DescribedPredicate<JavaClass> client =
         resideInAPackage("raftkv.client..").and(not(resideInAPackage("raftkv.client.session..")));
+    // It times the system's name lookups, which no simulated code makes.
+    DescribedPredicate<JavaClass> resolver = JavaClass.Predicates.equivalentTo(NodeResolver.class);
     return not(
         resideInAnyPackage("raftkv.server.runtime..", "raftkv.cli..", "raftkv.bench..")
             .or(client)
+            .or(resolver)
             .or(main));
   }
 
