@@ -1,9 +1,15 @@
 package raftkv.e2e;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static raftkv.e2e.cluster.Waiting.eventually;
 
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -83,6 +89,36 @@ class ScarceDescriptorsIT {
     for (int i = 0; i < written; i++) {
       assertThat(client.get("k" + i).found()).as("answered write %d", i).isTrue();
     }
+  }
+
+  @Test
+  void aNodeWithoutDescriptorsServesItsMetrics() throws IOException {
+    NodeProcess node = cluster.node(1);
+    try (Socket scraper = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
+      scraper.setSoTimeout(30_000);
+      BufferedReader response =
+          new BufferedReader(new InputStreamReader(scraper.getInputStream(), US_ASCII));
+      // Once it has answered, the node has accepted the connection.
+      scraper.getOutputStream().write(request("/livez", "keep-alive"));
+      assertThat(response.readLine()).contains("200");
+      limitDescriptors(node, "16");
+
+      scraper.getOutputStream().write(request("/metrics", "close"));
+
+      assertThat(response.lines().toList())
+          .contains("process_max_fds 16")
+          .noneMatch(line -> line.startsWith("process_open_fds"));
+    }
+    assertThat(node.isRunning()).isTrue();
+  }
+
+  private static byte[] request(String path, String connection) {
+    return ("GET "
+            + path
+            + " HTTP/1.1\r\nHost: localhost\r\nConnection: "
+            + connection
+            + "\r\n\r\n")
+        .getBytes(US_ASCII);
   }
 
   /** Writes until a write is refused and returns the number of answered writes. */

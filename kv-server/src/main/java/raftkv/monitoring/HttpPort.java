@@ -50,6 +50,7 @@ public final class HttpPort implements AutoCloseable {
   private final RequestCheck check;
   private final HttpServer http;
   private volatile @Nullable Tls tls;
+  private volatile int maxConnections = MAX_CONNECTIONS;
   private int number;
 
   private record Tls(SSLContext context, IdentityCheck trust) {
@@ -148,7 +149,7 @@ public final class HttpPort implements AutoCloseable {
   }
 
   private void limit(Channel connection) {
-    if (connections.size() >= MAX_CONNECTIONS) {
+    while (connections.size() >= maxConnections) {
       disconnect(connections.iterator().next());
     }
     connections.add(connection);
@@ -187,6 +188,13 @@ public final class HttpPort implements AutoCloseable {
     return current == null || current.trusts(connection.pipeline().get(SslHandler.class).engine())
         ? null
         : Answer.plain(403, "this page needs a certificate of the cluster");
+  }
+
+  /** Lowers the number of connections to at most this many, and returns the new limit. */
+  public int limitConnections(int descriptors) {
+    int limit = Math.min(MAX_CONNECTIONS, descriptors);
+    maxConnections = limit;
+    return limit;
   }
 
   /** The port's number. */

@@ -28,8 +28,9 @@ final class ProcessMetrics {
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
       text.counter("process_cpu_seconds_total", "CPU time of the process.")
           .value(system.getProcessCpuTime() / NANOS);
-      text.gauge("process_open_fds", "Open file descriptors.")
-          .value(system.getOpenFileDescriptorCount());
+      openDescriptors(system)
+          .ifPresent(
+              count -> text.gauge("process_open_fds", "Open file descriptors.").value(count));
       text.gauge("process_max_fds", "Limit on open file descriptors.")
           .value(system.getMaxFileDescriptorCount());
     }
@@ -47,7 +48,18 @@ final class ProcessMetrics {
         .value(ManagementFactory.getThreadMXBean().getThreadCount());
   }
 
-  /** Empty on systems other than Linux. The JVM does not report it. */
+  /** Empty if none is left: the JDK needs one to count them, and otherwise throws an error. */
+  private static OptionalLong openDescriptors(UnixOperatingSystemMXBean system) {
+    try {
+      return OptionalLong.of(system.getOpenFileDescriptorCount());
+    } catch (InternalError noDescriptor) {
+      return OptionalLong.empty();
+    }
+  }
+
+  /**
+   * Empty on systems other than Linux, and without a free descriptor. The JVM does not report it.
+   */
   private static OptionalLong residentBytes() {
     try {
       Matcher line =

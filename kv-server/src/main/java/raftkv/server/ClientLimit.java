@@ -29,6 +29,9 @@ final class ClientLimit {
   /** Enough to keep 64 GiB of values open. */
   private static final int MAX_VALUE_FILES = 4_096;
 
+  /** Connections to the monitoring port: enough for the probes, a scraper and a browser. */
+  private static final int MIN_MONITORS = 8;
+
   private static final int FEW = 50;
 
   private final NettyLoop netty;
@@ -42,12 +45,13 @@ final class ClientLimit {
   }
 
   /** Sets the limit. Called just before the server listens, when the node's own files are open. */
-  static void start(NodeHost host, int startupPeers, ValueFiles values) {
+  static void start(NodeHost host, int startupPeers, ValueFiles values, Monitoring monitoring) {
     int left = freeDescriptors();
     int valueFiles = Math.min(MAX_VALUE_FILES, left / 8);
     values.configure(values.fileBytes(), valueFiles);
     if (left != Integer.MAX_VALUE) {
-      ClientLimit limit = new ClientLimit(host.netty, left - valueFiles - RESERVED);
+      int monitors = monitoring.limitConnections(Math.max(MIN_MONITORS, left / 32));
+      ClientLimit limit = new ClientLimit(host.netty, left - valueFiles - monitors - RESERVED);
       limit.reserveFor(startupPeers);
       host.loop.execute(() -> limit.follow(host.loop, host.machine));
     }

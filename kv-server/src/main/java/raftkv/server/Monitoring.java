@@ -144,6 +144,11 @@ final class Monitoring implements AutoCloseable {
     return names;
   }
 
+  /** Lets the port's connections use at most this many descriptors. Returns how many they may. */
+  int limitConnections(int descriptors) {
+    return port == null ? 0 : port.limitConnections(descriptors);
+  }
+
   /** Uses another certificate for new connections. */
   void renew(NodeCertificate own) {
     if (port != null) {

@@ -256,7 +256,8 @@ final class NodeHost implements Platform.Host {
    * @throws StartFailure if it cannot be used
    */
   void listen() {
-    ClientLimit.start(this, config.peers().size(), startup.directory().values());
+    ClientLimit.start(
+        this, config.peers().size(), startup.directory().values(), startup.monitoring());
     CallMetrics calls = startup.monitoring().calls;
     calls.register(api());
     calls.setWarmingUp(true);

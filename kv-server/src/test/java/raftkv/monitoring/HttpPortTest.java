@@ -124,6 +124,19 @@ class HttpPortTest {
     }
   }
 
+  @Test
+  void theOldestConnectionIsClosedBeyondTheDescriptorsOfThePort() throws IOException {
+    assertThat(port.limitConnections(1_000)).isEqualTo(HttpPort.MAX_CONNECTIONS);
+    assertThat(port.limitConnections(1)).isEqualTo(1);
+
+    try (Socket oldest = new Socket(InetAddress.getLoopbackAddress(), port.number())) {
+      // Less than the time after which the port closes any connection.
+      oldest.setSoTimeout(8_000);
+      assertThat(ask("GET", "/livez", "Host: localhost")).last().isEqualTo("ok");
+      assertThat(oldest.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
   private List<String> ask(String method, String path, String... headers) throws IOException {
     String head = method + " " + path + " HTTP/1.1\r\nConnection: close\r\n";
     return send(head + String.join("\r\n", headers) + "\r\n\r\n");
