@@ -8,6 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.core.Appender;
+import org.apache.logging.log4j.core.ErrorHandler;
+import org.apache.logging.log4j.core.LogEvent;
 import org.apache.logging.log4j.core.LoggerContext;
 import org.apache.logging.log4j.core.config.Configurator;
 import org.apache.logging.log4j.core.config.builder.api.AppenderComponentBuilder;
@@ -102,7 +105,8 @@ final class LogSetup {
         builder.newRootLogger(Level.toLevel(level.toUpperCase(Locale.ROOT), Level.INFO));
     builder.add(root.add(builder.newAppenderRef("waiting")));
     // The builder creates only plugins, so this appender is added to the finished configuration.
-    BuiltConfiguration built = builder.build(target == LogTarget.CONSOLE);
+    BuiltConfiguration built = builder.build();
+    built.<Appender>getAppender("waiting").setHandler(new SilentDrops());
     if (target == LogTarget.CONSOLE) {
       built.addAppender(recentLog());
     }
@@ -168,5 +172,20 @@ final class LogSetup {
 
   private static String withoutLookups(String path) {
     return path.replace("${", "$${");
+  }
+
+  /**
+   * Log4j would report a full queue on standard error, on the thread that logs. That is often the
+   * same pipe as the console, which nobody reads at that moment, so the thread would hang.
+   */
+  private static final class SilentDrops implements ErrorHandler {
+    @Override
+    public void error(String message) {}
+
+    @Override
+    public void error(String message, Throwable thrown) {}
+
+    @Override
+    public void error(String message, LogEvent event, Throwable thrown) {}
   }
 }

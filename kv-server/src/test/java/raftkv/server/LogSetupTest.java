@@ -1,12 +1,20 @@
 package raftkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.Appender;
 import org.apache.logging.log4j.core.LogEvent;
@@ -15,6 +23,9 @@ import org.apache.logging.log4j.core.appender.RollingFileAppender;
 import org.apache.logging.log4j.core.impl.Log4jLogEvent;
 import org.apache.logging.log4j.core.layout.PatternLayout;
 import org.apache.logging.log4j.message.SimpleMessage;
+import org.apache.logging.log4j.status.StatusConsoleListener;
+import org.apache.logging.log4j.status.StatusListener;
+import org.apache.logging.log4j.status.StatusLogger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -70,6 +81,44 @@ class LogSetupTest {
       Appender console = context.getConfiguration().getAppender("console");
       return console.getLayout().toSerializable(event).toString().lines().toList();
     }
+  }
+
+  /** Log4j's reports go to standard error, which may be the same blocked pipe as the console. */
+  @Test
+  void aBlockedConsoleDropsLinesWithoutAReportOnTheLoggingThread() {
+    CompletableFuture<Boolean> unblocked = new CompletableFuture<>();
+    ByteArrayOutputStream reports = new ByteArrayOutputStream();
+    StatusListener listener =
+        new StatusConsoleListener(
+            Level.ERROR, new PrintStream(reports, true, StandardCharsets.UTF_8));
+    PrintStream console = System.out;
+    System.setOut(new PrintStream(blockedUntil(unblocked), true, StandardCharsets.UTF_8));
+    try (LoggerContext context = new LoggerContext("blocked")) {
+      context.start(new LogSetup("info", ServerConfig.LogTarget.BOTH, false).configuration(null));
+      System.setOut(console);
+      StatusLogger.getLogger().registerListener(listener);
+      try {
+        assertTimeoutPreemptively(
+            Duration.ofSeconds(30),
+            () -> IntStream.range(0, 5_000).forEach(i -> context.getRootLogger().info("line")));
+      } finally {
+        StatusLogger.getLogger().removeListener(listener);
+        unblocked.complete(true);
+      }
+    } finally {
+      System.setOut(console);
+    }
+
+    assertThat(reports.toString(StandardCharsets.UTF_8)).isEmpty();
+  }
+
+  private static OutputStream blockedUntil(CompletableFuture<Boolean> unblocked) {
+    return new OutputStream() {
+      @Override
+      public void write(int one) {
+        unblocked.join();
+      }
+    };
   }
 
   @Test
