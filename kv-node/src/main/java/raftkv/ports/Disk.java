@@ -36,6 +36,19 @@ public interface Disk {
    */
   DiskFile open(String name) throws IOException;
 
+  /**
+   * Opens a file for reads that bypass the page cache, so that they find damage on the device. Such
+   * reads are slow. They are ordinary ones if there is a {@link #directIoProblem}.
+   */
+  default DiskFile openDirect(String name) throws IOException {
+    return open(name);
+  }
+
+  /** Why {@link #openDirect} has had to use the page cache, or null. Does not block. */
+  default @Nullable String directIoProblem() {
+    return null;
+  }
+
   /** Renames a file atomically; replaces a file that has the new name. */
   void rename(String from, String to) throws IOException;
 

@@ -48,6 +48,11 @@ public interface LogStore extends AutoCloseable {
    */
   void load(LogSpan span, int maxBytes, Consumer<Loaded> done);
 
+  /** As {@link #load}, past the page cache, so that damage on the device is found. */
+  default void loadDirect(LogSpan span, int maxBytes, Consumer<Loaded> done) {
+    load(span, maxBytes, done);
+  }
+
   /**
    * Returns the lowest index such that the entries after it, up to {@code throughIndex}, take less
    * than {@code entryBytes}. May be off by part of a segment. Called on the loop.

@@ -25,6 +25,17 @@ public interface ValueStore {
   /** A {@link #reading} worker for short loads that apply, watches and point reads wait for. */
   Worker loader();
 
+  /**
+   * Reads the copy at a location from the device, past all caches. Unlike the other methods it
+   * blocks, and is only for tasks of the {@link #loader}.
+   *
+   * @throws ValueUnavailable after any damage has been reported
+   */
+  byte[] readDirect(long location, ValueHandle handle);
+
+  /** Why {@link #readDirect} has had to use the page cache, or null. */
+  @Nullable String directIoProblem();
+
   /** Returns a value that a checkpoint has taken to disk and that can be evicted, or null. */
   @Nullable ValueHandle pollStored();
 

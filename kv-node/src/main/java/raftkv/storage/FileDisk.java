@@ -43,6 +43,7 @@ public final class FileDisk implements Disk {
   private final Path directory;
   private final @Nullable FileChannel names;
   private final long quotaBytes;
+  private final DirectReads direct;
 
   /** Set once the directory could not be forced. All threads that write files use it. */
   private volatile @Nullable DirectoryNotForced notForced;
@@ -50,6 +51,7 @@ public final class FileDisk implements Disk {
   private FileDisk(Path directory, @Nullable FileChannel names, long quotaBytes) {
     this.quotaBytes = quotaBytes;
     this.directory = directory;
+    this.direct = new DirectReads(directory);
     this.names = names;
   }
 
@@ -129,6 +131,16 @@ public final class FileDisk implements Disk {
   public DiskFile open(String name) throws IOException {
     return new ChannelFile(
         FileChannel.open(path(name), StandardOpenOption.READ, StandardOpenOption.WRITE));
+  }
+
+  @Override
+  public DiskFile openDirect(String name) throws IOException {
+    return direct.open(path(name));
+  }
+
+  @Override
+  public @Nullable String directIoProblem() {
+    return direct.whyUnavailable();
   }
 
   @Override

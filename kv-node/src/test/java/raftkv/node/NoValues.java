@@ -25,6 +25,16 @@ public final class NoValues implements ValueStore {
   }
 
   @Override
+  public byte[] readDirect(long location, ValueHandle handle) {
+    throw new AssertionError("there are no values on disk");
+  }
+
+  @Override
+  public @Nullable String directIoProblem() {
+    return null;
+  }
+
+  @Override
   public @Nullable ValueHandle pollStored() {
     return null;
   }

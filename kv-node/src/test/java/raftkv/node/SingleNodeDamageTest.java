@@ -6,6 +6,7 @@ import static raftkv.node.ValueCluster.key;
 import static raftkv.node.ValueCluster.keys;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,6 +20,7 @@ import raftkv.ports.SnapshotSource;
 import raftkv.state.model.Compact;
 import raftkv.state.model.Delete;
 import raftkv.values.ValueHandle;
+import raftkv.values.ValueLocation;
 
 /** Damage on a node without peers costs only the data that has no other copy. */
 final class SingleNodeDamageTest extends MemberCluster {
@@ -113,6 +115,58 @@ final class SingleNodeDamageTest extends MemberCluster {
     restart();
 
     assertThat(node.machine.get(key("small"))).isNotNull();
+  }
+
+  @Test
+  void scrubFindsAValueThatIsIntactOnlyInThePageCacheAndStoresItAgain() {
+    checkpointAndDropLog();
+    ValueHandle value = node.handle("k0");
+    long location = value.location();
+    node.disk.flipOnDevice(node.fileOf(value), ValueLocation.offset(location));
+
+    pass(10_000);
+
+    assertThat(node.status().values().repaired()).isEqualTo(1);
+    assertThat(node.status().values().damaged()).isZero();
+    assertThat(value.location()).isNotIn(location, ValueLocation.NONE);
+    restart();
+    assertIntactExcept();
+  }
+
+  @Test
+  void scrubFindsASnapshotThatIsIntactOnlyInThePageCache() {
+    checkpointAndDropLog();
+    String name = snapshots().get(0);
+    node.disk.flipOnDevice(name, node.disk.contents(name).length / 2);
+
+    pass(10_000);
+
+    assertThat(node.status().snapshots().damaged()).isEqualTo(1);
+  }
+
+  @Test
+  void scrubFindsALogEntryThatIsIntactOnlyInThePageCache() {
+    write(node, put("small"));
+    pass(200);
+    for (String name : node.files(".wal")) {
+      int at = new String(node.disk.contents(name), StandardCharsets.ISO_8859_1).indexOf("small");
+      node.disk.flipOnDevice(name, at);
+    }
+    int taken = node.probe.taken;
+
+    pass(10_000);
+
+    assertThat(node.probe.taken).isEqualTo(taken + 1);
+  }
+
+  @Test
+  void scrubWarnsOnceIfItCannotBypassThePageCache() {
+    node.disk.directIoProblem("Invalid argument");
+
+    assertThat(warningsDuring(() -> pass(80_000)))
+        .singleElement()
+        .asString()
+        .startsWith("direct I/O is not available (Invalid argument)");
   }
 
   @Test

@@ -7,8 +7,10 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -79,6 +81,8 @@ public final class MemoryDisk implements Disk {
   private final List<NameChange> unforcedChanges = new ArrayList<>();
   private final List<String> trace = new ArrayList<>();
   private final List<String> locked = new ArrayList<>();
+  private final Map<MemoryFile, Long> flippedOnDevice = new HashMap<>();
+  private @Nullable String directIoProblem;
   private Guard guard = call -> {};
   private boolean off;
   private long writes;
@@ -207,6 +211,15 @@ public final class MemoryDisk implements Disk {
     durableNames.put(name, existing(name));
   }
 
+  /** Flips a bit that only direct reads see: the page cache keeps the intact byte. */
+  public void flipOnDevice(String name, long offset) {
+    flippedOnDevice.put(existing(name), offset);
+  }
+
+  public void directIoProblem(String problem) {
+    directIoProblem = problem;
+  }
+
   /** The length of the last unforced write, 0 if everything is forced. */
   public int lastUnforcedBytes() {
     return names.values().stream()
@@ -244,6 +257,18 @@ public final class MemoryDisk implements Disk {
   public DiskFile open(String name) throws IOException {
     ask("open " + name);
     return new OpenFile(name, found(name));
+  }
+
+  @Override
+  public DiskFile openDirect(String name) throws IOException {
+    OpenFile file = (OpenFile) open(name);
+    file.flippedOffset = flippedOnDevice.getOrDefault(found(name), -1L);
+    return file;
+  }
+
+  @Override
+  public @Nullable String directIoProblem() {
+    return directIoProblem;
   }
 
   @Override
@@ -335,6 +360,7 @@ public final class MemoryDisk implements Disk {
     private final String name;
     private final MemoryFile file;
     private boolean closed;
+    private long flippedOffset = -1;
 
     OpenFile(String name, MemoryFile file) {
       this.name = name;
@@ -364,7 +390,13 @@ public final class MemoryDisk implements Disk {
     @Override
     public int read(ByteBuffer target, long offset) throws IOException {
       askOpen("read " + name + " " + offset + "+" + target.remaining());
-      return file.read(target, offset);
+      int begin = target.position();
+      int count = file.read(target, offset);
+      if (flippedOffset >= offset && flippedOffset < offset + count) {
+        int at = begin + (int) (flippedOffset - offset);
+        target.put(at, (byte) (target.get(at) ^ 1));
+      }
+      return count;
     }
 
     @Override

@@ -68,10 +68,12 @@ public final class LogLoads {
     if (from > through) {
       next.accept(0);
     } else {
-      read(
-          LogReader.of(context.raft).span(from, through),
-          maxBytes,
-          entries -> next.accept(entries.isEmpty() ? 0 : from + entries.size()));
+      LogSpan span = LogReader.of(context.raft).span(from, through);
+      Consumer<List<LogEntry>> done =
+          entries -> next.accept(entries.isEmpty() ? 0 : from + entries.size());
+      ports
+          .log()
+          .loadDirect(span, maxBytes, loaded -> inbox.onLoop(() -> onLoaded(span, loaded, done)));
     }
   }
 

@@ -1,7 +1,9 @@
 package raftkv.node.values;
 
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.PeerMessage;
@@ -41,10 +43,17 @@ final class RepairPass {
   /** New damage. All values in its files are verified, since bad sectors come in groups. */
   private final LocationSet suspects;
 
+  /**
+   * The damaged values of the last step that the page cache still had. No peer is asked for them.
+   */
+  final Map<ValueHandle, byte[]> rescued = new LinkedHashMap<>();
+
+  private final ValueWorker worker;
   private ValueIndex.Cursor cursor = ValueIndex.Cursor.START;
   private long stepBytes;
 
-  RepairPass(LocationSet known, LocationSet suspects) {
+  RepairPass(LocationSet known, LocationSet suspects, ValueWorker worker) {
+    this.worker = worker;
     this.examined = known;
     this.suspects = suspects;
   }
@@ -83,17 +92,26 @@ final class RepairPass {
     if ((!wanted && examined.contains(location)) || verifyFails(value, location)) {
       examined.add(location);
       if (wanted) {
-        batch.add(value);
+        rescueOrFetch(value, location, batch);
       } else {
         remaining.add(location);
       }
     }
   }
 
+  private void rescueOrFetch(StoredValue value, long location, List<StoredValue> batch) {
+    byte[] cached = ValueWorker.readCached(location, value.handle());
+    if (cached == null) {
+      batch.add(value);
+    } else {
+      rescued.put(value.handle(), cached);
+    }
+  }
+
   private boolean verifyFails(StoredValue value, long location) {
-    stepBytes += value.handle().length() + value.version().key().length();
+    stepBytes += ValueWorker.costOf(value.handle()) + value.version().key().length();
     try {
-      ValueWorker.readAt(location, value.handle());
+      worker.readAt(location, value.handle());
       return false;
     } catch (ValueUnavailable failure) {
       if (cause == null && failure.isDamaged()) {

@@ -13,13 +13,15 @@ import raftkv.ports.StateHash;
 import raftkv.ports.StateMachine;
 import raftkv.ports.StoredValue;
 import raftkv.ports.ValueIndex;
+import raftkv.ports.ValueStore;
 import raftkv.values.ValueLocation;
 import raftkv.values.ValueUnavailable;
 
 /**
  * Reads at 2 MiB/s what the node depends on but rarely reads, so that damage is found while the
  * peers or the state in memory still have an intact copy. It keeps no state or value file alive
- * between its steps. Owned by the loop.
+ * between its steps. It reads past the page cache, which would hide damage on the device until the
+ * next reboot. Owned by the loop.
  *
  * <pre>
  *   large values --&gt; stored snapshots --&gt; log entries after the newest snapshot --&gt; rest
@@ -41,6 +43,7 @@ final class Scrub {
   private final NodeContext context;
   private final StateMachine machine;
   private final SnapshotStore snapshots;
+  private final ValueStore values;
   private final LogLoads log;
   private final ValueWorker worker;
   private final Consumer<Fence> onWrongHash;
@@ -56,6 +59,7 @@ final class Scrub {
 
   private long verifiedBytes;
   private long passes;
+  private boolean hasWarned;
 
   Scrub(
       NodeContext context,
@@ -66,6 +70,7 @@ final class Scrub {
     this.context = context;
     this.machine = ports.machine();
     this.snapshots = ports.snapshots();
+    this.values = ports.values();
     this.log = log;
     this.worker = worker;
     this.onWrongHash = onWrongHash;
@@ -106,6 +111,18 @@ final class Scrub {
     passNanos += pause;
     dueNanos = context.now() + pause;
     next = step;
+    warnIfCached();
+  }
+
+  private void warnIfCached() {
+    String problem = values.directIoProblem();
+    if (problem != null && !hasWarned) {
+      hasWarned = true;
+      LOG.warn(
+          "direct I/O is not available ({}): the scrub may miss damage in cached files node={}",
+          problem,
+          context.self());
+    }
   }
 
   private void verifyValues(int ofState, ValueIndex.Cursor from) {
@@ -157,7 +174,7 @@ final class Scrub {
     }
     verifiedBytes += step.bytes;
     passes += to.isAtEnd() ? 1 : 0;
-    continueWith(to.isAtEnd() ? this::verifyFiles : () -> verifyValues(ofState, to), step.bytes);
+    continueWith(to.isAtEnd() ? this::verifyFiles : () -> verifyValues(ofState, to), step.cost);
     Fence mismatch = step.mismatch;
     if (mismatch != null && !context.isFenced()) {
       LOG.error(
@@ -168,9 +185,10 @@ final class Scrub {
   }
 
   /** Filled by the worker, then read by the loop. */
-  private static final class Step {
+  private final class Step {
     private final long index;
     private long bytes;
+    private long cost;
     private @Nullable Fence mismatch;
 
     Step(long index) {
@@ -181,15 +199,16 @@ final class Scrub {
       long location = value.handle().location();
       if (location != ValueLocation.NONE) {
         bytes += value.handle().length();
+        cost += ValueWorker.costOf(value.handle());
         compareHash(value, location);
       }
-      return bytes < STEP_BYTES;
+      return cost < STEP_BYTES;
     }
 
     private void compareHash(StoredValue value, long location) {
       StateHash actual;
       try {
-        actual = value.entryHashWith(ValueWorker.readAt(location, value.handle()));
+        actual = value.entryHashWith(worker.readAt(location, value.handle()));
       } catch (ValueUnavailable reportedByTheStore) {
         return;
       }

@@ -122,7 +122,7 @@ final class ValueRepair {
     if (!fresh.isEmpty()) {
       snapshots.own.onDamage();
     }
-    RepairPass pass = new RepairPass(damaged.copy(), fresh);
+    RepairPass pass = new RepairPass(damaged.copy(), fresh, worker);
     running = pass;
     checkpointSeen = snapshots.own.isBusy();
     delayNanos = fresh.isEmpty() ? delayNanos : 0;
@@ -167,6 +167,8 @@ final class ValueRepair {
     if (!pass.equals(running)) {
       return;
     }
+    pass.rescued.forEach((handle, bytes) -> install(pass, handle, bytes));
+    pass.rescued.clear();
     found.forEach((handle, bytes) -> install(pass, handle, bytes));
     batch.stream().filter(value -> !found.containsKey(value.handle())).forEach(pass::onLost);
     if (pass.isDone()) {

@@ -3,6 +3,7 @@ package raftkv.node.values;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.Inbox;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
@@ -13,6 +14,9 @@ import raftkv.values.ValueUnavailable;
 
 /** Runs short tasks that read values off the loop, and handles their results in a later turn. */
 final class ValueWorker {
+  /** A direct read of a small value costs the device about as much as one of this size. */
+  private static final int MIN_READ_BYTES = 8 << 10;
+
   private final NodeContext context;
   private final NodePorts ports;
   private final Inbox inbox;
@@ -50,11 +54,25 @@ final class ValueWorker {
   }
 
   /**
-   * Reads the copy on disk, even if the value is cached. Called by tasks.
+   * Reads the copy on the device, even if this process or the page cache has one. Called by tasks.
    *
    * @throws ValueUnavailable after any damage has been reported to {@link ValueRepair}
    */
-  static byte[] readAt(long location, ValueHandle handle) {
-    return new ValueHandle(location, handle.length(), handle.checksum()).bytes();
+  byte[] readAt(long location, ValueHandle handle) {
+    return ports.values().readDirect(location, handle);
+  }
+
+  /** What {@link #readAt} counts against the budget of a step. */
+  static int costOf(ValueHandle handle) {
+    return Math.max(MIN_READ_BYTES, handle.length());
+  }
+
+  /** The copy in the page cache, which may outlive that on the device; null if it is not intact. */
+  static byte @Nullable [] readCached(long location, ValueHandle handle) {
+    try {
+      return new ValueHandle(location, handle.length(), handle.checksum()).bytes();
+    } catch (ValueUnavailable alsoDamaged) {
+      return null;
+    }
   }
 }

@@ -88,11 +88,20 @@ final class SnapshotScan implements SnapshotStore.Scan {
 
   private SnapshotFileReader reader(StoredSnapshot file) throws DamagedSnapshot {
     if (reading == null) {
-      DiskFile opened = SnapshotFileReader.openStored(disk, SnapshotNames.of(file.position()));
+      DiskFile opened = openDirect(SnapshotNames.of(file.position()));
       StateReader checker = checkers.get();
       checker.reportStored(values);
       reading = new SnapshotFileReader(opened, new SnapshotParser(checker));
     }
     return reading;
+  }
+
+  private DiskFile openDirect(String name) throws DamagedSnapshot {
+    try {
+      return disk.openDirect(name);
+    } catch (IOException unopened) {
+      // An ordinary attempt tells a missing file from one that may be intact.
+      return SnapshotFileReader.openStored(disk, name);
+    }
   }
 }

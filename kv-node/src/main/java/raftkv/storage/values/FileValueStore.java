@@ -46,6 +46,16 @@ public final class FileValueStore implements ValueStore {
   }
 
   @Override
+  public byte[] readDirect(long location, ValueHandle handle) {
+    return files.readDirect(location, handle);
+  }
+
+  @Override
+  public @Nullable String directIoProblem() {
+    return files.disk().directIoProblem();
+  }
+
+  @Override
   public @Nullable ValueHandle pollStored() {
     return files.stored.poll();
   }

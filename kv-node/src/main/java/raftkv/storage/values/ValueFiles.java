@@ -15,6 +15,7 @@ import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.raft.Bytes;
 import raftkv.storage.io.IoCause;
+import raftkv.storage.io.QuietCleanup;
 import raftkv.storage.io.Shortages;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValueLocation;
@@ -138,22 +139,58 @@ public final class ValueFiles {
     OpenFiles.Loan loan;
     try {
       loan = open.borrow(ValueLocation.file(location));
-    } catch (NoSuchFileException missing) {
-      throw unavailable(location, "the file is missing", shouldExist(ValueLocation.file(location)));
-    } catch (IOException denied) {
-      throw unavailable(location, IoCause.of(denied), false);
+    } catch (IOException failure) {
+      throw unopened(location, failure);
     }
     try {
+      return readFrom(loan.file(), location, handle);
+    } finally {
+      open.giveBack(loan);
+    }
+  }
+
+  /**
+   * Reads and verifies the copy at a location, past the page cache. Blocks.
+   *
+   * @throws ValueUnavailable if that fails
+   */
+  byte[] readDirect(long location, ValueHandle handle) {
+    DiskFile file = null;
+    try {
+      file = openDirect(ValueLocation.file(location));
+      return readFrom(file, location, handle);
+    } catch (IOException failure) {
+      throw reported(unopened(location, failure), location, handle);
+    } catch (ValueUnavailable failure) {
+      throw reported(failure, location, handle);
+    } finally {
+      QuietCleanup.close(file);
+    }
+  }
+
+  private ValueUnavailable reported(ValueUnavailable failure, long location, ValueHandle handle) {
+    if (failure.isDamaged()) {
+      damageListener.accept(new ValueHandle(location, handle.length(), handle.checksum()));
+    }
+    return failure;
+  }
+
+  private ValueUnavailable unopened(long location, IOException failure) {
+    return failure instanceof NoSuchFileException
+        ? unavailable(location, "the file is missing", shouldExist(ValueLocation.file(location)))
+        : unavailable(location, IoCause.of(failure), false);
+  }
+
+  private byte[] readFrom(DiskFile file, long location, ValueHandle handle) {
+    try {
       byte[] value = new byte[handle.length()];
-      int count = loan.file().read(ByteBuffer.wrap(value), ValueLocation.offset(location));
+      int count = file.read(ByteBuffer.wrap(value), ValueLocation.offset(location));
       if (count != value.length || ValueHandle.checksumOf(Bytes.wrap(value)) != handle.checksum()) {
         throw unavailable(location, "checksum mismatch", true);
       }
       return value;
     } catch (IOException unreadable) {
       throw unavailable(location, IoCause.of(unreadable), Shortages.of(unreadable) == null);
-    } finally {
-      open.giveBack(loan);
     }
   }
 
@@ -183,6 +220,14 @@ public final class ValueFiles {
       return disk.open(nameOf(id));
     } catch (NoSuchFileException renamedMeanwhile) {
       return disk.open(ValueNames.of(id));
+    }
+  }
+
+  private DiskFile openDirect(long id) throws IOException {
+    try {
+      return disk.openDirect(nameOf(id));
+    } catch (NoSuchFileException renamedMeanwhile) {
+      return disk.openDirect(ValueNames.of(id));
     }
   }
 

@@ -46,12 +46,16 @@ final class EntryReader implements LogSource {
 
   @Override
   public List<LogEntry> read(LogSpan span, int maxBytes) {
+    return read(span, maxBytes, false);
+  }
+
+  private List<LogEntry> read(LogSpan span, int maxBytes, boolean isDirect) {
     EntryRun run = index.slice(span, maxBytes);
     if (run == null) {
       return List.of();
     }
     String name = names.apply(run.segment);
-    fill(name, run.offsetOf(0), run.endOf(run.points() - 1));
+    fill(name, run.offsetOf(0), run.endOf(run.points() - 1), isDirect);
     List<LogEntry> entries = new ArrayList<>();
     boolean intact = true;
     for (int point = 0; intact && point < run.points(); point++) {
@@ -95,13 +99,13 @@ final class EntryReader implements LogSource {
   }
 
   /** Reads a range of a file. After an error it reads page by page, to lose only the bad pages. */
-  private void fill(String name, int from, int to) {
+  private void fill(String name, int from, int to, boolean isDirect) {
     if (buffer.length < to - from) {
       buffer = new byte[to - from];
     }
     ByteBuffer range = ByteBuffer.wrap(buffer, 0, to - from);
     String path = disk.describe(name);
-    try (DiskFile file = disk.open(name)) {
+    try (DiskFile file = isDirect ? disk.openDirect(name) : disk.open(name)) {
       int at = SegmentImage.readOrZero(file, path, range.slice(), from) ? to : from;
       while (at < to) {
         int end = Math.min(to, Layout.roundUp(at + 1, Layout.PAGE));
@@ -116,10 +120,10 @@ final class EntryReader implements LogSource {
     }
   }
 
-  /** Like {@link #read}, with a failure as a result. */
-  LogStore.Loaded load(LogSpan span, int maxBytes) {
+  /** Like {@link #read}, with a failure as a result. A direct read bypasses the page cache. */
+  LogStore.Loaded load(LogSpan span, int maxBytes, boolean isDirect) {
     try {
-      return new LogStore.Loaded(read(span, maxBytes), null);
+      return new LogStore.Loaded(read(span, maxBytes, isDirect), null);
     } catch (StorageFailure failure) {
       return new LogStore.Loaded(List.of(), failure);
     }

@@ -193,7 +193,12 @@ public final class SegmentedWal implements LogStore {
 
   @Override
   public void load(LogSpan span, int maxBytes, Consumer<Loaded> done) {
-    readWorker.execute(() -> done.accept(reader.load(span, maxBytes)));
+    readWorker.execute(() -> done.accept(reader.load(span, maxBytes, false)));
+  }
+
+  @Override
+  public void loadDirect(LogSpan span, int maxBytes, Consumer<Loaded> done) {
+    readWorker.execute(() -> done.accept(reader.load(span, maxBytes, true)));
   }
 
   @Override

@@ -52,6 +52,16 @@ public final class MeasuredDisk implements Disk {
   }
 
   @Override
+  public DiskFile openDirect(String name) throws IOException {
+    return disk.openDirect(name);
+  }
+
+  @Override
+  public @Nullable String directIoProblem() {
+    return disk.directIoProblem();
+  }
+
+  @Override
   public void rename(String from, String to) throws IOException {
     disk.rename(from, to);
   }
