@@ -114,8 +114,8 @@ json_number() { sed -n "s/.*\"$1\": *\"\{0,1\}\([0-9]*\).*/\1/p"; }
 
 step2() {
   title 2 "the leader is killed"
-  say "-- a leader that hangs: SIGSTOP, then SIGKILL. Its connections stay open, so only the silence"
-  say "   tells: the followers' election timeout of 150 to 300 ms."
+  say "* a leader that hangs: SIGSTOP, then SIGKILL. Its connections stay open, so only the silence"
+  say "  tells: the followers' election timeout of 150 to 300 ms."
   local hung
   end_leader STOP
   hung=$ended
@@ -134,7 +134,7 @@ step2() {
   await_healthy
   check_keys "$hung" 1 50
 
-  say "-- a leader whose process ends, by SIG$signal"
+  say "* a leader whose process ends, by SIG$signal"
   end_leader "$signal"
   old=$ended
   old_term=$(term_led_by "$old")
@@ -226,7 +226,7 @@ step6() {
 
 step6b() {
   say ""
-  say "-- step 6b: a leader is stopped (SIGSTOP) and continued"
+  say "* step 6b: a leader is stopped (SIGSTOP) and continued"
   local stopped successor reader answer
   cli put witness before | quote
   end_leader STOP
