@@ -16,6 +16,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -33,12 +34,13 @@ import raftkv.state.WriteCounts;
 import raftkv.state.model.OnlineLimits;
 
 /** Generates the tables of docs/metrics.md from a scrape of a node that has every metric. */
+@Tag("long")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "other systems lack some metrics of the process")
 class MetricsReferenceTest {
   private static final Path PAGE = Path.of("../docs/metrics.md");
   private static final String MARK = "<!-- MetricsReferenceTest generates the rest of this page.";
   private static final String REGENERATE =
-      "mvn -B -pl kv-server -am test -Dtest=MetricsReferenceTest -Dgolden.update=true"
+      "mvn -B -Plong -pl kv-server -am test -Dtest=MetricsReferenceTest -Dgolden.update=true"
           + " -Dsurefire.failIfNoSpecifiedTests=false";
 
   private record Family(String name, String type, Set<String> labels, String help) {

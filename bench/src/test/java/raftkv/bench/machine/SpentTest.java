@@ -3,11 +3,13 @@ package raftkv.bench.machine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Figures from {@code /proc} of processes whose doings are known. */
+@Tag("long")
 @EnabledOnOs(OS.LINUX)
 class SpentTest {
   @Test
