@@ -82,7 +82,10 @@ final class StartupTest {
           """)
   void aWrongPropertyIsNamed(String property, String expected, CapturedOutput output) {
     try (KvCluster stopped = KvCluster.builder().build()) {
-      assertThat(report(output, arguments(stopped, property))).contains(expected);
+      String absolute = Path.of("/missing/ca.crt").toAbsolutePath().toString();
+
+      assertThat(report(output, arguments(stopped, property)))
+          .contains(expected.replace("/missing/ca.crt", absolute));
     }
   }
 
