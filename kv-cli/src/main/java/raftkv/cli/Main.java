@@ -12,6 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Security;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import raftkv.cli.common.ExitCode;
@@ -40,7 +42,7 @@ public final class Main {
     disableGrpcLog();
     PrintStream out = utf8(FileDescriptor.out);
     PrintStream err = utf8(FileDescriptor.err);
-    Terminal terminal = new Terminal(out, err, System.in, System.getenv(), Main::isOutPipe);
+    Terminal terminal = new Terminal(out, err, System.in, environment(), Main::isOutPipe);
     int code = run(terminal, args);
     out.flush();
     err.flush();
@@ -73,6 +75,20 @@ public final class Main {
       }
     }
     return new Cli(terminal).run(args);
+  }
+
+  /**
+   * The launcher for Windows cannot tell whether a stream is a terminal. Java has a console there
+   * if stdin and stdout both are, and stderr is then taken for one too.
+   */
+  private static Map<String, String> environment() {
+    if (OperatingSystem.windowsConsole() == null) {
+      return System.getenv();
+    }
+    Map<String, String> variables = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    variables.putAll(System.getenv());
+    variables.putAll(Map.of("KV_STDIN_TTY", "1", "KV_STDOUT_TTY", "1", "KV_STDERR_TTY", "1"));
+    return variables;
   }
 
   /**

@@ -1,5 +1,6 @@
 package raftkv.os;
 
+import java.io.Console;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The calls that differ between POSIX systems and Windows.
@@ -73,6 +75,11 @@ public final class OperatingSystem {
    */
   public static boolean isClutter(String name) {
     return name.startsWith(".") || CLUTTER.contains(name);
+  }
+
+  /** The console on Windows, which has no {@code /dev/tty} or {@code stty}; else null. */
+  public static @Nullable Console windowsConsole() {
+    return WINDOWS ? System.console() : null;
   }
 
   /** Where the running Java has a program such as {@code keytool}, if it has it at all. */

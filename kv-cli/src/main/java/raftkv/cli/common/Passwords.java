@@ -1,11 +1,13 @@
 package raftkv.cli.common;
 
+import java.io.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.os.OperatingSystem;
 
 /** Gets passwords from a file, a variable or a prompt. Other users could read an argument. */
 final class Passwords {
@@ -61,6 +63,14 @@ final class Passwords {
     String required = "a password is required: use " + sources + " or a terminal";
     if (!terminal.isErrTerminal()) {
       throw new UsageError(required);
+    }
+    Console console = OperatingSystem.windowsConsole();
+    if (console != null) {
+      char[] typed = console.readPassword("%s: ", Escapes.visible(question));
+      if (typed == null || typed.length == 0) {
+        throw new UsageError("the password is empty");
+      }
+      return new String(typed);
     }
     try (HiddenInput input = new HiddenInput()) {
       terminal.ask(question + ": ");
