@@ -74,7 +74,7 @@
         </dependencies>
       </dependencyManagement>
     </profile>
-    <!-- These two are too old. -->
+    <!-- These are too old. -->
     <profile>
       <id>old-protobuf</id>
       <dependencyManagement>
@@ -107,6 +107,38 @@
             <groupId>io.grpc</groupId>
             <artifactId>grpc-bom</artifactId>
             <version>1.83.0</version>
+            <type>pom</type>
+            <scope>import</scope>
+          </dependency>
+          <dependency>
+            <groupId>com.google.protobuf</groupId>
+            <artifactId>protobuf-bom</artifactId>
+            <version>4.32.1</version>
+            <type>pom</type>
+            <scope>import</scope>
+          </dependency>
+        </dependencies>
+      </dependencyManagement>
+    </profile>
+    <!-- What Maven chooses if an application declares an older grpc-stub before kv-client. -->
+    <profile>
+      <id>mixed-grpc</id>
+      <dependencyManagement>
+        <dependencies>
+          <dependency>
+            <groupId>io.grpc</groupId>
+            <artifactId>grpc-stub</artifactId>
+            <version>1.83.0</version>
+          </dependency>
+          <dependency>
+            <groupId>io.grpc</groupId>
+            <artifactId>grpc-api</artifactId>
+            <version>1.83.0</version>
+          </dependency>
+          <dependency>
+            <groupId>io.grpc</groupId>
+            <artifactId>grpc-bom</artifactId>
+            <version>1.85.1</version>
             <type>pom</type>
             <scope>import</scope>
           </dependency>

@@ -1,5 +1,7 @@
 package raftkv.client;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,14 +31,26 @@ final class Libraries {
     if (api == null || transport == null) {
       return tooOld("gRPC", GRPC, "io.grpc:grpc-bom");
     }
-    // In a merged jar, all packages report the application's version.
-    String version = api.getPackage().getImplementationVersion();
-    if (version != null
-        && !version.equals(transport.getPackage().getImplementationVersion())
-        && isBelow(version, GRPC)) {
-      return tooOld("gRPC", GRPC, "io.grpc:grpc-bom");
+    // gRPC's artifacts use each other's internals, so the API must be as new as the transport. In a
+    // merged jar, all packages report the application's version.
+    String found = api.getPackage().getImplementationVersion();
+    String transportVersion = transport.getPackage().getImplementationVersion();
+    if (found == null || found.equals(transportVersion)) {
+      return null;
     }
-    return null;
+    if (transportVersion != null && isOlderMinor(found, transportVersion)) {
+      return ("kv-client needs one version for all gRPC artifacts, but the class path has grpc-api %s"
+              + " and grpc-netty-shaded %s. Import io.grpc:grpc-bom:%s or later in your dependency"
+              + " management.")
+          .formatted(found, transportVersion, transportVersion);
+    }
+    return isBelow(found, GRPC) ? tooOld("gRPC", GRPC, "io.grpc:grpc-bom") : null;
+  }
+
+  /** Patch releases keep the internals, so 1.85.0 works with 1.85.1. */
+  private static boolean isOlderMinor(String version, String other) {
+    Matcher minor = Pattern.compile("\\d+\\.\\d+").matcher(other);
+    return minor.lookingAt() && isBelow(version, minor.group());
   }
 
   private static String tooOld(String library, String oldest, String bom) {
