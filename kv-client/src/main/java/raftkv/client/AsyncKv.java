@@ -1,6 +1,7 @@
 package raftkv.client;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
@@ -92,7 +93,8 @@ public final class AsyncKv {
   /** Stores a value with a TTL or a lease, see {@link KvClient#putWithTtl}. */
   public CompletableFuture<PutResult> put(
       String key, KvValue value, Lifetime lifetime, WriteOptions options) {
-    return lifetime instanceof Lifetime.Unlimited
+    Objects.requireNonNull(value, "value");
+    return Objects.requireNonNull(lifetime, "lifetime") instanceof Lifetime.Unlimited
         ? put(key, value, options)
         : engine.submit(Writes.put(TxnOperation.put(key, value).with(lifetime), options), style);
   }
@@ -104,7 +106,8 @@ public final class AsyncKv {
 
   /**
    * Publishes the changes of keys. Each subscriber has its own {@link Watch}, which starts with the
-   * subscription. Subscribers are called on the client's own thread, and must not block it.
+   * subscription. Subscribers are called on the client's own thread, and must not block it. If a
+   * subscriber throws, its subscription ends, and {@code onError} receives the exception.
    */
   public Flow.Publisher<WatchBatch> watch(KeyRange keys, WatchOptions options) {
     return new WatchPublisher(engine, keys, options);
@@ -122,17 +125,18 @@ public final class AsyncKv {
 
   /** Waits for a lock, with a value that identifies its holder to others. */
   public Turn<Lock> lock(String name, KvValue value, LockOptions options) {
-    return new LockAttempt<>(engine, this, name, options, Lock::new).start(value);
+    return new LockAttempt<>(engine, this, name, value, options, Lock::new).start();
   }
 
   /** Waits to be elected, see {@link KvClient#tryElect}. Cancelling the future stops waiting. */
   public Turn<Election> elect(String name, KvValue value, LockOptions options) {
-    return new LockAttempt<>(engine, this, name, options, place -> new Election(this, place))
-        .start(value);
+    return new LockAttempt<>(engine, this, name, value, options, place -> new Election(this, place))
+        .start();
   }
 
   /** Returns an election's leader, see {@link KvClient#leaderOf}. */
   public CompletableFuture<@Nullable KvEntry> leaderOf(String name) {
+    Keys.check(name);
     return LineStore.holder(engine, name);
   }
 

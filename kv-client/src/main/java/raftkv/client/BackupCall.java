@@ -5,6 +5,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -16,6 +17,7 @@ import raftkv.proto.kv.v1.ClusterServiceGrpc;
 
 /** Receives one backup, a message at a time. Runs on the client's loop. */
 final class BackupCall extends ClientCall.Listener<BackupResponse> {
+  private final Contract contract;
   private final NodeChannel node;
   private final NodeChannel.ConnectionTracer tracer = new NodeChannel.ConnectionTracer();
   private final ClientCall<BackupRequest, BackupResponse> call;
@@ -23,8 +25,10 @@ final class BackupCall extends ClientCall.Listener<BackupResponse> {
   private final CompletableFuture<BackupResponse> result = new CompletableFuture<>();
   private @Nullable BackupResponse last;
 
-  private BackupCall(NodeChannel node, long timeoutNanos, Consumer<BackupResponse> messages) {
+  private BackupCall(
+      Contract contract, NodeChannel node, long timeoutNanos, Consumer<BackupResponse> messages) {
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
+    this.contract = contract;
     this.node = node;
     this.call = node.newCall(ClusterServiceGrpc.getBackupMethod(), options, tracer);
     this.messages = messages;
@@ -37,13 +41,15 @@ final class BackupCall extends ClientCall.Listener<BackupResponse> {
       BackupRequest request,
       Duration timeout,
       Consumer<BackupResponse> messages) {
+    Objects.requireNonNull(request, "request");
     AtomicBoolean untouched = new AtomicBoolean(true);
     Consumer<BackupResponse> noting = messages.andThen(message -> untouched.set(false));
     return DirectCall.start(
         engine,
         node,
         timeout,
-        (token, timeoutNanos) -> new BackupCall(node, timeoutNanos, noting).send(request, token),
+        (token, timeoutNanos) ->
+            new BackupCall(engine.contract(), node, timeoutNanos, noting).send(request, token),
         untouched::get);
   }
 
@@ -57,12 +63,11 @@ final class BackupCall extends ClientCall.Listener<BackupResponse> {
 
   @Override
   public void onMessage(BackupResponse message) {
-    if (result.isDone()) {
+    if (result.isDone() || contract.isClosed()) {
       return;
     }
-    try {
-      messages.accept(message);
-    } catch (RuntimeException notTaken) {
+    Throwable notTaken = contract.call(() -> messages.accept(message));
+    if (notTaken != null) {
       result.completeExceptionally(notTaken);
       call.cancel("the receiver takes no more", notTaken);
       return;

@@ -4,10 +4,8 @@ import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.client.session.Outcome;
 
 /**
  * Keeps a {@link KvCache} up to date. A watch delivers the changes, but its silence proves nothing:
@@ -21,7 +19,8 @@ import raftkv.client.session.Outcome;
  *            lists the keys at that index    a progress notification
  * </pre>
  *
- * <p>An error leads back to IDLE, or stops the cache. Owned by the loop, except for {@link #start}.
+ * <p>An error leads back to IDLE, or stops the cache. Owned by the loop, except for {@link #start}
+ * and {@link #close}.
  */
 final class CacheFeed implements ResumingWatch.Receiver {
   static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
@@ -55,7 +54,7 @@ final class CacheFeed implements ResumingWatch.Receiver {
   private final KvCache cache;
   private final Operation<?, ?, ListPage> readIndex;
   private final CompletableFuture<Void> started = new CompletableFuture<>();
-  private final Runnable onClientClosed = () -> stop(Engine.closed(Outcome.NOT_APPLIED, null));
+  private final Consumer<KvException> onClientClosed = this::close;
   private final long createdNanos;
   private State state = State.IDLE;
   private Runnable cancelTimer = () -> {};
@@ -83,17 +82,15 @@ final class CacheFeed implements ResumingWatch.Receiver {
 
   /** Starts from any thread. The future completes once the keys are loaded and watched. */
   CompletableFuture<Void> start() {
-    try {
-      engine.loop().execute(this::begin);
-    } catch (RejectedExecutionException loopClosed) {
-      started.completeExceptionally(Engine.closed(Outcome.NOT_APPLIED, null));
-    }
+    engine.contract().start(this::check, onClientClosed);
     return started;
   }
 
-  private void begin() {
-    engine.addBackground(onClientClosed);
-    check();
+  /** Stops from any thread. */
+  void close(KvException why) {
+    cache.fail(why);
+    started.completeExceptionally(why);
+    engine.loop().executeIfOpen(() -> stop(why));
   }
 
   /** Brings the next check forward, in case no event takes the view to this index. */
@@ -299,12 +296,12 @@ final class CacheFeed implements ResumingWatch.Receiver {
     idle(error.reason().equals(KvException.COMPACTED) ? SHORT_PAUSE_NANOS : intervalNanos);
   }
 
-  void stop(KvException cause) {
+  private void stop(KvException cause) {
     if (state == State.STOPPED) {
       return;
     }
     enter(State.STOPPED);
-    engine.removeBackground(onClientClosed);
+    engine.contract().forget(onClientClosed);
     if (watch != null) {
       watch.cancel();
     }

@@ -2,6 +2,7 @@ package raftkv.client;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
@@ -28,7 +29,7 @@ import raftkv.client.session.RetryPolicy;
  * @param asyncStyle how {@link KvClient#async} sends requests; the blocking methods always use
  *     unary calls
  * @param trace receives a line for each attempt and its result. Called on the client's own thread,
- *     so it must not block
+ *     so it must not block. If it throws, that is logged
  * @param tls the TLS files; null for plaintext
  */
 public record ClientConfig(
@@ -74,6 +75,9 @@ public record ClientConfig(
    */
   public ClientConfig {
     Libraries.check();
+    Objects.requireNonNull(policy, "policy");
+    Objects.requireNonNull(asyncStyle, "asyncStyle");
+    Objects.requireNonNull(trace, "trace");
     endpoints = List.copyOf(NodeAddress.items(endpoints));
     if (endpoints.isEmpty()) {
       throw new IllegalArgumentException("at least one endpoint is required");

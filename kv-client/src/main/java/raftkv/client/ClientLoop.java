@@ -46,13 +46,25 @@ final class ClientLoop implements AutoCloseable {
 
   /** Runs a task on the thread. Drops it if the loop is closed: nobody waits for it then. */
   void executeIfOpen(Runnable task) {
+    boolean unused = offer(task);
+  }
+
+  /** Runs a task on the thread, or at once on this one if the loop is closed. */
+  void executeOrRun(Runnable task) {
+    if (!offer(task)) {
+      task.run();
+    }
+  }
+
+  private boolean offer(Runnable task) {
     if (!isOpen()) {
-      return;
+      return false;
     }
     try {
       loop.execute(task);
+      return true;
     } catch (RejectedExecutionException closedMeanwhile) {
-      return;
+      return false;
     }
   }
 

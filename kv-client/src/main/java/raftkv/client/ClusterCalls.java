@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import raftkv.client.session.RequestKind;
@@ -87,6 +88,7 @@ public final class ClusterCalls {
    * nodes. It does not wait for nodes that refuse the connection.
    */
   public CompletableFuture<List<String>> allEndpoints(Duration patience) {
+    Objects.requireNonNull(patience, "patience");
     Discovery discovery = engine.discovery();
     return discovery == null ? allEndpoints() : discovery.endpoints(patience);
   }
@@ -348,6 +350,7 @@ public final class ClusterCalls {
 
   static <Q extends MessageLite, A> CompletableFuture<A> once(
       Engine engine, NodeChannel node, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
+    Objects.requireNonNull(message, "request");
     return DirectCall.start(
         engine,
         node,

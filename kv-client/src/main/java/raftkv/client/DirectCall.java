@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ErrorReader.ParsedError;
 import raftkv.client.session.CopyFailure;
@@ -24,9 +24,8 @@ final class DirectCall<A> {
   private final NodeChannel node;
   private final Sender<A> sender;
   private final BooleanSupplier repeatable;
-  private final long deadlineNanos;
   private final Login.Renewals renewals;
-  private final CompletableFuture<A> result = new CompletableFuture<>();
+  private final Reply<A> result;
 
   /** Sends the call once. The future fails with a {@link KvException} if the node refuses it. */
   interface Sender<A> {
@@ -43,7 +42,7 @@ final class DirectCall<A> {
     this.node = node;
     this.sender = sender;
     this.repeatable = repeatable;
-    this.deadlineNanos = engine.loop().nowNanos() + timeout.toNanos();
+    this.result = engine.replyWithin(timeout.toNanos());
     this.renewals = engine.login().renewals();
   }
 
@@ -58,21 +57,13 @@ final class DirectCall<A> {
       Duration timeout,
       Sender<A> sender,
       BooleanSupplier repeatable) {
-    if (!engine.login().hasCredentials()) {
-      return sender.send(Token.NONE, timeout.toNanos());
-    }
     DirectCall<A> call = new DirectCall<>(engine, node, timeout, sender, repeatable);
-    call.onLoop(() -> call.begin(call.deadlineNanos - timeout.toNanos() / 2));
+    long loginDeadlineNanos = call.result.deadlineNanos() - timeout.toNanos() / 2;
+    Consumer<KvException> onClientClosed = call.result::completeExceptionally;
+    engine.contract().start(() -> call.begin(loginDeadlineNanos), onClientClosed);
+    var unused =
+        call.result.whenComplete((response, failure) -> engine.contract().forget(onClientClosed));
     return call.result;
-  }
-
-  private void onLoop(Runnable step) {
-    Runnable closed = () -> result.completeExceptionally(Engine.closed(Outcome.NOT_APPLIED, null));
-    try {
-      engine.loop().execute(() -> (engine.loop().isOpen() ? step : closed).run());
-    } catch (RejectedExecutionException loopClosed) {
-      closed.run();
-    }
   }
 
   private void begin(long loginDeadlineNanos) {
@@ -88,11 +79,16 @@ final class DirectCall<A> {
   }
 
   private void send() {
+    if (result.isDone()) {
+      return;
+    }
     Token token = engine.login().token();
     var unused =
         sender
-            .send(token, Math.max(1, deadlineNanos - engine.loop().nowNanos()))
-            .whenComplete((response, failure) -> onLoop(() -> onEnd(token, response, failure)));
+            .send(token, Math.max(1, result.deadlineNanos() - engine.loop().nowNanos()))
+            .whenComplete(
+                (response, failure) ->
+                    engine.loop().executeIfOpen(() -> onEnd(token, response, failure)));
   }
 
   private void onEnd(Token sent, @Nullable A response, @Nullable Throwable failure) {
@@ -101,7 +97,9 @@ final class DirectCall<A> {
     } else if (failure instanceof KvException why
         && renewals.renewAfter(sent, why.reason())
         && repeatable.getAsBoolean()) {
-      engine.login().whenReady(node, deadlineNanos, this::send, error -> fail(explain(error, why)));
+      engine
+          .login()
+          .whenReady(node, result.deadlineNanos(), this::send, error -> fail(explain(error, why)));
     } else {
       result.completeExceptionally(failure);
     }

@@ -76,7 +76,12 @@ final class Discovery {
 
   /** The endpoints in use, as soon as the first round has ended. Thread-safe. */
   CompletableFuture<List<String>> endpoints() {
-    return firstRound.thenApply(ended -> endpoints);
+    // After the caller's patience, a round may still ask for the lists and try two addresses.
+    Reply<List<String>> reply =
+        engine.replyWithin(
+            Math.max(0, patientUntilNanos - engine.loop().nowNanos()) + 3 * TIMEOUT.toNanos());
+    var unused = firstRound.thenRun(() -> reply.complete(endpoints));
+    return reply;
   }
 
   /** The same, but a first round that times out is repeated with the rest of this time. */

@@ -1,6 +1,7 @@
 package raftkv.client;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -63,6 +64,7 @@ public final class Election implements AutoCloseable {
 
   /** Changes the leader's value. The result is false if this client is no longer the leader. */
   public CompletableFuture<Boolean> proclaim(KvValue value) {
+    Objects.requireNonNull(value, "value");
     Compare same =
         Compare.number(
             KeyRange.key(place.key()),

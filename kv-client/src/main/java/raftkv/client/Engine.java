@@ -10,18 +10,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.client.session.LeaderMap;
-import raftkv.client.session.Outcome;
-import raftkv.client.session.Recovery;
-import raftkv.client.session.RequestId;
 import raftkv.client.session.Sighting;
 import raftkv.proto.kv.v1.ResponseHeader;
 
@@ -34,10 +28,11 @@ final class Engine implements AutoCloseable {
   private static final long WARM_UP_DELAY_NANOS = 500_000_000L;
 
   /** How long a node that hangs can delay {@link #close}. */
-  private static final long PIPELINE_END_MILLIS = 500;
+  private static final long PIPELINE_END_NANOS = 500_000_000L;
 
   private final ClientConfig config;
   private final ClientLoop loop;
+  private final Contract contract;
   private final @Nullable ClientTls tls;
   private final List<NodeChannel> configured;
 
@@ -53,9 +48,7 @@ final class Engine implements AutoCloseable {
   private final SharedTimer timer;
   private final Set<PendingRequest<?, ?, ?>> pending = new LinkedHashSet<>();
 
-  /** Ends what runs in the background: leases, watches and caches. */
-  private final Set<Runnable> background = new LinkedHashSet<>();
-
+  final LocalQueues localQueues = new LocalQueues();
   final KeepAlives keepAlives = new KeepAlives();
   final SleepDetector sleepDetector;
 
@@ -74,6 +67,7 @@ final class Engine implements AutoCloseable {
     }
     this.tls = config.tls() == null ? null : ClientTls.read(config.tls());
     this.loop = new ClientLoop(wallMillis); // After the checks, or a failure leaks its selector.
+    this.contract = new Contract(loop, config.timeout());
     this.sleepDetector = new SleepDetector(loop);
     this.configured = config.endpoints().stream().map(this::channelTo).toList();
     this.leaders = new LeaderMap(configured.stream().map(NodeChannel::toString).toList());
@@ -101,6 +95,10 @@ final class Engine implements AutoCloseable {
 
   ClientLoop loop() {
     return loop;
+  }
+
+  Contract contract() {
+    return contract;
   }
 
   LeaderMap leaders() {
@@ -166,7 +164,9 @@ final class Engine implements AutoCloseable {
   }
 
   void trace(String line) {
-    config.trace().accept(line);
+    if (isTraced()) {
+      contract.callOrLog("the trace listener", () -> config.trace().accept(line));
+    }
   }
 
   /** Starts a request, from any thread. */
@@ -178,26 +178,22 @@ final class Engine implements AutoCloseable {
   /** Starts a request that has a timeout of its own, from any thread. */
   <Q extends MessageLite, A, R> CompletableFuture<R> submit(
       Operation<Q, A, R> operation, CallStyle style, Duration timeout) {
-    CompletableFuture<R> result = new CompletableFuture<>();
-    long deadlineNanos = loop.nowNanos() + timeout.toNanos();
-    try {
-      loop.execute(() -> launch(operation, style, deadlineNanos, result));
-    } catch (RejectedExecutionException loopClosed) {
-      result.completeExceptionally(closed(Outcome.NOT_APPLIED, null));
-    }
-    return result;
+    Reply<R> reply = replyWithin(timeout.toNanos());
+    contract.admit(() -> launch(operation, style, reply), reply);
+    return reply;
+  }
+
+  /** Creates the future of a request that may take this long from now. */
+  <R> Reply<R> replyWithin(long nanos) {
+    return new Reply<>(contract, loop.nowNanos() + nanos);
   }
 
   /** Starts a request, on the loop. */
   <Q extends MessageLite, A, R> void launch(
-      Operation<Q, A, R> operation,
-      CallStyle style,
-      long deadlineNanos,
-      CompletableFuture<R> result) {
-    PendingRequest<Q, A, R> request =
-        new PendingRequest<>(this, style, operation, deadlineNanos, result);
+      Operation<Q, A, R> operation, CallStyle style, Reply<R> reply) {
+    PendingRequest<Q, A, R> request = new PendingRequest<>(this, style, operation, reply);
     if (!loop.isOpen()) {
-      request.fail(closed(Outcome.NOT_APPLIED, null));
+      request.fail(Contract.closed());
       return;
     }
     pending.add(request);
@@ -207,40 +203,6 @@ final class Engine implements AutoCloseable {
   /** Forgets a request that has ended. */
   void remove(PendingRequest<?, ?, ?> request) {
     pending.remove(request);
-  }
-
-  /** Adds something that ends with the client, on the loop. */
-  void addBackground(Runnable end) {
-    background.add(end);
-  }
-
-  /** Forgets something that has ended, on the loop. */
-  void removeBackground(Runnable end) {
-    background.remove(end);
-  }
-
-  /**
-   * Waits for a result.
-   *
-   * @throws KvException if the request failed
-   */
-  <R> R await(CompletableFuture<R> future) {
-    checkMayBlock();
-    try {
-      return future.join();
-    } catch (CompletionException failed) {
-      if (failed.getCause() instanceof KvException why) {
-        throw why;
-      }
-      throw failed;
-    }
-  }
-
-  void checkMayBlock() {
-    if (loop.isCurrentThread()) {
-      throw new IllegalStateException(
-          "a blocking method was called on the client's own thread, which would deadlock");
-    }
   }
 
   private long wakePending(long now) {
@@ -298,56 +260,32 @@ final class Engine implements AutoCloseable {
     questions.ask(endpoint);
   }
 
-  /** The exception of a request that ends because the client is closed. */
-  static KvException closed(Outcome outcome, @Nullable RequestId id) {
-    return new KvException(
-        KvException.CLOSED, outcome, Recovery.NONE, "the client was closed", id, Map.of());
-  }
-
-  /** Ends all requests, then the connections and the thread. */
   @Override
   public void close() {
-    CompletableFuture<Void> done = new CompletableFuture<>();
-    Runnable shutDown =
-        () -> {
-          sessions.close();
-          List.copyOf(background).forEach(Runnable::run);
-          login.close();
-          List.copyOf(pending).forEach(PendingRequest::onClosed);
-          if (discovery != null) {
-            discovery.close();
-          }
-          configured.forEach(NodeChannel::close);
-          discovered.values().forEach(NodeChannel::close);
-          loop.close();
-          done.complete(null);
-        };
-    if (!loop.isOpen()) {
-      return;
-    }
-    if (loop.isCurrentThread()) {
-      shutDown.run();
-      return;
-    }
-    try {
-      endIdlePipelines();
-      loop.execute(shutDown);
-      done.join();
-    } catch (RejectedExecutionException alreadyClosed) {
-      return;
-    }
+    contract.close(this::endIdlePipelines, this::stop);
   }
 
   /** A node counts a stream that ends with its connection as a cancelled call. */
-  private void endIdlePipelines() {
-    CompletableFuture.supplyAsync(
-            () ->
-                nodesInUse().stream()
-                    .map(NodeChannel::endIdlePipeline)
-                    .toArray(CompletableFuture<?>[]::new),
-            loop::execute)
-        .thenCompose(CompletableFuture::allOf)
-        .completeOnTimeout(null, PIPELINE_END_MILLIS, TimeUnit.MILLISECONDS)
-        .join();
+  private CompletableFuture<Void> endIdlePipelines() {
+    CompletableFuture<Void> ended =
+        CompletableFuture.allOf(
+            nodesInUse().stream()
+                .map(NodeChannel::endIdlePipeline)
+                .toArray(CompletableFuture<?>[]::new));
+    Runnable unused = loop.schedule(() -> ended.complete(null), PIPELINE_END_NANOS);
+    return ended;
+  }
+
+  /** Ends all requests, then the connections and the thread. */
+  private void stop() {
+    sessions.close();
+    login.close();
+    List.copyOf(pending).forEach(PendingRequest::onClosed);
+    if (discovery != null) {
+      discovery.close();
+    }
+    configured.forEach(NodeChannel::close);
+    discovered.values().forEach(NodeChannel::close);
+    loop.close();
   }
 }

@@ -1,11 +1,9 @@
 package raftkv.client;
 
+import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Recovery;
@@ -20,12 +18,11 @@ public final class History implements AutoCloseable {
   /** Messages that are fetched before they are taken. */
   private static final int AHEAD = 2;
 
-  private final Engine engine;
-  private final ResumingWatch source;
+  private final Watch watch;
   private final long lastIndex;
 
-  /** A batch, or the exception that ended the watch. */
-  private final BlockingQueue<Object> queue = new LinkedBlockingQueue<>();
+  /** Leaves time to give up on a silent node and to ask the next one. */
+  private final Duration patience;
 
   private Iterator<WatchEvent> events = Collections.emptyIterator();
   private long receivedIndex;
@@ -34,29 +31,12 @@ public final class History implements AutoCloseable {
     if (options.fromIndex() < 1) {
       throw new IllegalArgumentException("a history requires a start index of at least 1");
     }
-    this.engine = engine;
+    this.patience = engine.config().timeout().plusNanos(ResumingWatch.SILENCE_NANOS);
     this.lastIndex = lastIndex;
     this.receivedIndex = options.fromIndex() - 1;
-    this.source =
-        new ResumingWatch(
-            engine,
-            keys,
-            options,
-            lastIndex,
-            new ResumingWatch.Receiver() {
-              @Override
-              public void changed(WatchBatch batch) {
-                queue.add(batch);
-              }
-
-              @Override
-              public void failed(KvException why) {
-                queue.add(why);
-              }
-            });
+    this.watch = new Watch(engine, keys, options, lastIndex, AHEAD);
     if (receivedIndex < lastIndex) {
-      engine.loop().executeIfOpen(() -> source.request(AHEAD));
-      source.start();
+      var unused = watch.start();
     }
   }
 
@@ -80,26 +60,18 @@ public final class History implements AutoCloseable {
   }
 
   private WatchBatch take() throws InterruptedException {
-    // Leaves time to give up on a silent node and to ask the next one.
-    long patience = ResumingWatch.SILENCE_NANOS + engine.config().timeout().toNanos();
-    Object next = queue.poll(patience, TimeUnit.NANOSECONDS);
+    WatchBatch next = watch.next(patience);
     if (next == null) {
       String text = "no node sends the rest of the history";
       throw new KvException(
           KvException.DEADLINE, Outcome.NOT_APPLIED, Recovery.LATER, text, null, Map.of());
     }
-    if (next instanceof KvException end) {
-      queue.add(end);
-      throw end;
-    }
-    engine.loop().executeIfOpen(() -> source.request(1));
-    return (WatchBatch) next;
+    return next;
   }
 
   /** Releases the stream. */
   @Override
   public void close() {
-    engine.loop().executeIfOpen(source::cancel);
-    queue.add(Engine.closed(Outcome.NOT_APPLIED, null));
+    watch.close();
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import raftkv.client.session.CopyFailure;
@@ -25,12 +26,18 @@ final class KeyFields {
   }
 
   static ByteString bytes(String key) {
+    Keys.check(key);
     return ByteString.copyFrom(Keys.toBytes(key));
+  }
+
+  private static boolean isBinary(String key) {
+    Keys.check(key);
+    return Keys.isBinary(key);
   }
 
   /** Sets {@code key} or {@code bytes_key}. */
   static void setKey(String key, Consumer<String> text, Consumer<ByteString> binary) {
-    if (Keys.isBinary(key)) {
+    if (isBinary(key)) {
       binary.accept(bytes(key));
     } else {
       text.accept(key);
@@ -45,15 +52,15 @@ final class KeyFields {
       Consumer<String> to,
       Consumer<BinaryKeys> binary) {
     if (keys instanceof KeyRange.Prefix all) {
-      if (Keys.isBinary(all.prefix())) {
+      if (isBinary(all.prefix())) {
         setBinary(BinaryKeys.newBuilder().setPrefix(bytes(all.prefix())), from, to, binary);
       } else {
         prefix.accept(all.prefix());
       }
       return;
     }
-    KeyRange.Between bounds = KeyRanges.between(keys);
-    if (Keys.isBinary(bounds.from()) || Keys.isBinary(bounds.to())) {
+    KeyRange.Between bounds = KeyRanges.between(Objects.requireNonNull(keys, "keys"));
+    if (isBinary(bounds.from()) || isBinary(bounds.to())) {
       setBinary(
           BinaryKeys.newBuilder().setFrom(bytes(bounds.from())).setTo(bytes(bounds.to())),
           from,

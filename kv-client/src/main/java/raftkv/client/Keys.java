@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 
 /**
  * Converts between keys and their bytes. A key may consist of any bytes, and this library
@@ -59,6 +60,22 @@ public final class Keys {
       }
     }
     return false;
+  }
+
+  /** Rejects a string that is no key. Encoding it would give {@code ?}, and so another key. */
+  static void check(String key) {
+    Objects.requireNonNull(key, "key");
+    for (int at = 0; at < key.length(); at++) {
+      if (Character.isSurrogate(key.charAt(at)) && !isEscape(key, at) && !isPaired(key, at)) {
+        throw new IllegalArgumentException(
+            "the key has half of a surrogate pair at index " + at + ", which is not valid text");
+      }
+    }
+  }
+
+  private static boolean isPaired(String key, int at) {
+    return Character.isSupplementaryCodePoint(key.codePointAt(at))
+        || Character.isSupplementaryCodePoint(key.codePointBefore(at + 1));
   }
 
   private static boolean isEscape(String key, int at) {

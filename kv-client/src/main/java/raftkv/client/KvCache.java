@@ -66,8 +66,8 @@ public final class KvCache implements AutoCloseable {
   }
 
   /** The future completes once the keys are loaded and watched. */
-  CompletableFuture<KvCache> start() {
-    return feed.start().thenApply(started -> this);
+  CompletableFuture<Void> start() {
+    return feed.start();
   }
 
   /** Returns the newest view, without blocking. Use one view for reads that must be consistent. */
@@ -94,7 +94,8 @@ public final class KvCache implements AutoCloseable {
    *     #failure} if the cache stops before it reaches the index
    */
   public CacheView awaitIndex(long index, Duration timeout) throws InterruptedException {
-    engine.checkMayBlock();
+    engine.contract().checkMayBlock();
+    long timeoutNanos = TimeUnit.NANOSECONDS.convert(timeout);
     if (view.index() < index) {
       engine.loop().executeIfOpen(() -> feed.hurryTo(index));
     }
@@ -105,7 +106,7 @@ public final class KvCache implements AutoCloseable {
         if (cause != null) {
           throw cause;
         }
-        long left = TimeUnit.NANOSECONDS.convert(timeout) - (engine.loop().nowNanos() - startNanos);
+        long left = timeoutNanos - (engine.loop().nowNanos() - startNanos);
         if (left <= 0) {
           String text = this + " is at index " + view.index() + ", and did not reach " + index;
           throw new KvException(
@@ -137,6 +138,7 @@ public final class KvCache implements AutoCloseable {
 
   /** Removes a listener. This does not wait for a call that is already under way. */
   public void removeListener(Listener listener) {
+    Objects.requireNonNull(listener, "listener");
     synchronized (lock) {
       listeners.remove(listener);
       lock.notifyAll();
@@ -179,11 +181,7 @@ public final class KvCache implements AutoCloseable {
   }
 
   private void call(Runnable listener) {
-    try {
-      listener.run();
-    } catch (Throwable thrown) {
-      LOG.log(Level.WARNING, "a listener of " + this + " failed", thrown);
-    }
+    Contract.logFailure(KvCache.class, "a listener of " + this, Contract.callOnOwnThread(listener));
   }
 
   void publish(CacheView next) {
@@ -216,9 +214,7 @@ public final class KvCache implements AutoCloseable {
   /** Stops the cache with {@link KvException#CLOSED}. This does not wait for listeners. */
   @Override
   public void close() {
-    KvException closed = KvException.permanent(KvException.CLOSED, this + " was closed");
-    fail(closed);
-    engine.loop().executeIfOpen(() -> feed.stop(closed));
+    feed.close(KvException.permanent(KvException.CLOSED, this + " was closed"));
   }
 
   @Override

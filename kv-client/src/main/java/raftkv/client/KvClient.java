@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestId;
@@ -44,8 +45,21 @@ import raftkv.client.session.RequestId;
  * }
  * }</pre>
  *
- * <p>Blocking methods throw {@link IllegalStateException} if they are called from a callback of
- * {@link #async}, which runs on the client's thread.
+ * <h2>Threads, callbacks and closing</h2>
+ *
+ * <ul>
+ *   <li>Arguments are checked before anything is sent. Null throws {@link NullPointerException},
+ *       and a key with half of a surrogate pair {@link IllegalArgumentException}.
+ *   <li>Callbacks run on the client's only thread, and must not block. There, a blocking method
+ *       throws {@link IllegalStateException} and has no effect, and closing does not wait.
+ *   <li>An exception from a callback ends only its own subscription or call, or is logged.
+ *   <li>Every call, stream and handle ends once: with a result, its own error, or {@link
+ *       KvException#CLOSED}. A lease or lock that nobody receives is released.
+ *   <li>Blocking methods, and {@code join} and {@code get} of a request's future, time out even if
+ *       a callback blocks the client's thread.
+ *   <li>Methods that do not declare {@link InterruptedException} ignore interrupts, and leave the
+ *       thread's interrupt status set.
+ * </ul>
  */
 public final class KvClient implements AutoCloseable {
   private final Engine engine;
@@ -108,7 +122,7 @@ public final class KvClient implements AutoCloseable {
     private @Nullable Credentials credentials;
 
     private Builder(ClientConfig config) {
-      this.config = config;
+      this.config = Objects.requireNonNull(config, "config");
     }
 
     /** Sets whether the client {@linkplain KvClient#connectWithDiscovery discovers members}. */
@@ -123,6 +137,7 @@ public final class KvClient implements AutoCloseable {
      * authentication is off, the credentials are ignored.
      */
     public Builder credentials(String user, String password) {
+      Objects.requireNonNull(password, "password");
       return credentials(user, () -> password);
     }
 
@@ -136,7 +151,7 @@ public final class KvClient implements AutoCloseable {
       if (user.isEmpty()) {
         throw new IllegalArgumentException("the user name is empty");
       }
-      credentials = new Credentials(user, password);
+      credentials = new Credentials(user, Objects.requireNonNull(password, "password"));
       return this;
     }
 
@@ -185,7 +200,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public PutResult put(String key, KvValue value, WriteOptions options) {
-    return await(blocking.put(key, value, options));
+    return await(blocking().put(key, value, options));
   }
 
   /**
@@ -203,7 +218,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the request failed
    */
   public GetResult get(String key, ReadMode mode) {
-    return await(blocking.get(key, mode));
+    return await(blocking().get(key, mode));
   }
 
   /**
@@ -221,7 +236,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public DeleteResult delete(String key, WriteOptions options) {
-    return await(blocking.delete(key, options));
+    return await(blocking().delete(key, options));
   }
 
   /**
@@ -233,7 +248,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public DeleteResult deleteIf(String key, long modIndex, WriteOptions options) {
-    return await(blocking.deleteIf(key, modIndex, options));
+    return await(blocking().deleteIf(key, modIndex, options));
   }
 
   /**
@@ -258,7 +273,7 @@ public final class KvClient implements AutoCloseable {
    */
   public CompareAndSetResult compareAndSet(
       String key, Condition condition, KvValue value, WriteOptions options) {
-    return await(blocking.compareAndSet(key, condition, value, options));
+    return await(blocking().compareAndSet(key, condition, value, options));
   }
 
   /**
@@ -276,7 +291,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the request failed
    */
   public ListPage list(PageRequest page, ReadMode mode) {
-    return await(blocking.list(page, mode));
+    return await(blocking().list(page, mode));
   }
 
   /**
@@ -285,7 +300,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the request failed
    */
   public CountResult count(String prefix, ReadMode mode) {
-    return await(blocking.count(prefix, mode));
+    return await(blocking().count(prefix, mode));
   }
 
   /**
@@ -294,7 +309,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the request failed
    */
   public CountResult count(KeyRange keys, ReadMode mode) {
-    return await(blocking.count(keys, mode));
+    return await(blocking().count(keys, mode));
   }
 
   /**
@@ -312,7 +327,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public TxnResult txn(Txn txn, WriteOptions options) {
-    return await(blocking.txn(txn, options));
+    return await(blocking().txn(txn, options));
   }
 
   /**
@@ -330,7 +345,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public PutResult put(String key, KvValue value, Lifetime lifetime, WriteOptions options) {
-    return await(blocking.put(key, value, lifetime, options));
+    return await(blocking().put(key, value, lifetime, options));
   }
 
   /**
@@ -339,7 +354,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the write was not confirmed; its outcome may be unknown
    */
   public DeletedKeys deleteRange(KeyRange keys) {
-    return await(blocking.deleteRange(keys, WriteOptions.DEFAULT));
+    return await(blocking().deleteRange(keys, WriteOptions.DEFAULT));
   }
 
   /**
@@ -350,10 +365,12 @@ public final class KvClient implements AutoCloseable {
    */
   public Watch watch(KeyRange keys, WatchOptions options) {
     Watch watch = new Watch(engine, keys, options);
-    CompletableFuture<Void> begun = watch.start();
-    // With a start, nothing is missed, and the first message may take seconds.
     if (options.fromIndex() == 0) {
-      await(begun);
+      engine.contract().checkMayBlock();
+      awaitStart(watch.start(), watch::close);
+    } else {
+      // With a start, nothing is missed, and the first message may take seconds.
+      var unused = watch.start();
     }
     return watch;
   }
@@ -369,8 +386,10 @@ public final class KvClient implements AutoCloseable {
   }
 
   KvCache cache(String prefix, Duration checkInterval) {
-    engine.checkMayBlock();
-    return await(new KvCache(engine, prefix, checkInterval).start());
+    engine.contract().checkMayBlock();
+    KvCache cache = new KvCache(engine, prefix, checkInterval);
+    awaitStart(cache.start(), cache::close);
+    return cache;
   }
 
   /**
@@ -388,7 +407,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the write was not confirmed
    */
   public Lease openLease(Duration ttl) {
-    return await(async.openLease(ttl));
+    return await(blocking().openLease(ttl));
   }
 
   /** Returns the individual lease calls, for programs that send their own keep-alives. */
@@ -398,7 +417,8 @@ public final class KvClient implements AutoCloseable {
 
   /**
    * Acquires a lock, waiting as long as necessary. Waiters are served in order of arrival. The
-   * lock's value is this process's {@link HolderName}.
+   * lock's value is this process's {@link HolderName}. An interrupt does not end the wait; see
+   * {@link #lockInterruptibly}.
    *
    * @throws KvException if the request failed
    */
@@ -412,7 +432,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the request failed
    */
   public @Nullable Lock tryLock(String name, LockOptions options) {
-    return await(blocking.lock(name, options));
+    return tryLock(name, HolderName.ofThisProcess(), options);
   }
 
   /**
@@ -421,7 +441,19 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the request failed
    */
   public @Nullable Lock tryLock(String name, KvValue value, LockOptions options) {
-    return await(blocking.lock(name, value, options));
+    return awaitTurn(blocking().lock(name, value, options), Wait.UNINTERRUPTIBLY, Lock::release);
+  }
+
+  /**
+   * Like {@link #tryLock(String, LockOptions)}, but an interrupt ends the wait. With {@link
+   * LockOptions#DEFAULT}, it waits indefinitely and never returns null.
+   *
+   * @throws InterruptedException if the thread is interrupted; it has then left the queue
+   * @throws KvException if the request failed
+   */
+  public @Nullable Lock lockInterruptibly(String name, LockOptions options)
+      throws InterruptedException {
+    return awaitTurn(interruptible().lock(name, options), Wait.INTERRUPTIBLY, Lock::release);
   }
 
   /**
@@ -434,7 +466,8 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Campaigns until this client is elected. Candidates are elected in order of arrival.
+   * Campaigns until this client is elected. Candidates are elected in order of arrival. An
+   * interrupt does not end the wait; see {@link #electInterruptibly}.
    *
    * @param value identifies the leader to others; see {@link #leaderOf}
    * @throws KvException if the request failed
@@ -451,7 +484,21 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the request failed
    */
   public @Nullable Election tryElect(String name, KvValue value, LockOptions options) {
-    return await(blocking.elect(name, value, options));
+    return awaitTurn(
+        blocking().elect(name, value, options), Wait.UNINTERRUPTIBLY, Election::release);
+  }
+
+  /**
+   * Like {@link #tryElect}, but an interrupt ends the wait. With {@link LockOptions#DEFAULT}, it
+   * waits indefinitely and never returns null.
+   *
+   * @throws InterruptedException if the thread is interrupted; it has then left the queue
+   * @throws KvException if the request failed
+   */
+  public @Nullable Election electInterruptibly(String name, KvValue value, LockOptions options)
+      throws InterruptedException {
+    return awaitTurn(
+        interruptible().elect(name, value, options), Wait.INTERRUPTIBLY, Election::release);
   }
 
   /**
@@ -460,7 +507,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the request failed
    */
   public @Nullable KvEntry leaderOf(String name) {
-    return await(blocking.leaderOf(name));
+    return await(blocking().leaderOf(name));
   }
 
   /**
@@ -471,7 +518,7 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the request failed
    */
   public FateResult fateOf(RequestId id) {
-    return await(blocking.fateOf(id));
+    return await(blocking().fateOf(id));
   }
 
   /**
@@ -483,16 +530,60 @@ public final class KvClient implements AutoCloseable {
    * @throws KvException if the write was not confirmed
    */
   public FateResult cancel(RequestId id) {
-    return await(blocking.cancel(id));
+    return await(blocking().cancel(id));
+  }
+
+  /** Returns the API through which blocking methods send, if this thread may wait. */
+  private AsyncKv blocking() {
+    engine.contract().checkMayBlock();
+    return blocking;
+  }
+
+  private AsyncKv interruptible() throws InterruptedException {
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
+    }
+    return blocking();
   }
 
   private <R> R await(CompletableFuture<R> future) {
-    return engine.await(future);
+    return engine.contract().await(future);
+  }
+
+  private void awaitStart(CompletableFuture<Void> started, Runnable close) {
+    try {
+      await(started);
+    } catch (RuntimeException failed) {
+      close.run();
+      throw failed;
+    }
+  }
+
+  /** A caller that gets no handle leaves the queue before it goes on, for example to exit. */
+  private <T, E extends Exception> @Nullable T awaitTurn(
+      Turn<T> turn, Wait<E> wait, Function<T, CompletableFuture<Void>> release) throws E {
+    T received = null;
+    try {
+      received = engine.contract().await(turn, wait);
+      return received;
+    } finally {
+      if (received == null) {
+        turn.cancel(false);
+        T tooLate = turn.taken();
+        Wait.UNINTERRUPTIBLY.until(
+            tooLate == null ? turn.left() : release.apply(tooLate), Contract.CLOSE_NANOS);
+      }
+    }
   }
 
   /**
-   * Closes all connections. Requests in flight fail with a {@link KvException} of reason {@link
-   * KvException#CLOSED}; the outcome of a write that was already sent is then unknown.
+   * Closes the client. Its waiters leave their queues, and releases that have begun get a second to
+   * finish. Locks and leases that are still held are left to expire, because their work may
+   * continue. Requests in flight fail with {@link KvException#CLOSED}; the outcome of a write that
+   * was already sent is then unknown.
+   *
+   * <p>This returns within two seconds, even if a callback blocks the client's thread. In a
+   * callback, it returns at once.
    */
   @Override
   public void close() {

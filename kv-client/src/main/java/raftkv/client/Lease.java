@@ -2,7 +2,9 @@ package raftkv.client;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,12 +35,16 @@ public final class Lease implements AutoCloseable {
   private final long id;
   private final long ttlNanos;
   private final CompletableFuture<End> end = new CompletableFuture<>();
+  private final Copies<End> ends = new Copies<>(end);
   private final AtomicBoolean isReleasing = new AtomicBoolean();
+  private final AtomicBoolean releaseHasDeadline = new AtomicBoolean();
   private final CompletableFuture<Void> released = new CompletableFuture<>();
-  private final Runnable onClientClosed = () -> end(End.CLOSED);
+  private final Copies<Void> releases = new Copies<>(released);
+  private final Consumer<KvException> onClientClosed = why -> end.complete(End.CLOSED);
 
   private final Runnable onSleep = this::scheduleKeepAlive;
   private Runnable cancelKeepAlive = () -> {};
+  private Runnable cancelCheck = () -> {};
   private boolean keepAliveInFlight;
 
   /** Written by the loop, read by any thread. */
@@ -64,17 +70,29 @@ public final class Lease implements AutoCloseable {
     this.renewal = new Renewal(sent, ttlNanos);
   }
 
-  /** Creates a lease and begins to keep it alive. */
+  /** Creates a lease and begins to keep it alive. If nobody receives it, it is revoked. */
   static CompletableFuture<Lease> open(Engine engine, Duration ttl) {
     Moment sent = engine.loop().now();
-    return engine
-        .submit(LeaseCalls.grantRequest(ttl), CallStyle.UNARY)
-        .thenApply(
-            granted -> {
-              Lease lease = new Lease(engine, granted, sent);
-              engine.loop().executeIfOpen(lease::begin);
-              return lease;
-            });
+    CompletableFuture<LeaseGrant> grant =
+        engine.submit(LeaseCalls.grantRequest(ttl), CallStyle.UNARY);
+    CompletableFuture<Lease> opened = grant.newIncompleteFuture();
+    var unused =
+        grant
+            .thenAccept(granted -> new Lease(engine, granted, sent).handTo(opened))
+            .exceptionally(
+                failure -> {
+                  opened.completeExceptionally(failure);
+                  return null;
+                });
+    return opened;
+  }
+
+  private void handTo(CompletableFuture<Lease> owner) {
+    engine.contract().start(this::begin, onClientClosed);
+    var unusedEnd = end.thenRun(() -> engine.loop().executeIfOpen(this::stop));
+    if (!owner.complete(this)) {
+      var unused = discard();
+    }
   }
 
   /** Returns the id, for {@link Lifetime.OfLease}. */
@@ -111,19 +129,18 @@ public final class Lease implements AutoCloseable {
    * key still exists, that gives the holder time to stop.
    */
   void abandon(End why) {
-    end(why);
+    end.complete(why);
   }
 
   /**
    * Completes when the lease is no longer kept alive, with the reason. Callbacks run on the
-   * client's thread and must not block.
+   * client's thread, or on the one that releases the lease, and must not block.
    */
   public CompletableFuture<End> end() {
-    return end.copy();
+    return ends.next();
   }
 
   private void begin() {
-    engine.addBackground(onClientClosed);
     engine.sleepDetector.add(onSleep);
     scheduleKeepAlive();
     checkTime();
@@ -142,21 +159,28 @@ public final class Lease implements AutoCloseable {
 
   /** One keep-alive. It has half of the lease's time, so that another one can follow. */
   private void keepAlive() {
+    if (end.isDone()) {
+      return;
+    }
     keepAliveInFlight = true;
     Moment sent = engine.loop().now();
-    CompletableFuture<Duration> answer = new CompletableFuture<>();
+    Reply<Duration> answer = engine.replyWithin(ttlNanos / 2);
     var unused = answer.whenComplete((time, failure) -> onKeptAlive(sent, time, failure));
+    launch(LeaseCalls.keepAliveRequest(id), answer);
+  }
+
+  private <R> void launch(Operation<?, ?, R> request, Reply<R> reply) {
     CallStyle style = engine.keepAlives.begin(engine.config());
-    engine.launch(LeaseCalls.keepAliveRequest(id), style, sent.nanos() + ttlNanos / 2, answer);
+    var unused = reply.whenComplete((result, failure) -> engine.keepAlives.end());
+    engine.launch(request, style, reply);
   }
 
   private void onKeptAlive(Moment sent, @Nullable Duration time, @Nullable Throwable failure) {
     keepAliveInFlight = false;
-    engine.keepAlives.end();
     if (failure instanceof KvException why && why.reason().equals(KvException.LEASE_NOT_FOUND)) {
-      end(End.GONE);
+      end.complete(End.GONE);
     } else if (monotonicNanosLeft() <= 0) {
-      end(End.UNCONFIRMED);
+      end.complete(End.UNCONFIRMED);
     } else if (time != null) {
       renewal = new Renewal(sent, time.toNanos());
       scheduleKeepAlive();
@@ -176,17 +200,17 @@ public final class Lease implements AutoCloseable {
     }
     long left = monotonicNanosLeft();
     if (left <= 0) {
-      end(End.UNCONFIRMED);
+      end.complete(End.UNCONFIRMED);
     } else {
-      Runnable unused = engine.loop().schedule(this::checkTime, left);
+      cancelCheck = engine.loop().schedule(this::checkTime, left);
     }
   }
 
-  private void end(End why) {
+  private void stop() {
     cancelKeepAlive.run();
+    cancelCheck.run();
     engine.sleepDetector.remove(onSleep);
-    engine.removeBackground(onClientClosed);
-    end.complete(why);
+    engine.contract().forget(onClientClosed);
   }
 
   /**
@@ -194,34 +218,55 @@ public final class Lease implements AutoCloseable {
    * has failed, in which case they expire with the lease. Repeated calls wait for the same request.
    */
   public CompletableFuture<Void> release() {
+    // A closed client leaves its leases to expire, because the work that they protect may continue.
+    return release(!end.isDone() || end.join() != End.CLOSED);
+  }
+
+  /** Releases a lease that protects no work, even while the client is closing. */
+  CompletableFuture<Void> discard() {
+    return release(true);
+  }
+
+  private CompletableFuture<Void> release(boolean revokes) {
+    engine.contract().finishBeforeClosing(released);
     if (isReleasing.compareAndSet(false, true)) {
-      var unused = revoke().thenRun(() -> released.complete(null));
+      // The owner's callbacks run first, so that it can stop before another client takes over.
+      engine.contract().callOrLog("a callback", () -> end.complete(End.CLOSED));
+      if (revokes && end.join() != End.GONE) {
+        revoke();
+      } else {
+        released.complete(null);
+      }
     }
-    return released.copy();
+    if (releaseHasDeadline.compareAndSet(false, true)) {
+      var unused =
+          released.completeOnTimeout(
+              null, releaseNanos() + Contract.CLOSE_NANOS, TimeUnit.NANOSECONDS);
+    }
+    return releases.next();
   }
 
-  private CompletableFuture<Void> revoke() {
-    boolean wasAlive = end.complete(End.CLOSED);
-    engine.loop().executeIfOpen(() -> end(End.CLOSED));
-    if (!wasAlive && end.join() != End.UNCONFIRMED) {
-      return CompletableFuture.completedFuture(null);
-    }
-    Duration ttl = Duration.ofNanos(ttlNanos);
-    Duration timeout = engine.config().timeout();
-    return engine
-        .submit(
-            LeaseCalls.revokeRequest(id),
-            CallStyle.UNARY,
-            ttl.compareTo(timeout) < 0 ? ttl : timeout)
-        .handle((deleted, failure) -> null);
+  /** After one TTL, the lease is gone anyway. */
+  private long releaseNanos() {
+    return Math.min(ttlNanos, engine.config().timeout().toNanos());
   }
 
-  /** Revokes the lease and deletes its keys. Never throws; see {@link #release}. */
+  private void revoke() {
+    Reply<DeletedKeys> reply = engine.replyWithin(releaseNanos());
+    var unused = reply.whenComplete((deleted, failure) -> released.complete(null));
+    engine.contract().admitWhileClosing(() -> launch(LeaseCalls.releaseRequest(id), reply), reply);
+  }
+
+  /**
+   * Revokes the lease and deletes its keys. Never throws, and does not wait in a callback; see
+   * {@link #release}.
+   */
   @Override
   public void close() {
-    CompletableFuture<Void> done = release();
-    if (!engine.loop().isCurrentThread()) {
-      done.join();
+    var unused = release();
+    if (!engine.contract().isInCallback()) {
+      // Not join: a callback on the same future may block the thread that would wake this one.
+      Wait.UNINTERRUPTIBLY.until(released, releaseNanos() + Contract.CLOSE_NANOS);
     }
   }
 }

@@ -81,10 +81,10 @@ public final class LeaseCalls {
   }
 
   static Operation<LeaseGrantRequest, LeaseGrantResponse, LeaseGrant> grantRequest(Duration ttl) {
+    long ttlMillis = TxnMessages.millis(ttl);
     Function<SessionFields, LeaseGrantRequest> encode =
         session -> {
-          LeaseGrantRequest.Builder request =
-              LeaseGrantRequest.newBuilder().setTtlMs(TxnMessages.millis(ttl));
+          LeaseGrantRequest.Builder request = LeaseGrantRequest.newBuilder().setTtlMs(ttlMillis);
           session.copyTo(
               request::setClientId,
               request::setSeqNum,
@@ -103,7 +103,7 @@ public final class LeaseCalls {
         LeaseGrant::of);
   }
 
-  static Operation<LeaseRevokeRequest, LeaseRevokeResponse, DeletedKeys> revokeRequest(
+  private static Operation<LeaseRevokeRequest, LeaseRevokeResponse, DeletedKeys> revokeRequest(
       long leaseId) {
     Function<SessionFields, LeaseRevokeRequest> encode =
         session -> {
@@ -124,6 +124,15 @@ public final class LeaseCalls {
         encode,
         LeaseRevokeResponse::getHeader,
         DeletedKeys::of);
+  }
+
+  /**
+   * A revoke whose result nobody reads. The lease's id identifies it, so it needs no session, and
+   * neither waits behind other writes nor is refused when their queue is full.
+   */
+  static Operation<LeaseRevokeRequest, LeaseRevokeResponse, DeletedKeys> releaseRequest(
+      long leaseId) {
+    return revokeRequest(leaseId).as(RequestKind.WRITE_WITH_GIVEN_ID);
   }
 
   /** A keep-alive changes nothing that is replicated, so any node may get any number of copies. */

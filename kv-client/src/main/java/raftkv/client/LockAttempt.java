@@ -1,7 +1,9 @@
 package raftkv.client;
 
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.Outcome;
@@ -21,12 +23,16 @@ final class LockAttempt<T> {
   private final String name;
   private final LockOptions options;
   private final Function<Place, T> handle;
+  private final KvValue value;
   private final long startNanos;
   private final CompletableFuture<Void> left = new CompletableFuture<>();
-  private final Turn<T> turn = new Turn<>(left);
+  private final Turn<T> turn;
+  private final Runnable join = this::join;
+  private final Consumer<KvException> onClientClosed = this::fail;
+  private @Nullable Runnable cancelTimeout;
 
-  /** Whether there is a lease, and may be a key. Read by the thread that cancels. */
-  private volatile boolean joined;
+  /** Null until there may be a key. Read by the thread that ends the turn. */
+  private volatile @Nullable Lease lease;
 
   /**
    * A place in a line.
@@ -41,47 +47,101 @@ final class LockAttempt<T> {
    * @param handle creates what the caller receives on success
    */
   LockAttempt(
-      Engine engine, AsyncKv kv, String name, LockOptions options, Function<Place, T> handle) {
+      Engine engine,
+      AsyncKv kv,
+      String name,
+      KvValue value,
+      LockOptions options,
+      Function<Place, T> handle) {
+    Keys.check(name);
+    long unused =
+        TxnMessages.millis(options.ttl()); // Throws here, not on the loop, if it overflows.
     this.engine = engine;
     this.kv = kv;
     this.name = name;
+    this.value = Objects.requireNonNull(value, "value");
     this.options = options;
+    this.turn = new Turn<>(engine.contract(), left);
     this.handle = handle;
     this.startNanos = engine.loop().nowNanos();
   }
 
   /** Joins the line, from any thread. */
-  Turn<T> start(KvValue value) {
-    var unusedEnd =
-        turn.whenComplete(
-            (taken, failure) -> {
-              if (!joined) {
-                left.complete(null);
-              }
-            });
-    var unused =
-        Lease.open(engine, options.ttl())
-            .whenComplete(
-                (lease, failure) -> {
-                  if (lease == null) {
-                    turn.completeExceptionally(failure);
-                  } else {
-                    enter(lease, value);
-                  }
-                });
+  Turn<T> start() {
+    var unused = turn.whenComplete((taken, failure) -> onTurnEnd());
+    engine.contract().start(this::begin, onClientClosed);
     return turn;
   }
 
-  private void enter(Lease lease, KvValue value) {
-    joined = true;
-    var unusedEnd =
-        turn.whenComplete(
-            (taken, failure) -> {
-              if (taken == null) {
-                var unused = lease.release().thenRun(() -> left.complete(null));
-              }
-            });
+  private void begin() {
+    if (!engine.localQueues.add(name, join)) {
+      startTimeout();
+    }
+  }
+
+  private void join() {
     if (turn.isDone()) {
+      return;
+    }
+    var unused =
+        Lease.open(engine, options.ttl())
+            .whenComplete(
+                (opened, failure) -> {
+                  if (opened == null) {
+                    fail(failure);
+                  } else {
+                    enter(opened);
+                  }
+                });
+  }
+
+  /** The timeout starts when the attempt has to wait, so a free lock needs no patience. */
+  private void startTimeout() {
+    if (cancelTimeout == null
+        && !turn.isDone()
+        && options.patience().compareTo(LockOptions.FOREVER) < 0) {
+      long patienceNanos = options.patience().isNegative() ? 0 : options.patience().toNanos();
+      long leftNanos = patienceNanos - (engine.loop().nowNanos() - startNanos);
+      cancelTimeout = engine.loop().schedule(() -> turn.complete(null), leftNanos);
+    }
+  }
+
+  /** If another thread has just ended the turn, it may leave too late for a client that closes. */
+  private void fail(Throwable why) {
+    turn.completeExceptionally(why);
+    leaveUnlessTaken();
+  }
+
+  /** Runs on the thread that ends the turn. */
+  private void onTurnEnd() {
+    leaveUnlessTaken();
+    engine.contract().forget(onClientClosed);
+    engine.loop().executeIfOpen(this::stopWaiting);
+  }
+
+  private void leaveUnlessTaken() {
+    if (turn.taken() != null) {
+      return;
+    }
+    Lease own = lease;
+    if (own == null) {
+      left.complete(null);
+    } else {
+      var unused = own.discard().thenRun(() -> left.complete(null));
+    }
+  }
+
+  private void stopWaiting() {
+    engine.localQueues.remove(name, join);
+    if (cancelTimeout != null) {
+      cancelTimeout.run();
+    }
+  }
+
+  private void enter(Lease lease) {
+    this.lease = lease;
+    if (turn.isDone()) {
+      leaveUnlessTaken();
       return;
     }
     var unusedLoss = lease.end().thenAccept(this::onLeaseEnd);
@@ -101,8 +161,10 @@ final class LockAttempt<T> {
   }
 
   private void onLeaseEnd(Lease.End end) {
-    String reason = end == Lease.End.CLOSED ? KvException.CLOSED : KvException.LEASE_NOT_FOUND;
-    turn.completeExceptionally(failure(reason, "the lease was lost"));
+    fail(
+        end == Lease.End.CLOSED
+            ? failure(KvException.CLOSED, "the client was closed")
+            : failure(KvException.LEASE_NOT_FOUND, "the lease was lost"));
   }
 
   private KvException failure(String reason, String event) {
@@ -114,7 +176,6 @@ final class LockAttempt<T> {
   private final class InLine implements WaitingLine.Listener {
     private final Place place;
     private final LineStore store;
-    private @Nullable Runnable cancelTimeout;
 
     InLine(Place place) {
       this.place = place;
@@ -125,23 +186,12 @@ final class LockAttempt<T> {
       WaitingLine line =
           new WaitingLine(store, new WaitingLine.Place(place.key(), place.token()), this);
       line.start();
-      var unused = place.lease().end().thenRun(() -> engine.loop().executeIfOpen(() -> stop(line)));
+      var unused = place.lease().end().thenRun(() -> engine.loop().executeIfOpen(line::stop));
     }
 
-    private void stop(WaitingLine line) {
-      line.stop();
-      if (cancelTimeout != null) {
-        cancelTimeout.run();
-      }
-    }
-
-    /** The timeout starts here, so that a free lock is acquired even with no patience. */
     @Override
     public void waiting() {
-      if (cancelTimeout == null && options.patience().compareTo(LockOptions.FOREVER) < 0) {
-        long leftNanos = options.patience().toNanos() - (engine.loop().nowNanos() - startNanos);
-        cancelTimeout = engine.loop().schedule(() -> turn.complete(null), leftNanos);
-      }
+      startTimeout();
       KvEntry blocker = store.blocker();
       if (blocker != null) {
         turn.blockedBy(blocker);
@@ -160,7 +210,9 @@ final class LockAttempt<T> {
     }
 
     private void onFailure(Throwable failure) {
-      end(failure, Lease.End.UNCONFIRMED);
+      boolean closed =
+          failure instanceof KvException why && why.reason().equals(KvException.CLOSED);
+      end(failure, closed ? Lease.End.CLOSED : Lease.End.UNCONFIRMED);
     }
 
     private void end(Throwable forWaiter, Lease.End forHolder) {

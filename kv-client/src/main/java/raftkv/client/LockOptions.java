@@ -1,6 +1,7 @@
 package raftkv.client;
 
 import java.time.Duration;
+import java.util.Objects;
 
 /**
  * Options of {@link KvClient#tryLock} and {@link KvClient#tryElect}.
@@ -15,6 +16,12 @@ public record LockOptions(Duration ttl, Duration patience) {
 
   /** A TTL of 10 s; waits indefinitely. */
   public static final LockOptions DEFAULT = new LockOptions(Duration.ofSeconds(10), FOREVER);
+
+  /** Rejects null. */
+  public LockOptions {
+    Objects.requireNonNull(ttl, "ttl");
+    Objects.requireNonNull(patience, "patience");
+  }
 
   /** Returns a copy with another TTL. */
   public LockOptions withTtl(Duration other) {

@@ -5,12 +5,9 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import raftkv.client.session.Outcome;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.FollowLogRequest;
 import raftkv.proto.kv.v1.FollowLogResponse;
@@ -25,18 +22,18 @@ public final class LogStream implements AutoCloseable {
 
   private final NodeChannel node;
   private final long afterIndex;
-  private final Queue<FollowLogResponse> received = new ArrayDeque<>();
+  private final Inbox<FollowLogResponse> inbox;
   private @Nullable ClientCall<FollowLogRequest, FollowLogResponse> call;
-  private @Nullable KvException failure;
   private boolean started;
 
-  private LogStream(NodeChannel node, long afterIndex) {
+  private LogStream(Contract contract, NodeChannel node, long afterIndex) {
+    this.inbox = new Inbox<>(contract);
     this.node = node;
     this.afterIndex = afterIndex;
   }
 
   static LogStream start(Engine engine, NodeChannel node, long afterIndex) {
-    LogStream stream = new LogStream(node, afterIndex);
+    LogStream stream = new LogStream(engine.contract(), node, afterIndex);
     var unused =
         DirectCall.start(
                 engine, node, LOGIN_TIMEOUT, (token, nanos) -> stream.send(token), stream::isUnused)
@@ -50,23 +47,18 @@ public final class LogStream implements AutoCloseable {
    *
    * @throws KvException if the stream has ended, after all its messages were returned
    */
-  public synchronized @Nullable FollowLogResponse next(Duration timeout)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + timeout.toNanos();
-    while (received.isEmpty()) {
-      long left = deadline - System.nanoTime();
-      if (failure != null) {
-        throw failure;
-      }
-      if (left <= 0) {
-        return null;
-      }
-      TimeUnit.NANOSECONDS.timedWait(this, left);
+  public @Nullable FollowLogResponse next(Duration timeout) throws InterruptedException {
+    FollowLogResponse next = inbox.take(TimeUnit.NANOSECONDS.convert(timeout));
+    if (next != null) {
+      requestAnother();
     }
-    if (call != null && failure == null) {
+    return next;
+  }
+
+  private synchronized void requestAnother() {
+    if (call != null && !inbox.hasEnded()) {
       call.request(1);
     }
-    return received.remove();
   }
 
   @Override
@@ -78,12 +70,12 @@ public final class LogStream implements AutoCloseable {
   }
 
   private synchronized boolean isUnused() {
-    return !started && failure == null;
+    return !started && !inbox.hasEnded();
   }
 
   private synchronized CompletableFuture<Void> send(Token token) {
-    if (failure != null) {
-      return CompletableFuture.failedFuture(failure);
+    if (inbox.hasEnded()) {
+      return CompletableFuture.failedFuture(Contract.closed());
     }
     CompletableFuture<Void> ended = new CompletableFuture<>();
     NodeChannel.ConnectionTracer tracer = new NodeChannel.ConnectionTracer();
@@ -113,14 +105,10 @@ public final class LogStream implements AutoCloseable {
 
   private synchronized void add(FollowLogResponse message) {
     started = true;
-    received.add(message);
-    notifyAll();
+    inbox.add(message);
   }
 
-  private synchronized void end(@Nullable Throwable cause) {
-    if (failure == null) {
-      failure = cause instanceof KvException why ? why : Engine.closed(Outcome.NOT_APPLIED, null);
-      notifyAll();
-    }
+  private void end(@Nullable Throwable cause) {
+    inbox.end(cause instanceof KvException why ? why : Contract.closed());
   }
 }

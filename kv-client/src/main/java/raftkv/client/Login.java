@@ -20,8 +20,7 @@ import raftkv.client.session.Recovery;
  *     '------------------------- a node rejects the token --------------------'
  * </pre>
  *
- * <p>Without credentials, a login is never needed. Owned by the loop, except for {@link #token} and
- * {@link #hasCredentials}.
+ * <p>Without credentials, a login is never needed. Owned by the loop, except for {@link #token}.
  */
 final class Login {
   /** Logins for one call. More than one helps if the password changes again, or a node lags. */
@@ -57,7 +56,7 @@ final class Login {
     this.needed = credentials != null;
   }
 
-  boolean hasCredentials() {
+  private boolean hasCredentials() {
     return round != null;
   }
 

@@ -64,14 +64,8 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
   /** Starts a round. The previous one must have ended. */
   void start(NodeChannel first) {
     bestError = null;
-    try {
-      String password = Objects.requireNonNull(credentials.password().get(), "it is null");
-      request =
-          AuthenticateRequest.newBuilder()
-              .setName(credentials.user())
-              .setPassword(password)
-              .build();
-    } catch (RuntimeException unavailable) {
+    Throwable unavailable = engine.contract().call(this::buildRequest);
+    if (unavailable != null) {
       failed.accept(loginFailed("cannot get the password: " + unavailable.getMessage()));
       return;
     }
@@ -86,6 +80,12 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
     untried.add(first);
     engine.nodesInUse().stream().filter(node -> node != first).forEach(untried::add);
     tryNext();
+  }
+
+  private void buildRequest() {
+    String password = Objects.requireNonNull(credentials.password().get(), "it is null");
+    request =
+        AuthenticateRequest.newBuilder().setName(credentials.user()).setPassword(password).build();
   }
 
   /** A node gets half of a request's time, so that a silent one leaves enough for the next. */

@@ -64,6 +64,10 @@ record Operation<Q extends MessageLite, A, R>(
         (response, retried) -> result.apply(response));
   }
 
+  Operation<Q, A, R> as(RequestKind other) {
+    return new Operation<>(method, other, given, form, encode, header, result);
+  }
+
   /** The name of the gRPC method, for the trace. */
   String name() {
     return String.valueOf(method.getBareMethodName());

@@ -2,7 +2,6 @@ package raftkv.client;
 
 import com.google.protobuf.MessageLite;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.Attempts;
 import raftkv.client.session.CopyFailure;
@@ -26,7 +25,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
   private final Operation<Q, A, R> operation;
   private final Attempts attempts;
   private final Login.Renewals renewals;
-  private final CompletableFuture<R> result;
+  private final Reply<R> result;
 
   /** The session that the sequence number belongs to; null without one, or with a given one. */
   private @Nullable SessionWindow window;
@@ -43,12 +42,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
   private boolean sentOnce;
   private boolean ended;
 
-  PendingRequest(
-      Engine engine,
-      CallStyle style,
-      Operation<Q, A, R> operation,
-      long deadlineNanos,
-      CompletableFuture<R> result) {
+  PendingRequest(Engine engine, CallStyle style, Operation<Q, A, R> operation, Reply<R> result) {
     this.engine = engine;
     this.style = style;
     this.operation = operation;
@@ -60,7 +54,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
             engine.config().policy(),
             engine.leaders(),
             engine.random(),
-            deadlineNanos);
+            result.deadlineNanos());
     this.id = operation.given().requestId();
   }
 
@@ -159,6 +153,10 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     int bytes = message.getSerializedSize();
     if (bytes > MAX_REQUEST_BYTES) {
       fail(tooLarge(bytes));
+      return;
+    }
+    if (operation.kind().isWrite() && !result.beginWrite(id)) {
+      fail(result.expire());
       return;
     }
     Token token = engine.login().token();
@@ -309,7 +307,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
 
   void onClosed() {
     boolean unknown = attempts.mayHaveBeenApplied();
-    fail(Engine.closed(unknown ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, id));
+    fail(Contract.closed(unknown ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, id));
   }
 
   private KvException failureOf(Step.Finish finish) {

@@ -4,7 +4,6 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
@@ -31,7 +30,7 @@ import raftkv.proto.kv.v1.WatchResponse;
  * </pre>
  *
  * <p>A watch that gets no message at all within the client's timeout fails as well. Owned by the
- * loop, except for {@link #start}.
+ * loop. Whoever starts a watch also cancels it when the client closes.
  */
 final class ResumingWatch {
   /** Nodes send a message at least every 5 s. */
@@ -40,11 +39,9 @@ final class ResumingWatch {
   static final String TOO_MANY_STREAMS = "TOO_MANY_STREAMS";
 
   private final Engine engine;
-  private final KeyRange keys;
-  private final WatchOptions options;
+  private final WatchRequest selection;
   private final Receiver receiver;
   private final WatchCursor cursor;
-  private final Runnable onClientClosed = this::onClientClosed;
   private Login.Renewals renewals;
   private ErrorReader.@Nullable ParsedError tlsError;
   private long startNanos;
@@ -83,8 +80,7 @@ final class ResumingWatch {
   ResumingWatch(
       Engine engine, KeyRange keys, WatchOptions options, long lastIndex, Receiver receiver) {
     this.engine = engine;
-    this.keys = keys;
-    this.options = options;
+    this.selection = selection(keys, options);
     this.receiver = receiver;
     this.cursor = new WatchCursor(options.fromIndex(), lastIndex);
     this.progressIndex = lastIndex;
@@ -109,20 +105,15 @@ final class ResumingWatch {
     }
   }
 
-  /** Begins the watch, from any thread. */
+  /** Begins the watch. The receiver is never called directly. */
   void start() {
-    try {
-      engine.loop().execute(this::begin);
-    } catch (RejectedExecutionException loopClosed) {
-      receiver.failed(Engine.closed(Outcome.NOT_APPLIED, null));
-    }
+    engine.loop().executeIfOpen(this::begin);
   }
 
   private void begin() {
     if (ended) {
       return;
     }
-    engine.addBackground(onClientClosed);
     startNanos = engine.loop().nowNanos();
     endpoint = engine.leaders().target();
     open();
@@ -134,19 +125,10 @@ final class ResumingWatch {
     deliver();
   }
 
-  boolean isUnderWay() {
-    return !ended;
-  }
-
   /** Ends the watch. The receiver is told nothing more. */
   void cancel() {
     ended = true;
-    engine.removeBackground(onClientClosed);
     closeStream();
-  }
-
-  private void onClientClosed() {
-    fail(Engine.closed(Outcome.NOT_APPLIED, null));
   }
 
   private void fail(KvException why) {
@@ -184,12 +166,17 @@ final class ResumingWatch {
   }
 
   private WatchRequest message() {
+    return selection.toBuilder()
+        .setFromIndex(cursor.nextIndex())
+        .setProgressIndex(progressIndex)
+        .setClusterId(cursor.clusterId())
+        .build();
+  }
+
+  /** Builds the fixed part of a watch's request, which checks the arguments. */
+  static WatchRequest selection(KeyRange keys, WatchOptions options) {
     WatchRequest.Builder request =
-        WatchRequest.newBuilder()
-            .setFromIndex(cursor.nextIndex())
-            .setProgressIndex(progressIndex)
-            .setWithPrevious(options.previous() == Previous.RETURNED)
-            .setClusterId(cursor.clusterId());
+        WatchRequest.newBuilder().setWithPrevious(options.previous() == Previous.RETURNED);
     KeyFields.setKeys(
         keys,
         request::setKey,

@@ -7,7 +7,6 @@ import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Recovery;
@@ -44,7 +43,7 @@ final class SessionPool {
   /** Starts a write with a sequence number, now or when one is free. */
   void admit(PendingRequest<?, ?, ?> write) {
     if (closed) {
-      write.fail(Engine.closed(Outcome.NOT_APPLIED, null));
+      write.fail(Contract.closed());
       return;
     }
     if (waiting.size() >= engine.config().maxWaiting()) {
@@ -113,9 +112,9 @@ final class SessionPool {
       return;
     }
     opening = true;
-    CompletableFuture<StatusResponse> answer = new CompletableFuture<>();
+    Reply<StatusResponse> answer = new Reply<>(engine.contract(), first.deadlineNanos());
     var unused = answer.whenComplete((status, failure) -> onFirstStatus(status, failure));
-    engine.launch(Reads.status(), CallStyle.UNARY, first.deadlineNanos(), answer);
+    engine.launch(Reads.status(), CallStyle.UNARY, answer);
   }
 
   private void onFirstStatus(@Nullable StatusResponse status, @Nullable Throwable failure) {

@@ -1,24 +1,33 @@
 package raftkv.client;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The result of waiting for a lock or an election: null if {@link LockOptions#patience} ran out.
- * Cancelling it stops waiting.
+ * Cancelling it stops waiting, and so does {@link #orTimeout} on it. A timeout or cancellation of a
+ * <em>derived</em> future, such as the result of {@link #thenApply}, does not: the lock would be
+ * acquired later, and held by nobody.
  *
  * @param <T> {@link Lock} or {@link Election}
  */
 public final class Turn<T> extends CompletableFuture<@Nullable T> {
-  private final CompletableFuture<Void> left;
-  private final Object monitor = new Object();
-  private volatile @Nullable PutResult joined;
-  private @Nullable KvEntry blocker;
-  private Consumer<KvEntry> listener = entry -> {};
+  private final Contract contract;
+  private final Copies<Void> left;
 
-  Turn(CompletableFuture<Void> left) {
-    this.left = left;
+  /** Guards itself, and is held during calls, so that each listener sees the blockers in order. */
+  private final List<Consumer<KvEntry>> listeners = new ArrayList<>();
+
+  private volatile @Nullable PutResult joined;
+  private volatile @Nullable KvEntry blocker;
+
+  Turn(Contract contract, CompletableFuture<Void> left) {
+    this.contract = contract;
+    this.left = new Copies<>(left);
   }
 
   /**
@@ -27,7 +36,7 @@ public final class Turn<T> extends CompletableFuture<@Nullable T> {
    * {@link Election#release}.
    */
   public CompletableFuture<Void> left() {
-    return left.copy();
+    return left.next();
   }
 
   /**
@@ -36,20 +45,20 @@ public final class Turn<T> extends CompletableFuture<@Nullable T> {
    * expires, and probably belongs to no lock holder.
    */
   public @Nullable KvEntry blocker() {
-    synchronized (monitor) {
-      return blocker;
-    }
+    return blocker;
   }
 
   /**
    * Adds a listener for the {@link #blocker}. It is called immediately if that is known, and on the
-   * client's own thread when it changes, so it must not block.
+   * client's own thread when it changes, so it must not block. If it throws, that is logged.
    */
   public void onBlocked(Consumer<KvEntry> added) {
-    synchronized (monitor) {
-      listener = listener.andThen(added);
-      if (blocker != null) {
-        added.accept(blocker);
+    Objects.requireNonNull(added, "listener");
+    synchronized (listeners) {
+      listeners.add(added);
+      KvEntry known = blocker;
+      if (known != null) {
+        tell(added, known);
       }
     }
   }
@@ -66,13 +75,22 @@ public final class Turn<T> extends CompletableFuture<@Nullable T> {
     joined = put;
   }
 
+  /** The lock or election; null while waiting, and if the wait has ended without it. */
+  @Nullable T taken() {
+    return isDone() && !isCompletedExceptionally() ? join() : null;
+  }
+
   void blockedBy(KvEntry entry) {
-    synchronized (monitor) {
-      boolean changed = blocker == null || !blocker.key().equals(entry.key());
+    synchronized (listeners) {
+      KvEntry before = blocker;
       blocker = entry;
-      if (changed) {
-        listener.accept(entry);
+      if (before == null || !before.key().equals(entry.key())) {
+        List.copyOf(listeners).forEach(listener -> tell(listener, entry));
       }
     }
+  }
+
+  private void tell(Consumer<KvEntry> listener, KvEntry entry) {
+    contract.callOrLog("a listener of a turn", () -> listener.accept(entry));
   }
 }

@@ -1,10 +1,11 @@
 package raftkv.client;
 
 import java.time.Duration;
-import java.util.concurrent.BlockingQueue;
+import java.time.temporal.ChronoUnit;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,18 +29,24 @@ public final class Watch implements AutoCloseable {
 
   private final Engine engine;
   private final ResumingWatch source;
-
-  /** A batch, or the exception that ended the watch. */
-  private final BlockingQueue<Object> queue = new LinkedBlockingQueue<>();
-
+  private final Inbox<WatchBatch> inbox;
   private final CompletableFuture<Void> begun = new CompletableFuture<>();
+  private final Consumer<KvException> onClientClosed = this::end;
+  private final int ahead;
 
   Watch(Engine engine, KeyRange keys, WatchOptions options) {
-    this.engine = engine;
-    this.source = new ResumingWatch(engine, keys, options, new Queue());
+    this(engine, keys, options, 0, AHEAD);
   }
 
-  private final class Queue implements ResumingWatch.Receiver {
+  /** Creates the watch of a {@link History}. */
+  Watch(Engine engine, KeyRange keys, WatchOptions options, long lastIndex, int ahead) {
+    this.engine = engine;
+    this.ahead = ahead;
+    this.inbox = new Inbox<>(engine.contract());
+    this.source = new ResumingWatch(engine, keys, options, lastIndex, new Receiver());
+  }
+
+  private final class Receiver implements ResumingWatch.Receiver {
     @Override
     public void begun() {
       begun.complete(null);
@@ -47,20 +54,19 @@ public final class Watch implements AutoCloseable {
 
     @Override
     public void changed(WatchBatch batch) {
-      queue.add(batch);
+      inbox.add(batch);
     }
 
     @Override
     public void failed(KvException why) {
-      begun.completeExceptionally(why);
-      queue.add(why);
+      end(why);
     }
   }
 
   /** Begins. The future completes when later changes will certainly be told. */
   CompletableFuture<Void> start() {
-    request(AHEAD);
-    source.start();
+    request(ahead);
+    engine.contract().start(source::start, onClientClosed);
     return begun;
   }
 
@@ -74,7 +80,7 @@ public final class Watch implements AutoCloseable {
    * @throws KvException if the watch has ended
    */
   public WatchBatch next() throws InterruptedException {
-    return taken(queue.take());
+    return Objects.requireNonNull(next(ChronoUnit.FOREVER.getDuration()), "the wait is unlimited");
   }
 
   /**
@@ -83,24 +89,23 @@ public final class Watch implements AutoCloseable {
    * @throws KvException if the watch has ended
    */
   public @Nullable WatchBatch next(Duration patience) throws InterruptedException {
-    Object next = queue.poll(patience.toNanos(), TimeUnit.NANOSECONDS);
-    return next == null ? null : taken(next);
+    WatchBatch next = inbox.take(TimeUnit.NANOSECONDS.convert(patience));
+    if (next != null) {
+      request(1);
+    }
+    return next;
   }
 
-  private WatchBatch taken(Object next) {
-    if (next instanceof KvException end) {
-      // Each later call tells it too.
-      queue.add(end);
-      throw end;
-    }
-    request(1);
-    return (WatchBatch) next;
+  private void end(KvException why) {
+    engine.contract().forget(onClientClosed);
+    engine.loop().executeIfOpen(source::cancel);
+    inbox.end(why);
+    begun.completeExceptionally(why);
   }
 
   /** Cancels the watch. A thread blocked in {@link #next} gets {@link KvException#CLOSED}. */
   @Override
   public void close() {
-    engine.loop().executeIfOpen(source::cancel);
-    queue.add(Engine.closed(raftkv.client.session.Outcome.NOT_APPLIED, null));
+    end(Contract.closed());
   }
 }

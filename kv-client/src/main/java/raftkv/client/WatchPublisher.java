@@ -2,6 +2,8 @@ package raftkv.client;
 
 import java.util.Objects;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /** Publishes the changes of keys. Each subscriber has a watch of its own. */
 final class WatchPublisher implements Flow.Publisher<WatchBatch> {
@@ -10,6 +12,7 @@ final class WatchPublisher implements Flow.Publisher<WatchBatch> {
   private final WatchOptions options;
 
   WatchPublisher(Engine engine, KeyRange keys, WatchOptions options) {
+    var unused = ResumingWatch.selection(keys, options);
     this.engine = engine;
     this.keys = keys;
     this.options = options;
@@ -17,46 +20,73 @@ final class WatchPublisher implements Flow.Publisher<WatchBatch> {
 
   @Override
   public void subscribe(Flow.Subscriber<? super WatchBatch> subscriber) {
-    Objects.requireNonNull(subscriber, "subscriber");
-    ResumingWatch watch =
-        new ResumingWatch(
-            engine,
-            keys,
-            options,
-            new ResumingWatch.Receiver() {
-              @Override
-              public void changed(WatchBatch batch) {
-                subscriber.onNext(batch);
-              }
-
-              @Override
-              public void failed(KvException why) {
-                subscriber.onError(why);
-              }
-            });
-    subscriber.onSubscribe(
-        new Flow.Subscription() {
-          @Override
-          public void request(long batches) {
-            engine.loop().executeIfOpen(() -> WatchPublisher.request(batches, watch, subscriber));
-          }
-
-          @Override
-          public void cancel() {
-            engine.loop().executeIfOpen(watch::cancel);
-          }
-        });
-    watch.start();
+    new Subscription(Objects.requireNonNull(subscriber, "subscriber")).start();
   }
 
-  private static void request(
-      long batches, ResumingWatch watch, Flow.Subscriber<? super WatchBatch> subscriber) {
-    if (batches > 0) {
-      watch.request(batches);
-    } else if (watch.isUnderWay()) {
-      watch.cancel();
-      subscriber.onError(
-          new IllegalArgumentException("the demand must be positive, but is " + batches));
+  /** After {@code onSubscribe}, the subscriber is called only on the loop, while there is one. */
+  private final class Subscription implements Flow.Subscription, ResumingWatch.Receiver {
+    private final Flow.Subscriber<? super WatchBatch> subscriber;
+    private final ResumingWatch watch = new ResumingWatch(engine, keys, options, this);
+    private final Consumer<KvException> onClientClosed = this::fail;
+    private final AtomicBoolean ended = new AtomicBoolean();
+
+    Subscription(Flow.Subscriber<? super WatchBatch> subscriber) {
+      this.subscriber = subscriber;
+    }
+
+    void start() {
+      call(() -> subscriber.onSubscribe(this));
+      engine.contract().start(watch::start, onClientClosed);
+      if (ended.get()) {
+        engine.contract().forget(onClientClosed);
+      }
+    }
+
+    @Override
+    public void request(long batches) {
+      if (batches > 0) {
+        engine.loop().executeIfOpen(() -> watch.request(batches));
+      } else {
+        fail(new IllegalArgumentException("the demand must be positive, but is " + batches));
+      }
+    }
+
+    @Override
+    public void cancel() {
+      ended.set(true);
+      engine.contract().forget(onClientClosed);
+      engine.loop().executeIfOpen(watch::cancel);
+    }
+
+    @Override
+    public void changed(WatchBatch batch) {
+      if (!ended.get()) {
+        call(() -> subscriber.onNext(batch));
+      }
+    }
+
+    @Override
+    public void failed(KvException why) {
+      fail(why);
+    }
+
+    private void call(Runnable signal) {
+      Throwable thrown = engine.contract().call(signal);
+      if (thrown != null) {
+        fail(thrown);
+      }
+    }
+
+    private void fail(Throwable why) {
+      if (ended.compareAndSet(false, true)) {
+        cancel();
+        // Never directly: the subscriber may be in the middle of another call.
+        engine.loop().executeOrRun(() -> tell(why));
+      }
+    }
+
+    private void tell(Throwable why) {
+      engine.contract().callOrLog("a subscriber's onError", () -> subscriber.onError(why));
     }
   }
 }

@@ -1,5 +1,6 @@
 package raftkv.client;
 
+import java.util.Objects;
 import java.util.function.Function;
 import raftkv.client.session.RequestKind;
 import raftkv.proto.kv.v1.CompareAndSetRequest;
@@ -23,6 +24,9 @@ final class Writes {
 
   static Operation<PutRequest, PutResponse, PutResult> put(
       String key, KvValue value, WriteOptions options) {
+    // Puts are the most frequent writes, so their message is built only once, on the loop.
+    Keys.check(key);
+    Objects.requireNonNull(value, "value");
     Function<SessionFields, PutRequest> encode =
         session -> {
           PutRequest.Builder request = PutRequest.newBuilder();
@@ -121,6 +125,7 @@ final class Writes {
 
   private static <R> Operation<TxnRequest, TxnResponse, R> txn(
       Txn txn, WriteOptions options, Operation.ToResult<TxnResponse, R> result) {
+    Objects.requireNonNull(options, "options");
     TxnRequest plain = TxnMessages.request(txn);
     Function<SessionFields, TxnRequest> encode =
         session -> {
@@ -170,6 +175,7 @@ final class Writes {
 
   private static CompareAndSetRequest withoutSession(
       String key, Condition condition, KvValue value) {
+    Objects.requireNonNull(condition, "condition");
     CompareAndSetRequest.Builder request = CompareAndSetRequest.newBuilder();
     KeyFields.setKey(key, request::setKey, request::setBytesKey);
     if (value instanceof KvValue.Raw raw) {

@@ -5,6 +5,7 @@
  *
  * <pre>
  *   KvClient --&gt; AsyncKv --&gt; Engine           owns all state, on one thread: the event loop
+ *                              |-- Contract        admits calls, guards callbacks, ends all waits
  *                              |-- PendingRequest  one request; performs the steps of its Attempts
  *                              |-- SessionPool     sequence numbers for this client's writes
  *                              |-- Login           the token; one LoginRound at a time
@@ -23,7 +24,8 @@
  * retries of gRPC are off, because {@code Attempts} has to know of every copy that was sent.
  *
  * <p>A new request needs a method in {@code Writes} or {@code Reads}, which makes its message, a
- * result that reads the response, and a method in {@code AsyncKv} and {@code KvClient}.
+ * result that reads the response, and a method in {@code AsyncKv} and {@code KvClient}. Each public
+ * method needs a case in {@code ClientContractTest}.
  */
 @NullMarked
 package raftkv.client;

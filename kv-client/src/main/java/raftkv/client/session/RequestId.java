@@ -1,5 +1,7 @@
 package raftkv.client.session;
 
+import java.util.Objects;
+
 /**
  * The id of a write, which makes retries take effect only once.
  *
@@ -10,6 +12,11 @@ package raftkv.client.session;
  *     may be reported as expired (safety rule 4.4)
  */
 public record RequestId(String clientId, long seqNum, long sessionStart) {
+  /** Rejects null. */
+  public RequestId {
+    Objects.requireNonNull(clientId, "clientId");
+  }
+
   /** Creates an id without a session start. */
   public RequestId(String clientId, long seqNum) {
     this(clientId, seqNum, 0);
