@@ -80,7 +80,7 @@ enum EtcdErrors {
   }
 
   /**
-   * The error for {@code hasleader}. A node that has had no leader since its start may only be the
+   * The error for the "hasleader" metadata. A node that has had no leader since its start may only be the
    * first to return after an outage. etcd accepts no clients in that state, so they keep trying.
    * This node turns them away with an error after which they do the same.
    */
