@@ -86,6 +86,16 @@ final class ErrorReader {
       return new ParsedError(other, sighting, details);
     }
 
+    /**
+     * This error for a write that an earlier call may have sent too. An outcome that was inferred
+     * from the reason covers only this copy (safety rule 3.3).
+     */
+    ParsedError ofPossibleRetry() {
+      boolean isInferred =
+          NEVER_PROPOSED.contains(failure.reason()) && find(details, "outcome").isEmpty();
+      return isInferred ? with(Outcome.UNKNOWN, failure.recovery()) : this;
+    }
+
     /** The exception of a call that is not a write. */
     KvException asException() {
       return new KvException(

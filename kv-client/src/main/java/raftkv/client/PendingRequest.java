@@ -215,7 +215,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
 
     @Override
     public void onFailure(ErrorReader.ParsedError error) {
-      ErrorReader.ParsedError explained = KeyFields.explain(error, message);
+      boolean hasGivenId = operation.given().requestId() != null;
+      ErrorReader.ParsedError explained =
+          KeyFields.explain(hasGivenId ? error.ofPossibleRetry() : error, message);
       // Never directly: a call may fail while it is being sent, in the middle of a step.
       engine.loop().executeIfOpen(() -> failed(copy, endpoint, retryingAfterLogin(explained)));
     }

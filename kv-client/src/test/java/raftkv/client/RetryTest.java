@@ -249,6 +249,23 @@ class RetryTest {
     assertThat(fixture.cluster().node(1).received()).hasSize(1);
   }
 
+  /** Safety rule 3.3: a node's transport refuses a call unread, so it names no outcome. */
+  @Test
+  void refusalWithoutAnOutcomeIsUnknownOnlyForAGivenId() {
+    KvClient pinned = fixture.clientFor(Duration.ofSeconds(20), 1);
+    Refusal unread = Refusal.of(Code.UNAVAILABLE, "OVERLOADED").retryAfterMillis(60_000);
+    fixture.cluster().node(1).next(Treatment.refuse(unread), Treatment.refuse(unread));
+    WriteOptions withId = WriteOptions.DEFAULT.withId(new RequestId("billing", 7), null);
+
+    KvException own = fixture.failureOf(() -> pinned.put("k", "v"));
+    KvException given = fixture.failureOf(() -> pinned.put("k", KvValue.of("v"), withId));
+
+    assertThat(own.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+    assertThat(given.outcome()).isEqualTo(Outcome.UNKNOWN);
+    assertThat(given.reason()).isEqualTo("OVERLOADED");
+    assertThat(given.isTransient()).isTrue();
+  }
+
   /**
    * Safety rule 4.7: a refusal is not stored as the answer, so the client retries with the same
    * number.
