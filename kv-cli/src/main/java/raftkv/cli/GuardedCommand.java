@@ -7,6 +7,8 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.ResultPrinter;
@@ -103,9 +105,10 @@ final class GuardedCommand {
       reportLoss(lock, exit, "the command was not started");
       return ExitCode.UNAVAILABLE;
     }
+    Countdown countdown = new Countdown(() -> timeToRun(lock), System::nanoTime);
     OptionalInt code =
         ChildProcess.start(words, Map.of(TOKEN, Long.toString(lock.token())), null)
-            .await(stop, () -> timeToRun(lock), () -> timeToExit(lock));
+            .await(stop, countdown::timeToRun, () -> timeToExit(lock));
     if (code.isEmpty()) {
       // Reported only now, because a write to stderr can block.
       reportLoss(lock, exit, "stopped the command, token " + lock.token());
@@ -130,5 +133,33 @@ final class GuardedCommand {
 
   private static Duration min(Duration one, Duration other) {
     return one.compareTo(other) < 0 ? one : other;
+  }
+
+  /**
+   * The time until the program must be stopped. A lease's time drops at once if the machine has
+   * slept or its clock was set forward, and only the next renewal tells which. So that renewal gets
+   * a moment to arrive, but never more time than the monotonic clock has left.
+   */
+  static final class Countdown {
+    private static final long RENEWAL_NANOS = 1_000_000_000L;
+
+    private final Supplier<Duration> byLease;
+    private final LongSupplier clock;
+    private long stopNanos;
+
+    Countdown(Supplier<Duration> byLease, LongSupplier clock) {
+      this.byLease = byLease;
+      this.clock = clock;
+      this.stopNanos = clock.getAsLong() + byLease.get().toNanos();
+    }
+
+    Duration timeToRun() {
+      long now = clock.getAsLong();
+      long leaseNanos = byLease.get().toNanos();
+      long left = stopNanos - now;
+      left = leaseNanos < 0 ? Math.min(left, RENEWAL_NANOS) : Math.max(left, leaseNanos);
+      stopNanos = now + left;
+      return Duration.ofNanos(left);
+    }
   }
 }

@@ -7,8 +7,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -17,6 +20,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.cli.common.ExitCode;
@@ -90,6 +94,30 @@ class GuardedCommandTest {
     assertThat(polls).hasValueLessThanOrEqualTo(60);
     assertThat(call.join().code()).isEqualTo(ExitCode.UNKNOWN);
     assertThat(call.join().err()).contains("not renewed in time");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // The lease's time to run at three checks, 600 ms apart, and then the program's.
+    "clock set forward,      -2500,  7000,  6400,  6400",
+    "sleep without network,  -2500, -2500, -2500,  -200",
+    "no renewal,              4400,  3800,  3200,  3200",
+  })
+  void commandOutlivesAJumpOfTheClockOnlyIfTheLeaseIsRenewed(
+      String event, long first, long second, long third, long expected) {
+    AtomicLong nanos = new AtomicLong();
+    AtomicLong lease = new AtomicLong(5_000);
+    var countdown = new GuardedCommand.Countdown(() -> Duration.ofMillis(lease.get()), nanos::get);
+    List<Long> times = new ArrayList<>();
+
+    for (long millis : List.of(first, second, third)) {
+      nanos.addAndGet(600_000_000);
+      lease.set(millis);
+      times.add(countdown.timeToRun().toMillis());
+    }
+
+    assertThat(times.subList(0, 2)).as(event).allMatch(time -> time > 0);
+    assertThat(times).as(event).endsWith(expected);
   }
 
   @ParameterizedTest
