@@ -51,8 +51,8 @@ import raftkv.client.session.Outcome;
           + " stops the command; a rejected line is reported and skipped.",
     })
 final class PutCommand implements Subcommand {
-  /** The file of --from is held in memory. This leaves room for the copies in flight. */
-  private static final int MAX_FROM_BYTES = 32 << 20;
+  /** The file of --from is held in memory. The rest of the heap is for the copies in flight. */
+  private static final long MAX_FROM_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
   private static final int ENTRY_OVERHEAD_BYTES = 128;
 
@@ -147,7 +147,9 @@ final class PutCommand implements Subcommand {
       for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
         heldBytes += ENTRY_OVERHEAD_BYTES + entry.bytes();
         if (heldBytes > MAX_FROM_BYTES) {
-          throw new UsageError(name + " is too large for --from: use 'kv-cli load --raw'");
+          throw new UsageError(
+              name
+                  + " is too large for --from: use 'kv-cli load --raw', or raise -Xmx in KV_JAVA_OPTS");
         }
         // Values that are not UTF-8 get a note of their own.
         doubts.add(

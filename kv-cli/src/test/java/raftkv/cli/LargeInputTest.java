@@ -3,8 +3,6 @@ package raftkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -57,13 +55,5 @@ class LargeInputTest {
     String txn = "put k v\n#";
 
     assertThat(call("txn", txn + " ".repeat(LIMIT - txn.length())).code()).isZero();
-  }
-
-  @Test
-  void largeFileIsLeftToLoad() {
-    String lines =
-        IntStream.range(0, 260_000).mapToObj(key -> key + " v\n").collect(Collectors.joining());
-
-    assertRefused(call("put --from -", lines), "kv-cli load --raw");
   }
 }

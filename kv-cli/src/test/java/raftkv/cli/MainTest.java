@@ -9,12 +9,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.common.ExitCode;
 import raftkv.client.KvValue;
@@ -52,10 +54,29 @@ class MainTest {
         .contains("internal error, please report it: java.lang.OutOfMemoryError: simulated");
   }
 
+  /** The last line repeats a key, so a file that was read to its end is refused for that. */
+  @ParameterizedTest
+  @CsvSource({"128m, kv-cli load --raw", "512m, duplicate key"})
+  void limitOfAFileGrowsWithTheHeap(String heap, String error) throws Exception {
+    Path file = directory.resolve("entries");
+    Files.write(file, IntStream.rangeClosed(0, 260_000).mapToObj(n -> n % 260_000 + " v").toList());
+
+    int code = run(heap, Main.class, List.of("put", "--from", file.toString()));
+
+    assertThat(code).isEqualTo(ExitCode.USAGE);
+    assertThat(Files.readString(directory.resolve("err"))).contains(error);
+    assertThat(fixture.cluster().store().applied()).isEmpty();
+  }
+
   private int run(Class<?> main, List<String> words) throws IOException, InterruptedException {
+    return run("128m", main, words);
+  }
+
+  private int run(String heap, Class<?> main, List<String> words)
+      throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+    command.addAll(List.of("-Xmx" + heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     command.addAll(words);
     ProcessBuilder builder =
