@@ -65,7 +65,7 @@ public final class Cli {
       terminal.message("  Try 'kv-cli --help'.");
       return ExitCode.USAGE;
     }
-    prepare(line, root, command);
+    prepare(line, command);
     int code = parseAndExecute(line, root, args.length == 0 ? new String[] {"--help"} : args);
     return terminal.out().checkError() ? withoutOutput(code, line.getParseResult()) : code;
   }
@@ -101,12 +101,12 @@ public final class Cli {
     try (Clients clients = new Clients()) {
       RootCommand root = new RootCommand(terminal, plain, clients);
       CommandLine line = new CommandLine(root);
-      prepare(line, root, null);
+      prepare(line, null);
       return line;
     }
   }
 
-  private void prepare(CommandLine line, RootCommand root, @Nullable String named) {
+  private void prepare(CommandLine line, @Nullable String named) {
     boolean all = named == null || NEEDING_ALL.contains(named);
     for (String name : Commands.names()) {
       // Building the model of a command takes milliseconds, so only the named one is built.

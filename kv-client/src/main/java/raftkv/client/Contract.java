@@ -111,6 +111,7 @@ final class Contract {
     }
   }
 
+  @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
   void finishBeforeClosing(CompletableFuture<Void> release) {
     if (releases.add(release)) {
       var unused = release.thenRun(() -> releases.remove(release));
