@@ -5,7 +5,7 @@ step_name=
 background=()
 logs=$(mktemp -d)
 trap finish EXIT
-trap 'exit 130' INT TERM
+trap 'exit 130' INT TERM HUP PIPE
 
 die() {
   echo "$0: $*" >&2
@@ -79,7 +79,7 @@ from_conda() {
 install_test_programs() {
   [ "$(id -u)" = 0 ] || die "needs root, to mount file systems and to create network namespaces"
   from_debian mkfs.ext4=e2fsprogs mkfs.btrfs=btrfs-progs mkfs.xfs=xfsprogs promtool=prometheus busybox=busybox-static \
-    chromium=chromium rclone=rclone ip=iproute2 openssl=openssl curl=curl script=bsdutils npm=npm
+    chromium=chromium rclone=rclone ip=iproute2 openssl=openssl curl=curl script=bsdutils npm=npm jq=jq ps=procps
   bench/peers.sh etcd etcdctl
 }
 
@@ -104,6 +104,7 @@ without_skips() {
   rm -rf ./*/target/{surefire,failsafe}-reports
   "$@"
   if grep -r --include='TEST-*.xml' '<skipped type=' ./*/target/*-reports; then die "these tests were skipped"; fi
+  grep -rq --include='TEST-*.xml' '<testcase ' ./*/target/*-reports || die "no test ran"
 }
 
 build_packages() { JAVA_HOME=$java25 mvn -B -q -Pdist -Dmaven.test.skip -pl dist -am package; }

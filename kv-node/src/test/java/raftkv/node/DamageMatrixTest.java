@@ -103,6 +103,7 @@ final class DamageMatrixTest {
   }
 
   @Tag("long")
+  @Tag("release")
   @Test
   void recoversOnlyIfEveryEntryHasAnIntactCopy() {
     int recovered = 0;

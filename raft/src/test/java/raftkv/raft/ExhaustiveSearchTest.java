@@ -151,6 +151,7 @@ class ExhaustiveSearchTest {
   }
 
   @Tag("long")
+  @Tag("release")
   @ParameterizedTest
   @MethodSource("largerScenes")
   @Execution(ExecutionMode.CONCURRENT)

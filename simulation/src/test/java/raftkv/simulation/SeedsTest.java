@@ -73,6 +73,7 @@ class SeedsTest {
 
   /** Also checks coverage: each kind of event has to happen in at least one seed. */
   @Tag("long")
+  @Tag("release")
   @Test
   void hundredsOfSeedsPassAndCoverAllEvents() throws Exception {
     EventCounts total = run(Scenario.ofLevel(FormatLevel.NEWEST.number()), EXHAUSTIVE ? 210 : 80);

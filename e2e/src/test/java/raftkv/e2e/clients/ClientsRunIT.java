@@ -36,6 +36,7 @@ import raftkv.e2e.kill.Gaps;
  * leader is killed, and {@code lock.seconds} the TTL of the locks, which must outlast any stall.
  */
 @Tag("long")
+@Tag("release")
 class ClientsRunIT {
   private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("run.seconds", 30));
   private static final Duration KILL_EVERY = Duration.ofSeconds(Long.getLong("kill.seconds", 5));

@@ -30,6 +30,7 @@ import raftkv.proto.etcd.WatchResponse;
  * and a wrong answer is found.
  */
 @Tag("long")
+@Tag("release")
 class ServerComparisonIT {
   private static final int PROGRAMS = 1_000;
   private static final int JOBS = 32;

@@ -12,6 +12,7 @@ import raftkv.e2e.cluster.Waiting;
 /** Follows the recipe that purges a secret, and searches all files for it. */
 @Tag("long")
 @Timeout(600)
+@Tag("release")
 final class PurgeIT extends ExamplesFixture {
   private static final String RECIPE = "recovery#purge-a-leaked-secret";
   private static final String SECRET = "correct-horse-battery-staple";

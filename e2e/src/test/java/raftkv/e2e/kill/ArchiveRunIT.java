@@ -48,6 +48,7 @@ import raftkv.e2e.cluster.Program;
  * limited in time, since that depends on the machine.
  */
 @Tag("long")
+@Tag("release")
 class ArchiveRunIT {
   private static final boolean IS_FULL = Integer.getInteger("rounds") != null;
   private static final int ROUNDS = Integer.getInteger("rounds", 1);

@@ -24,6 +24,7 @@ import raftkv.e2e.cluster.NodeProcess;
  * All cases share one cluster and one load, whose history is checked at the end.
  */
 @Tag("long")
+@Tag("release")
 class InterruptedChangesIT {
   private static final int FIRST_JOINER = 4;
   private static final int STORED_KEYS = 1_000;

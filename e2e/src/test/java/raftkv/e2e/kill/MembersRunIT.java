@@ -27,6 +27,7 @@ import raftkv.e2e.cluster.Operator;
  * The clients of {@code kv-client} know only the first node and discover the others.
  */
 @Tag("long")
+@Tag("release")
 class MembersRunIT {
   private static final int WRITES_BETWEEN = 100;
 
