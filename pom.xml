@@ -587,7 +587,7 @@
         </plugins>
       </build>
     </profile>
-    <!-- The tests with the tag "long", and only these. Those that also have the tag "release" are left to .ci/release. -->
+    <!-- Only the tests with the tag "long". Those that also have the tag "release" are left to .ci/release. -->
     <profile>
       <id>long</id>
       <properties>

@@ -39,6 +39,7 @@ import raftkv.e2e.cluster.PausedThread;
  * agree, the shipped alert must fire, and the runbook's remedy must clear all of them.
  */
 @Tag("long")
+@Tag("release")
 class ClusterHealthIT {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final long DISK_BYTES = 1L << 30;

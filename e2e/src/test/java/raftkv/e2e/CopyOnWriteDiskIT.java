@@ -33,6 +33,7 @@ import raftkv.proto.kv.v1.StatusResponse;
  * is filled to the last byte, so that the next write into a preallocated segment fails.
  */
 @Tag("long")
+@Tag("release")
 class CopyOnWriteDiskIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;

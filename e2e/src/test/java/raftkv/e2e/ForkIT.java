@@ -24,6 +24,7 @@ import raftkv.e2e.cluster.Program;
 
 /** Goal: after a member was rolled back, the only copy of acknowledged writes can be restored. */
 @Tag("long")
+@Tag("release")
 class ForkIT {
   private static final int FORKED = 17;
   private static final int ONLY_WRITES = 50;

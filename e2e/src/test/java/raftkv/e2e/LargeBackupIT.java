@@ -22,6 +22,7 @@ import raftkv.e2e.cluster.Program;
 
 /** Goal: the tools handle data that is larger than their heap. */
 @Tag("long")
+@Tag("release")
 class LargeBackupIT {
   private static final Map<String, String> SMALL_HEAP = Map.of("KV_HEAP", "64m");
   private static final int KEYS = Boolean.getBoolean("exhaustive") ? 1_000 : 600;

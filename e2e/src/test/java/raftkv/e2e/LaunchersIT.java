@@ -168,6 +168,7 @@ class LaunchersIT {
    */
   @Test
   @Tag("long")
+  @Tag("release")
   void archivesAreMadeForACopyAndNothingElseIsLeft() throws IOException {
     Path home = directory.resolve("a path");
     copied("kv-server", home);

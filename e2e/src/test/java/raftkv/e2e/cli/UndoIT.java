@@ -155,6 +155,7 @@ class UndoIT {
 
   /** The values are larger than the heap that the launcher gives kv-cli. */
   @Test
+  @Tag("release")
   void oneHundredThousandKeysAreRevertedAroundAWriter() throws IOException {
     putKeys(1_000);
     byte[] large = new byte[1_400_000];

@@ -43,6 +43,7 @@ import raftkv.proto.etcd.RangeRequest;
  * their number.
  */
 @Tag("long")
+@Tag("release")
 class EtcdExportIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String ROOT = "--user=root:" + PASSWORD;

@@ -15,6 +15,7 @@ import raftkv.e2e.cluster.Program;
 
 /** A program with etcd3, etcd's client for Node, sees the same on ours as on a real etcd. */
 @Tag("long")
+@Tag("release")
 class NodeIT {
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 

@@ -21,6 +21,7 @@ import raftkv.e2e.cluster.NodeProcess;
 /** The heap does not limit the total size of large values. No write is retried here. */
 @Tag("long")
 @Tag("limits")
+@Tag("release")
 class CapacityIT {
   private static final int WRITERS = 3;
 

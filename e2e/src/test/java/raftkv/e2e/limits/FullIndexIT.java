@@ -19,6 +19,7 @@ import raftkv.e2e.cluster.NodeProcess;
 /** A heap that small values have filled still suffices to recover (ADR 62). */
 @Tag("long")
 @Tag("limits")
+@Tag("release")
 class FullIndexIT {
   private static final String HEAP = "128m";
   private static final int VALUE_BYTES = 400;

@@ -13,6 +13,7 @@ import raftkv.e2e.cluster.NodeProcess;
 /** With default memory, every node answers the list that a restarting kube-apiserver sends. */
 @Tag("long")
 @Tag("limits")
+@Tag("release")
 class LargeListIT {
   @RegisterExtension static final MonitoredCluster CLUSTER = MonitoredCluster.withDefaultMemory();
 

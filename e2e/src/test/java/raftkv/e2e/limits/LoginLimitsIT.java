@@ -15,6 +15,7 @@ import raftkv.e2e.cluster.HttpSocket.Response;
 /** Many logins on the leader at once. Each costs as much processor time as thousands of puts. */
 @Tag("long")
 @Tag("limits")
+@Tag("release")
 class LoginLimitsIT {
   private static final int CLIENTS = 200;
   private static final int USERS = 8;

@@ -53,6 +53,7 @@ import raftkv.service.OutboundBudget;
 @Tag("long")
 @Tag("limits")
 @SuppressWarnings("try")
+@Tag("release")
 class RetainedHeapIT {
   private static final long HEAP_BYTES = 128 << 20;
 
