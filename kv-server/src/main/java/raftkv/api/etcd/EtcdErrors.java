@@ -80,9 +80,9 @@ enum EtcdErrors {
   }
 
   /**
-   * The error for the "hasleader" metadata. A node that has had no leader since its start may only be the
-   * first to return after an outage. etcd accepts no clients in that state, so they keep trying.
-   * This node turns them away with an error after which they do the same.
+   * The error for the "hasleader" metadata. A node that has had no leader since its start may only
+   * be the first to return after an outage. etcd accepts no clients in that state, so they keep
+   * trying. This node turns them away with an error after which they do the same.
    */
   static StatusRuntimeException leaderless(boolean hadLeader, boolean hasStarted) {
     StatusRuntimeException error = (hadLeader ? NO_LEADER : STARTING).status();
