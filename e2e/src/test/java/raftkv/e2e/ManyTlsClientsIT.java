@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import raftkv.e2e.cluster.RunsAlone;
  * take two minutes on two cores: {@code -Dtest.clients=1000}.
  */
 @RunsAlone
+@Tag("release")
 class ManyTlsClientsIT {
   private static final int CLIENTS = Integer.getInteger("test.clients", 200);
 
