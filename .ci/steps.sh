@@ -16,9 +16,10 @@ die() {
 
 minutes() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
 
-# Prints how long the current step took, if there is one. `grep '^-- '` on a log lists all times.
+# Prints how long the current step took, if there is one. `grep '^-- '` on a log lists all times. Maven's output ends in
+# the middle of a line.
 end_step() {
-  [ -z "$step_name" ] || echo "-- $(minutes $((SECONDS - step_started))) $step_name"
+  [ -z "$step_name" ] || printf '\n-- %s %s\n' "$(minutes $((SECONDS - step_started)))" "$step_name"
   step_name=
 }
 
