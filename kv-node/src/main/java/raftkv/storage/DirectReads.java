@@ -135,6 +135,10 @@ final class DirectReads {
 
   /** Found by name, because the compiler warns about every class of {@code jdk.unsupported}. */
   private static OpenOption directOption() {
+    if (FileDisk.WINDOWS) {
+      // Opening a file that way leaves a handle open, and the file can then not be deleted.
+      throw new UnsupportedOperationException("it is not used on Windows");
+    }
     try {
       return (OpenOption)
           Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);

@@ -33,7 +33,7 @@ import raftkv.storage.io.IoCause;
  */
 public final class FileDisk implements Disk {
   /** Windows has no file modes, and Java cannot open a directory there to force it. */
-  private static final boolean WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
+  static final boolean WINDOWS = System.getProperty("os.name", "").startsWith("Windows");
 
   /** The files hold keys and values unencrypted, so only their owner may read them. */
   static final FileAttribute<?>[] FILE_MODE = mode("rw-------");
