@@ -15,10 +15,13 @@ public enum FormatLevel {
   ON_DISK,
 
   /** Level 4 lets an operator allow transactions of more than 128 operations. */
-  LARGE_TXNS;
+  LARGE_TXNS,
+
+  /** Level 5 replicates margins and budgets that were fixed, or each node's own. */
+  MARGINS;
 
   /** The newest level that this release knows. */
-  public static final FormatLevel NEWEST = LARGE_TXNS;
+  public static final FormatLevel NEWEST = MARGINS;
 
   private static final FormatLevel[] BY_NUMBER = values();
 
