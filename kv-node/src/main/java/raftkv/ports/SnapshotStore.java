@@ -104,7 +104,8 @@ public interface SnapshotStore {
     /**
      * Reports, on any thread, whether the snapshot can be received. Called before the first piece.
      *
-     * @param refused called instead of {@code admitted}, or later as soon as a piece is refused
+     * @param refused called instead of {@code admitted}, or later as soon as a piece or the whole
+     *     file is refused, and then before {@link #finish} reports it
      */
     void whenAdmitted(Runnable admitted, Consumer<Received.Refused> refused);
 

@@ -203,6 +203,31 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     assertRecovers();
   }
 
+  /**
+   * Buffered data is written after the last piece, and files take a little more than the stream.
+   */
+  @Test
+  void aTransferThatRunsOutOfSpaceAtItsEndIsReplacedByASmallerOne() {
+    retainedLogBytes = 0;
+    start("hot");
+    touch("hot");
+    wipeThird();
+    third.disk.capacity(8 * DISK_BYTES);
+    long tooLarge = leader.probe.snapshots.newest().sizeBytes();
+    third.start();
+    third.disk.guard(
+        call -> {
+          boolean hasAllPieces = network.snapshotBytes > 0 && network.snapshotBytes % tooLarge == 0;
+          if (hasAllPieces && call.startsWith("write ") && call.contains(".received")) {
+            throw new IOException("No space left on device");
+          }
+        });
+
+    awaitAgreement();
+
+    assertThat(network.snapshotBytes).isBetween(tooLarge + 1, 2 * tooLarge - 1);
+  }
+
   @Test
   void aFollowerThatStaysFullRequestsSnapshotsLessAndLessOften() {
     start("hot");

@@ -347,7 +347,8 @@ final class SnapshotReceiving {
             } else {
               finishing = true;
               sender = delivered;
-              incoming.finish(inbox::snapshotReceived);
+              // Queued behind a decline, which tells the sender how much space is missing.
+              incoming.finish(how -> inbox.onLoop(() -> inbox.snapshotReceived(how)));
             }
           });
     }

@@ -136,6 +136,9 @@ final class SnapshotReceiver implements Incoming {
   private Received end() {
     Received received = failure == null ? verifyAndName() : new Received.Failed(failure);
     drop();
+    if (received instanceof Received.Refused refused) {
+      whenRefused.accept(refused);
+    }
     return received;
   }
 
