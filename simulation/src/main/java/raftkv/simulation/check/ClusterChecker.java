@@ -336,6 +336,11 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   }
 
   @Override
+  public void fenceFound(NodeId node) {
+    corrupted.fenceFound(node);
+  }
+
+  @Override
   public void flipped(NodeId node) {
     corrupted.flipped(node);
   }

@@ -23,6 +23,9 @@ final class CorruptedStates {
 
   private final boolean[] fenced;
 
+  /** By node: whether it has ever raised a fence, which a former volume may still have. */
+  private final boolean[] wasFenced;
+
   /** By node: the last index at which its state is known to have been wrong. */
   private final long[] wrongUntil;
 
@@ -35,6 +38,7 @@ final class CorruptedStates {
     this.violations = violations;
     this.wrong = new boolean[nodes + 1];
     this.fenced = new boolean[nodes + 1];
+    this.wasFenced = new boolean[nodes + 1];
     this.wrongUntil = new long[nodes + 1];
     for (int node = 0; node <= nodes; node++) {
       ahead.add(new TreeMap<>());
@@ -51,6 +55,12 @@ final class CorruptedStates {
           CHECKER, "node " + node + " raises a fence although its state is right: " + fence);
     }
     fenced[node.value()] = true;
+    wasFenced[node.value()] = true;
+  }
+
+  /** A fence returns with its volume. One that the node never raised excuses nothing. */
+  void fenceFound(NodeId node) {
+    fenced[node.value()] = wasFenced[node.value()];
   }
 
   /** The node's state was replaced, by a restart or a snapshot. */

@@ -267,6 +267,8 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   public FenceStore fences(FenceStore fences) {
     if (fences.raised() == null) {
       environment.observer().fenceLowered(environment.id());
+    } else {
+      environment.observer().fenceFound(environment.id());
     }
     return new ObservedFenceStore(fences, environment, lifetime);
   }

@@ -74,6 +74,9 @@ public interface PortObserver {
   /** The node's disk holds no fence any more. */
   void fenceLowered(NodeId node);
 
+  /** The node starts on a volume that has a fence. */
+  void fenceFound(NodeId node);
+
   /** The node's state is wrong from the next applied entry on. */
   void flipped(NodeId node);
 
