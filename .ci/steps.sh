@@ -57,10 +57,13 @@ await_background() {
 
 # --- programs
 
-# from_debian PROGRAM=PACKAGE[,PACKAGE]...: installs the packages of each program that is not on the PATH.
+# from_debian PROGRAM=PACKAGE[,PACKAGE]...: installs the packages of each program that is not on the PATH. A
+# library is named by the full path of one of its files.
 from_debian() {
   local entry packages=
-  for entry; do command -v "${entry%=*}" >/dev/null || packages="$packages ${entry#*=}"; done
+  for entry; do
+    command -v "${entry%=*}" >/dev/null || [[ $entry = /* && -e ${entry%=*} ]] || packages="$packages ${entry#*=}"
+  done
   [ -n "$packages" ] || return 0
   packages=${packages//,/ }
   [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || die "install these packages:$packages"
@@ -83,6 +86,8 @@ install_test_programs() {
     chromium=chromium rclone=rclone ip=iproute2 openssl=openssl curl=curl script=bsdutils npm=npm jq=jq ps=procps
   bench/peers.sh etcd etcdctl
 }
+
+install_cloud_compiler() { from_debian gcc=gcc /usr/include/openssl/ssl.h=libssl-dev; }
 
 # The packages ship Java 25, so nodes are tested on it. JAVA25_HOME names a JDK that is not in /usr/lib/jvm.
 find_java25() {

@@ -1,0 +1,257 @@
+"""A cluster of raft-kv or etcd on simulated machines. Both get the same hardware and the same client."""
+
+import contextlib
+import http.client
+import itertools
+import json
+import os
+import signal
+import ssl
+import subprocess
+import time
+from collections.abc import Callable, Iterable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, TypeVar
+
+from hardware import GP3, Device, Host, Speed, run
+
+T = TypeVar("T")
+R = TypeVar("R")
+SOURCE_TREE = Path(__file__).resolve().parents[2]
+ZONES_MS = 1.5
+KEY = {"key": "eA=="}
+
+
+def together(*jobs: Callable[[], R]) -> list[R]:
+    with ThreadPoolExecutor(len(jobs)) as pool:
+        return [future.result() for future in [pool.submit(job) for job in jobs]]
+
+
+def each(items: Iterable[T], job: Callable[[T], R]) -> list[R]:
+    return together(*[lambda item=item: job(item) for item in items])
+
+
+def seconds_until(condition: Callable[[], object], patience: float) -> float:
+    """Returns infinity if the condition does not hold in time."""
+    begin = time.monotonic()
+    while time.monotonic() - begin < patience:
+        if condition():
+            return time.monotonic() - begin
+        time.sleep(0.05)
+    return float("inf")
+
+
+@dataclass(frozen=True)
+class System:
+    """A built source tree of raft-kv, or etcd's binary."""
+
+    label: str
+    path: Path
+
+    @property
+    def is_etcd(self) -> bool:
+        return self.label == "etcd"
+
+
+@dataclass(frozen=True)
+class Result:
+    """What load.c prints. gap_ms is the longest time without a success."""
+
+    ok: int
+    failed: int
+    seconds: float
+    p50_ms: float
+    p99_ms: float
+    gap_ms: float
+    mb: float
+
+    @property
+    def per_second(self) -> float:
+        return self.ok / self.seconds
+
+
+class Node:
+    def __init__(self, cluster: "Cluster", host: Host) -> None:
+        self.cluster = cluster
+        self.host = host
+        self.id = host.number
+        self.system = cluster.system
+        self.process: subprocess.Popen[bytes] | None = None
+
+    def start(self, *options: str) -> None:
+        command = self._etcd_command() if self.system.is_etcd else [*self._raftkv_command(), *options]
+        with (self.cluster.logs / f"{self.cluster.name}-{self.id}.log").open("a") as log:
+            self.process = subprocess.Popen(
+                self.host.within_limits(*command, "--data-dir", self.host.volume / "data"),
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                env={name: value for name, value in os.environ.items() if not name.startswith("ETCD_")},
+            )
+
+    def _raftkv_command(self) -> list[str]:
+        founders = self.cluster.founders
+        words = f"--id {self.id} --port 2379 --listen 0.0.0.0 --advertise {self.host.address}:2379"
+        if self in founders:
+            words += " --peers " + ",".join(f"{node.id}={node.host.address}:2379" for node in founders)
+        else:
+            words += f" --join {founders[0].host.address}:2379"
+        if self.cluster.certificates:
+            own = self.cluster.certificates / f"node{self.id}"
+            words += f" --tls-cert {own}/tls.crt --tls-key {own}/tls.key --tls-ca {own}/ca.crt"
+        return [f"{self.system.path}/bin/kv-server", *words.split()]
+
+    def _etcd_command(self) -> list[str]:
+        scheme = "https" if self.cluster.certificates else "http"
+        members = self.cluster.nodes[: max(len(self.cluster.founders), self.id)]
+        own_url = f"{scheme}://{self.host.address}"
+        # The snapshot count is the default since etcd 3.6.
+        words = (
+            f"--name n{self.id} --snapshot-count 10000 --listen-client-urls {scheme}://0.0.0.0:2379"
+            f" --advertise-client-urls {own_url}:2379 --listen-peer-urls {own_url}:2380"
+            f" --initial-advertise-peer-urls {own_url}:2380 --initial-cluster "
+        ) + ",".join(f"n{node.id}={scheme}://{node.host.address}:2380" for node in members)
+        if self not in self.cluster.founders:
+            words += " --initial-cluster-state existing"
+        if self.cluster.certificates:
+            own = self.cluster.certificates / f"node{self.id}"
+            for side in "--", "--peer-":
+                words += f" {side}cert-file {own}/tls.crt {side}key-file {own}/tls.key"
+                words += f" {side}trusted-ca-file {own}/ca.crt {side}client-cert-auth"
+        return [str(self.system.path), *words.split()]
+
+    def is_running(self) -> bool:
+        return self.process is not None and self.process.poll() is None
+
+    def stop(self, how: signal.Signals = signal.SIGKILL) -> None:
+        if self.process:
+            self.process.send_signal(how)
+            self.process.wait()
+
+    def post(self, path: str, body: object, timeout: float = 5) -> dict[str, Any]:
+        """Calls etcd's JSON API. Returns an empty object if the call fails."""
+
+        def call() -> dict[str, Any]:
+            self.host.adopt_thread()
+            failures = contextlib.suppress(OSError, http.client.HTTPException)
+            with failures, contextlib.closing(self.cluster.local_connection(timeout)) as connection:
+                connection.request("POST", path, json.dumps(body), {"Content-Type": "application/json"})
+                response = connection.getresponse()
+                if response.status == 200:
+                    return json.loads(response.read())
+            return {}
+
+        return together(call)[0]
+
+    def status(self) -> dict[str, Any]:
+        return self.post("/v3/maintenance/status", {})
+
+    def serves(self) -> bool:
+        return bool(self.post("/v3/kv/range", KEY, timeout=2))
+
+    def await_serving(self) -> None:
+        if seconds_until(self.serves, 180) > 180:
+            raise RuntimeError(f"node {self.id} of {self.cluster.name} does not serve")
+
+    def load(
+        self,
+        operation: str,
+        seconds: float = 600,
+        *,
+        size: int = 256,
+        keys: int = 25_000,
+        in_flight: int = 1,
+        rate: float = 0,
+        count: int = 1 << 30,
+    ) -> Result:
+        """Runs load.c on this node's host. Each size of values has its own keys."""
+        count = min(count, {"fill": keys, "page": keys // 500}.get(operation, count))
+        if operation in ("list", "watch", "snapshot"):
+            count = 1
+        arguments = [operation, f"k{size}", keys, size, 1000 if rate else in_flight, rate, seconds, count]
+        tls = [self.cluster.certificates / "client-load"] if self.cluster.certificates else []
+        return Result(**json.loads(self.host.run(self.cluster.work / "load", "127.0.0.1", *arguments, *tls)))
+
+
+class Cluster:
+    """Founders on gp3 volumes in three zones, and spare hosts for nodes that join. `undo` removes it all."""
+
+    def __init__(
+        self,
+        undo: contextlib.ExitStack,
+        system: System,
+        work: Path,
+        logs: Path,
+        *,
+        size: int,
+        spare: int,
+        mtu: int,
+        tls: bool,
+    ) -> None:
+        self.system = system
+        self.work = work
+        self.logs = logs
+        self.wire = Device(undo, "unshare", "-n", work / "wire", size + spare)
+        self.name = f"{system.label}-{self.wire.process.pid}"
+        self.nodes = [Node(self, Host(undo, work, self.wire, number + 1, mtu)) for number in range(size + spare)]
+        self.founders = self.nodes[:size]
+        self.certificates = self._issue_certificates() if tls else None
+        undo.callback(each, self.nodes, Node.stop)
+        self.set_speed(GP3)
+        self.set_network(ZONES_MS)
+
+    def _issue_certificates(self) -> Path:
+        directory = self.work / f"{self.name}-certificates"
+        names = ",".join(f"{node.id}={node.host.address}" for node in self.nodes)
+        run(SOURCE_TREE / "bin/kv-server", "cert", "init", "--dir", directory, "--nodes", names)
+        run(SOURCE_TREE / "bin/kv-server", "cert", "client", "--dir", directory, "load")
+        return directory
+
+    def local_connection(self, timeout: float) -> http.client.HTTPConnection:
+        if not self.certificates:
+            return http.client.HTTPConnection("127.0.0.1", 2379, timeout)
+        files = self.certificates / "client-load"
+        context = ssl.create_default_context(cafile=files / "ca.crt")
+        context.load_cert_chain(files / "tls.crt", files / "tls.key")
+        return http.client.HTTPSConnection("localhost", 2379, timeout=timeout, context=context)
+
+    def start(self) -> None:
+        for node in self.founders:
+            node.start()
+        each(self.founders, Node.await_serving)
+
+    def set_speed(self, speed: Speed) -> None:
+        for node in self.nodes:
+            node.host.set_speed(speed)
+
+    def set_path(self, one: Node, other: Node, round_trip_ms: float, loss_percent: float = 0) -> None:
+        for source, target in (one, other), (other, one):
+            self.wire.ask("path", source.id, target.id, round_trip_ms / 2, loss_percent)
+
+    def set_distance(self, node: Node, round_trip_ms: float, loss_percent: float = 0) -> None:
+        for other in self.nodes:
+            self.set_path(node, other, round_trip_ms, loss_percent)
+
+    def set_network(self, round_trip_ms: float, loss_percent: float = 0, mbit: float = 0) -> None:
+        for one, other in itertools.combinations(self.nodes, 2):
+            self.set_path(one, other, round_trip_ms, loss_percent)
+        for node in self.nodes:
+            self.wire.ask("uplink", node.id, mbit, 50)
+
+    def term(self) -> int:
+        return max(int(node.status().get("raftTerm", 0)) for node in self.nodes if node.is_running())
+
+    def leader(self) -> Node:
+        deadline = time.monotonic() + 60
+        while time.monotonic() < deadline:
+            for node in filter(Node.is_running, self.nodes):
+                status = node.status()
+                if status and status.get("leader") == status["header"]["member_id"]:
+                    return node
+            time.sleep(0.2)
+        raise RuntimeError(f"{self.name} has no leader")
+
+    def follower(self) -> Node:
+        return self.founders[self.leader().id % len(self.founders)]

@@ -1,0 +1,79 @@
+"""One run of a case: its clusters, the figures that it records, and the limits that this tree must keep."""
+
+import contextlib
+import statistics
+import threading
+from collections import defaultdict
+from collections.abc import Generator, Iterator
+from pathlib import Path
+
+from cluster import Cluster, System, each
+
+THIS_TREE = "raftkv"
+
+
+class Session:
+    def __init__(self, systems: list[System], rounds: int, seconds: int, work: Path, logs: Path) -> None:
+        self.systems = systems
+        self.rounds = rounds
+        self.seconds = seconds
+        self.work = work
+        self.logs = logs
+        self.misses: list[str] = []
+        self._figures: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
+        self._lock = threading.Lock()
+
+    @contextlib.contextmanager
+    def cluster(
+        self, system: System, *, size: int = 3, spare: int = 0, mtu: int = 9001, tls: bool = False
+    ) -> Generator[Cluster]:
+        """Yields a cluster whose nodes have not started."""
+        with contextlib.ExitStack() as undo:
+            yield Cluster(undo, system, self.work, self.logs, size=size, spare=spare, mtu=mtu, tls=tls)
+
+    @contextlib.contextmanager
+    def clusters(self, *, spare: int = 0, mtu: int = 9001, tls: bool = False) -> Generator[list[Cluster]]:
+        """Yields a running cluster of each system."""
+        with contextlib.ExitStack() as undo:
+            clusters = [undo.enter_context(self.cluster(it, spare=spare, mtu=mtu, tls=tls)) for it in self.systems]
+            each(clusters, Cluster.start)
+            yield clusters
+
+    def in_turns(self, clusters: list[Cluster]) -> Iterator[Cluster]:
+        """Yields each cluster once per round, and another one first each time."""
+        for first in range(self.rounds):
+            for offset in range(len(clusters)):
+                yield clusters[(first + offset) % len(clusters)]
+
+    def record(self, cluster: Cluster, name: str, value: float, at_most: float | None = None) -> None:
+        """The limit applies only to this tree. Limits are counts or generous deadlines, never speeds."""
+        label = cluster.system.label
+        with self._lock:
+            self._figures[name][label].append(value)
+            print(f"{label}: {name}: {format_number(value)}", flush=True)
+            if at_most is not None and label == THIS_TREE and value > at_most:
+                self.misses.append(f"{name}: {format_number(value)}, but at most {at_most} is allowed")
+
+    def table(self) -> str:
+        """Each system's median and range, and the median of this tree's ratios to each other system."""
+        others = [system.label for system in self.systems if system.label != THIS_TREE]
+        rows = [["", THIS_TREE, *(title for other in others for title in (other, "ratio"))]]
+        rows.append(["---"] * len(rows[0]))
+        for name, values in self._figures.items():
+            ours = values[THIS_TREE]
+            rows.append([name, summary(ours)])
+            for other in others:
+                ratios = [one / its for one, its in zip(ours, values[other], strict=False) if its]
+                rows[-1] += [summary(values[other]), f"{statistics.median(ratios):.2f}" if ratios else ""]
+        return "\n".join(f"| {' | '.join(row)} |" for row in rows)
+
+
+def format_number(value: float) -> str:
+    return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+
+
+def summary(values: list[float]) -> str:
+    if len(set(values)) < 2:
+        return "".join(map(format_number, set(values)))
+    low, median, high = (format_number(pick(values)) for pick in (min, statistics.median, max))
+    return f"{median} ({low} to {high})"

@@ -1,0 +1,145 @@
+"""Cases that measure speed. The systems take turns, on clusters that stay up."""
+
+import signal
+from collections.abc import Callable
+from functools import partial
+
+from cluster import ZONES_MS, Cluster, Node, Result, each, together
+from hardware import GP3, SMALL, UNLIMITED, Speed
+from session import Session
+
+PAGE_BYTES = 4096
+
+
+def warm_up(cluster: Cluster) -> None:
+    """Lets the JIT compiler finish."""
+    seconds = 3 if cluster.system.is_etcd else 35
+    together(
+        *[partial(node.load, "put", seconds, in_flight=16) for node in cluster.founders],
+        *[partial(node.load, "get", seconds, in_flight=2) for node in cluster.founders],
+        partial(cluster.follower().load, "watch", seconds / 3),
+    )
+
+
+def succeeded(result: Result) -> Result:
+    if result.failed or not result.ok:
+        raise RuntimeError(f"a load failed: {result}")
+    return result
+
+
+def follower(session: Session) -> None:
+    """What two of three clients see, across zones and across regions."""
+    with session.clusters() as clusters:
+        for cluster in clusters:
+            warm_up(cluster)
+        for round_trip in ZONES_MS, 70:
+            for cluster in session.in_turns(clusters):
+                cluster.set_network(round_trip)
+                leader, node = cluster.leader(), cluster.follower()
+                for role, target in ("the leader", leader), ("a follower", node):
+                    for operation in "put", "get":
+                        result = succeeded(target.load(operation, 2 if operation == "put" else 1))
+                        session.record(cluster, f"{round_trip} ms: {operation} on {role}, p50 ms", result.p50_ms)
+                events, _ = together(partial(node.load, "watch", 4), partial(leader.load, "put", 4, rate=10))
+                session.record(cluster, f"{round_trip} ms: event on a follower, p50 ms", succeeded(events).p50_ms)
+        for cluster in session.in_turns(clusters):
+            result = succeeded(cluster.follower().load("put", 5, in_flight=1000))
+            session.record(cluster, "70 ms: puts/s through a follower, 1,000 in flight", result.per_second)
+
+
+def zones(session: Session) -> None:
+    """Three zones and mutual TLS, with clients on all nodes, on two kinds of volume."""
+
+    def on_all_nodes(cluster: Cluster, load: Callable[[Node], Result]) -> list[Result]:
+        return [succeeded(result) for result in each(cluster.founders, load)]
+
+    with session.clusters(tls=True) as clusters:
+        for cluster in clusters:
+            warm_up(cluster)
+        for volume, speed in ("gp3", GP3), ("small volume", SMALL):
+            for cluster in session.in_turns(clusters):
+                cluster.set_speed(speed)
+                results = on_all_nodes(cluster, lambda node: node.load("put", 4, rate=50))
+                session.record(cluster, f"{volume}: 150 puts/s, p50 ms", max(it.p50_ms for it in results))
+                session.record(cluster, f"{volume}: 150 puts/s, p99 ms", max(it.p99_ms for it in results))
+                loads = [("put", 256), ("put", PAGE_BYTES)] + [("get", 256)] * (speed == GP3)
+                for operation, size in loads:
+                    load = partial(Node.load, operation=operation, seconds=3, size=size, in_flight=64)
+                    total = sum(result.per_second for result in on_all_nodes(cluster, load))
+                    session.record(cluster, f"{volume}: {operation}s/s of {size} bytes, 192 in flight", total)
+
+
+def fill(cluster: Cluster, keys: int) -> None:
+    """Stores values of 4 KiB, and overwrites other keys until a start no longer reads those as part of the log."""
+    cluster.set_speed(UNLIMITED)
+    leader = cluster.leader()
+    succeeded(leader.load("fill", 1800, size=PAGE_BYTES, keys=keys, in_flight=128))
+    if not cluster.system.is_etcd:
+        succeeded(leader.load("put", size=65536, keys=1, count=5500, in_flight=32))
+
+
+def reboot(node: Node, speed: Speed) -> None:
+    node.host.set_speed(UNLIMITED)
+    node.stop(signal.SIGTERM)
+    node.host.drop_page_cache()
+    node.start()
+    node.await_serving()
+    node.host.set_speed(speed)
+
+
+def record_cold_read(session: Session, node: Node, name: str, operation: str, keys: int, speed: Speed) -> None:
+    """The floor is the time in which the volume could deliver the values."""
+    reboot(node, speed)
+    result = succeeded(node.load(operation, size=PAGE_BYTES, keys=keys))
+    megabytes = keys * PAGE_BYTES / 1e6
+    if result.mb < megabytes:
+        raise RuntimeError(f"{name} is incomplete: {result}")
+    session.record(node.cluster, f"{name}, s", result.seconds)
+    session.record(node.cluster, f"{name}, times the floor", result.seconds / (megabytes / speed.mb_per_second))
+
+
+def cold(session: Session) -> None:
+    """One node reads 100 MB of values of 4 KiB after a reboot. etcd reads its whole file when it starts."""
+    keys = 25_000
+    for system in session.systems:
+        with session.cluster(system, size=1) as cluster:
+            cluster.start()
+            fill(cluster, keys)
+            node = cluster.leader()
+            for _ in range(session.rounds):
+                for name, operation in ("list", "list"), ("list in pages", "page"), ("backup", "snapshot"):
+                    record_cold_read(session, node, f"gp3: cold {name}", operation, keys, GP3)
+            record_cold_read(session, node, "small volume: cold list", "list", keys, SMALL)
+            reboot(node, GP3)
+            gets = succeeded(node.load("get", 2, size=PAGE_BYTES, in_flight=64))
+            session.record(cluster, "gp3: cold gets/s, 64 in flight", gets.per_second)
+
+
+def large_backup(session: Session) -> None:
+    """A cold backup of 2 GB, in a container of 1 GiB. Needs 6 GiB of free memory."""
+    keys = 490_000
+    for system in session.systems:
+        with session.cluster(system, size=1) as cluster:
+            cluster.nodes[0].host.limit_memory(1024)
+            cluster.start()
+            fill(cluster, keys)
+            for _ in range(session.rounds):
+                record_cold_read(session, cluster.nodes[0], "gp3: cold backup of 2 GB", "snapshot", keys, GP3)
+
+
+def scrub(session: Session) -> None:
+    """The p99 of puts while a node scrubs 40 MB, and afterwards. The scrub begins 5 s after the start."""
+    for system in session.systems:
+        with session.cluster(system, size=1) as cluster:
+            cluster.start()
+            fill(cluster, 10_000)
+            node = cluster.leader()
+            for _ in range(session.rounds):
+                reboot(node, GP3)
+                puts = partial(node.load, "put", rate=300)
+                puts(9)
+                during = succeeded(puts(12))
+                puts(12)
+                after = succeeded(puts(12))
+                session.record(cluster, "300 puts/s during the scrub, p99 ms", during.p99_ms)
+                session.record(cluster, "300 puts/s after the scrub, p99 ms", after.p99_ms)
