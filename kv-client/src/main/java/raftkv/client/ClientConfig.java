@@ -55,12 +55,14 @@ public record ClientConfig(
     this(endpoints, timeout, maxInFlight, maxWaiting, policy, asyncStyle, trace, null);
   }
 
-  /** Returns the defaults: a 10 s timeout, 64 writes in flight, 16,384 queued, and pipelining. */
+  /**
+   * Returns the defaults: a 10 s timeout, 1,024 writes in flight, 16,384 queued, and pipelining.
+   */
   public static ClientConfig of(List<String> endpoints) {
     return new ClientConfig(
         endpoints,
         Duration.ofSeconds(10),
-        64,
+        1_024,
         16_384,
         RetryPolicy.DEFAULT,
         CallStyle.PIPELINE,

@@ -272,7 +272,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     SessionWindow session = window;
     int width = (int) Math.min(Integer.MAX_VALUE, error.number("window"));
     if (session != null && width > 0 && failure.reason().equals("SEQ_NUM_AHEAD")) {
-      session.narrow(width);
+      engine.sessions().narrow(width);
     }
     tlsError = error.hasTlsProblem() ? error : tlsError;
     Step step = attempts.onFailure(copy, failure, now());

@@ -61,6 +61,11 @@ final class SessionPool {
     startWaiting();
   }
 
+  /** Narrows all windows, because the servers allow each session only that many writes. */
+  void narrow(int width) {
+    windows.forEach(window -> window.narrow(width));
+  }
+
   /** Opens a session in place of one that the servers evicted, unless that was done already. */
   void replace(SessionWindow evicted, long sessionStart) {
     int place = windows.indexOf(evicted);

@@ -29,14 +29,16 @@ final class PeerReceiver implements Transport.Receiver {
   private final Snapshots snapshots;
   private final Members members;
   private final TokenSharing tokens;
+  private final CommitAnnouncer announcer;
 
-  PeerReceiver(Inbox inbox, Handlers handlers, TokenSharing tokens) {
+  PeerReceiver(Inbox inbox, Handlers handlers, TokenSharing tokens, CommitAnnouncer announcer) {
     this.inbox = inbox;
     this.routers = handlers.routers();
     this.leases = handlers.leases();
     this.snapshots = handlers.snapshots();
     this.members = handlers.members();
     this.tokens = tokens;
+    this.announcer = announcer;
   }
 
   @Override
@@ -73,6 +75,7 @@ final class PeerReceiver implements Transport.Receiver {
   @Override
   public void forwarded(
       NodeId from, Transport.ForwardRequest request, Consumer<Outcome<Written>> answer) {
+    announcer.onForwarded();
     int size = request.command().length();
     inbox.submit(size, answer, () -> routers.writes.beginForwarded(request, answer));
   }

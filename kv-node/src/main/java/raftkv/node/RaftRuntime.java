@@ -73,6 +73,7 @@ public final class RaftRuntime {
   private final NodePorts ports;
   private final RequestRouters routers;
   private final Patience patience;
+  private final CommitAnnouncer announcer;
   private final DiskWatch diskWatch;
   private final CapacityWatch capacityWatch;
   private final ReplicaCheck replicas;
@@ -115,6 +116,7 @@ public final class RaftRuntime {
             context, ports, ring, () -> snapshots().own.isOverdue(), this::values, random);
     this.notices = new NoticeLog(context, ports);
     this.patience = new Patience(context, inbox);
+    this.announcer = new CommitAnnouncer(context);
     this.diskWatch = new DiskWatch(context, patience);
     this.capacityWatch = new CapacityWatch(context, ports.log());
     this.replicas = new ReplicaCheck(context, ports, ring, inbox, this::onDiverged);
@@ -157,7 +159,7 @@ public final class RaftRuntime {
     new LatenessWatch(context, patience).start();
     level.start();
     members.updates.start();
-    ports.transport().start(new PeerReceiver(inbox, handlers, tokenSharing));
+    ports.transport().start(new PeerReceiver(inbox, handlers, tokenSharing, announcer));
     members.onSuspension(this::onSuspension);
     members.start();
     inbox.onArrival(this::turn);
@@ -279,6 +281,7 @@ public final class RaftRuntime {
     context.deadlines.expire(context.now());
     routers.beforeReady();
     raft.expireTimers();
+    announcer.check();
     diskWatch.check();
   }
 

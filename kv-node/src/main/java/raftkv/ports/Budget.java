@@ -47,6 +47,11 @@ public final class Budget {
     bytes += sizeBytes;
   }
 
+  /** The number of items. */
+  public int count() {
+    return count;
+  }
+
   /** The total size of the items. */
   public long bytes() {
     return bytes;

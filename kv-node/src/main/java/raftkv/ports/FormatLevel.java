@@ -98,6 +98,16 @@ public enum FormatLevel {
     return includes(LARGE_TXNS);
   }
 
+  /** Whether every leader sends its commit index without waiting for a heartbeat (ADR 111). */
+  public boolean announcesCommits() {
+    return includes(MARGINS);
+  }
+
+  /** Whether every leader accepts {@link Transport#MAX_FORWARDS} writes from a follower. */
+  public boolean hasWideForwardWindow() {
+    return includes(MARGINS);
+  }
+
   /**
    * Whether commands give the corrected results in a few corner cases of ranges, leases and
    * compaction. A released level keeps its results, even wrong ones.

@@ -30,7 +30,10 @@ public interface Transport {
   String UNRESPONSIVE = "no answer after connecting";
 
   /** The number of forwarded writes that may be under way from one node to another. */
-  int MAX_FORWARDS = 256;
+  int MAX_FORWARDS = 2_048;
+
+  /** The number that a leader of an earlier release accepts. */
+  int MAX_FORWARDS_BELOW_LEVEL_5 = 256;
 
   /** The total size of their commands; one write is always allowed. */
   int MAX_FORWARD_BYTES = 16 << 20;

@@ -3,6 +3,7 @@ package raftkv.service;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
@@ -434,24 +435,81 @@ public final class KvService {
   public <A> void lease(
       LeaseRequest request, Responder<A> responder, Function<LeaseRequest.LeaseTime, A> response) {
     activity.count(Activity.Operation.OTHER, responder.credentials(), null, 0, 0);
-    whenLeaseKnown(request, responder, time -> responder.succeed(response.apply(time)));
+    whenLeaseKnown(request, false, responder, time -> responder.succeed(response.apply(time)));
   }
 
   /**
    * As {@link #lease}, for a request that continues. The responder gets only a refusal or failure.
+   *
+   * @param withState see {@link #askForLease}
    */
   public void whenLeaseKnown(
-      LeaseRequest request, Responder<?> responder, Consumer<LeaseRequest.LeaseTime> action) {
+      LeaseRequest request,
+      boolean withState,
+      Responder<?> responder,
+      Consumer<LeaseRequest.LeaseTime> action) {
     Permit permit = request.renew() ? Permit.lease(request.lease(), Access.WRITE) : Permit.USER;
     whenPermitted(
-        permit, request.deadlineNanos(), responder, () -> askLeader(request, responder, action));
+        permit,
+        request.deadlineNanos(),
+        responder,
+        () -> askLeader(request, withState, responder, action));
+  }
+
+  /**
+   * Sends a lease request to the leader, without checking the caller.
+   *
+   * @param withState whether a linearizable read runs at the same time. After a success, a stale
+   *     read then shows the current keys of the lease
+   */
+  public void askForLease(
+      LeaseRequest request, boolean withState, Consumer<Outcome<LeaseRequest.LeaseTime>> answer) {
+    if (withState) {
+      TimeAndState both = new TimeAndState(answer);
+      requests.read(linearizable(request.deadlineNanos()), both::onState);
+      requests.lease(request, both::onTime);
+    } else {
+      requests.lease(request, answer);
+    }
+  }
+
+  /** Passes on the time of a lease once a read has ended too, or the refusal of either. */
+  private static final class TimeAndState {
+    private final Consumer<Outcome<LeaseRequest.LeaseTime>> answer;
+    private @Nullable Outcome<LeaseRequest.LeaseTime> time;
+    private @Nullable Outcome<Long> state;
+
+    TimeAndState(Consumer<Outcome<LeaseRequest.LeaseTime>> answer) {
+      this.answer = answer;
+    }
+
+    void onTime(Outcome<LeaseRequest.LeaseTime> outcome) {
+      time = outcome;
+      answerIfComplete();
+    }
+
+    void onState(Outcome<Long> outcome) {
+      state = outcome;
+      answerIfComplete();
+    }
+
+    private void answerIfComplete() {
+      if (time != null && state != null) {
+        Refusal unreadable = state.refusal();
+        answer.accept(time.isDone() && unreadable != null ? Outcome.refused(unreadable) : time);
+      }
+    }
   }
 
   private void askLeader(
-      LeaseRequest request, Responder<?> responder, Consumer<LeaseRequest.LeaseTime> action) {
+      LeaseRequest request,
+      boolean withState,
+      Responder<?> responder,
+      Consumer<LeaseRequest.LeaseTime> action) {
     Exchange<?> exchange = exchange(responder);
-    requests.lease(
+    askForLease(
         request,
+        withState,
         outcome -> {
           Runnable finish = () -> exchange.proceed(outcome, () -> action.accept(outcome.get()));
           if (outcome.isRefusedFor(Refusal.Reason.LEASE_NOT_FOUND)
@@ -478,6 +536,16 @@ public final class KvService {
     exchange.measure(Activity.Operation.READ);
     exchange.setRange(permit.keys());
     return exchange;
+  }
+
+  /**
+   * The read that waits until this node has applied a committed entry. A leader of an earlier
+   * release would announce the commit only with its next heartbeat, so it is asked.
+   */
+  static ReadRequest applied(long index, KvStateMachine machine, long deadlineNanos) {
+    return machine.appliedIndex() >= index || FormatLevel.of(machine.level()).announcesCommits()
+        ? new ReadRequest(new Stale(index, 0), deadlineNanos)
+        : linearizable(deadlineNanos);
   }
 
   static ReadRequest linearizable(long deadlineNanos) {

@@ -136,9 +136,9 @@ record PendingWrite<A>(
     if (acknowledge == KvService.Acknowledge.COMMITTED || machine.appliedIndex() >= index) {
       respond(response.apply(answer));
     } else {
-      // A read fetches the leader's commit index at once. If it fails, the write still happened.
+      // If the read fails, the write still happened.
       scheduler.requests.read(
-          KvService.linearizable(request.deadlineNanos()),
+          KvService.applied(index, machine, request.deadlineNanos()),
           outcome -> exchange.run(() -> respond(response.apply(answer))));
     }
   }

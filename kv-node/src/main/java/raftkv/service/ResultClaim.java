@@ -3,7 +3,6 @@ package raftkv.service;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
-import raftkv.node.contract.ReadRequest;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Written;
 import raftkv.service.activity.Cost;
@@ -41,12 +40,8 @@ final class ResultClaim<A> {
     }
     // The read waits for the local apply, and fails if this replica may have diverged.
     long index = written.position().index();
-    ReadRequest.Consistency applied =
-        write.machine().appliedIndex() >= index
-            ? new ReadRequest.Stale(index, 0)
-            : new ReadRequest.Linearizable();
     scheduler.requests.read(
-        new ReadRequest(applied, write.request().deadlineNanos()),
+        KvService.applied(index, write.machine(), write.request().deadlineNanos()),
         readable -> {
           exchange.run(() -> take(index, readable));
           if (!loading) {

@@ -127,7 +127,10 @@ final class WriteWindow {
         && !queue.isEmpty()
         && written != null
         && write.machine().appliedIndex() < written.position().index()) {
-      requests.read(KvService.linearizable(write.request().deadlineNanos()), any -> release(cost));
+      long index = written.position().index();
+      requests.read(
+          KvService.applied(index, write.machine(), write.request().deadlineNanos()),
+          any -> release(cost));
     } else {
       release(cost);
     }

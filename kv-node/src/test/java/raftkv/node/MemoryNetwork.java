@@ -13,6 +13,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
 import raftkv.ports.PeerMessage;
@@ -241,7 +242,9 @@ public final class MemoryNetwork {
         return;
       }
       long underWay = forwards.stream().filter(each -> each.to.equals(to)).count();
-      Check.that(underWay <= MAX_FORWARDS, "forwarded writes under way are within the limit");
+      boolean isWide = FormatLevel.of(target.options.newestLevel()).hasWideForwardWindow();
+      int limit = isWide ? MAX_FORWARDS : MAX_FORWARDS_BELOW_LEVEL_5;
+      Check.that(underWay <= limit, "forwarded writes under way are within the leader's limit");
       time.after(request.remainingNanos(), forward::lost);
       time.after(
           latencyNanos,

@@ -124,6 +124,7 @@ class SnapshotTest {
     FixedCluster cluster = SnapshotFixture.formed(211, SnapshotPolicy.DEFAULT);
     SnapshotFixture.fill(cluster, 5);
     KvNode node = cluster.otherThan(cluster.leaderNow());
+    cluster.pass(100);
 
     Outcome<SnapshotFile> first = cluster.await(node.snapshot(2_000));
     Outcome<SnapshotFile> again = cluster.await(node.snapshot(2_000));

@@ -269,10 +269,11 @@ class WriteFateTest {
 
     answers.forEach(cluster::await);
 
-    List<Outcome<Written>> sent = outcomes(answers.subList(0, Transport.MAX_FORWARDS));
+    List<Outcome<Written>> sent =
+        outcomes(answers.subList(0, Transport.MAX_FORWARDS_BELOW_LEVEL_5));
     assertThat(sent).allMatch(outcome -> outcome.refusal().fate() == Refusal.Fate.UNKNOWN);
     List<Outcome<Written>> waited =
-        outcomes(answers.subList(Transport.MAX_FORWARDS, answers.size()));
+        outcomes(answers.subList(Transport.MAX_FORWARDS_BELOW_LEVEL_5, answers.size()));
     assertThat(waited).allMatch(outcome -> outcome.isRefusedFor(Reason.OVERLOADED));
   }
 
@@ -288,7 +289,8 @@ class WriteFateTest {
 
     cluster.pass(1_000);
 
-    List<Answer<Outcome<Written>>> waited = answers.subList(Transport.MAX_FORWARDS, answers.size());
+    List<Answer<Outcome<Written>>> waited =
+        answers.subList(Transport.MAX_FORWARDS_BELOW_LEVEL_5, answers.size());
     assertThat(waited).allMatch(Answer::isThere);
     assertThat(outcomes(waited)).allMatch(Outcome::isDone);
   }
@@ -317,7 +319,7 @@ class WriteFateTest {
 
   private static List<Answer<Outcome<Written>>> writeMany(KvNode node, long millis) {
     List<Answer<Outcome<Written>>> answers = new ArrayList<>();
-    for (int i = 0; i < 2 * Transport.MAX_FORWARDS + 50; i++) {
+    for (int i = 0; i < 2 * Transport.MAX_FORWARDS_BELOW_LEVEL_5 + 50; i++) {
       answers.add(node.write("k" + i + "=1", true, Routing.ANY, millis));
     }
     return answers;

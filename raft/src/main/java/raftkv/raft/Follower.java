@@ -103,7 +103,8 @@ final class Follower extends Role {
           new RaftMessage.Rejection(append.prev().index(), log.conflictAt(append.prev().index()));
     }
     boolean ackFollows = matched > node.stable().durableIndex();
-    replyOwed |= !append.answerMayWait() || rejection != null || !ackFollows;
+    boolean isAnnouncement = append.entries().isEmpty();
+    replyOwed |= !append.answerMayWait() || rejection != null || !(ackFollows || isAnnouncement);
     freshness.onHeartbeat(append.leaderCommit(), heardNanos - append.quorumContactAgeNanos());
     if (questions.hasUnanswered()
         && node.now() - askedNanos > 2 * node.config().elections().heartbeatNanos()) {

@@ -16,6 +16,12 @@ import org.jspecify.annotations.Nullable;
  * the replication overlap (thesis §10.2.1).
  */
 final class Leader extends Role {
+  /**
+   * The most entries in a probe that is repeated with each heartbeat. Full copies would crowd a
+   * slow link. A leader's first entry fits, which shows a follower a fork (safety rule 5.12).
+   */
+  private static final int REPEATED_PROBE_BYTES = 1 << 10;
+
   private record ReadAnswer(NodeId to, RaftMessage.ReadIndexReply reply) {}
 
   /**
@@ -57,6 +63,7 @@ final class Leader extends Role {
 
   private long heartbeatNanos;
   private boolean heartbeatDue = true;
+  private boolean announcementDue;
   private @Nullable Transfer transfer;
   private Freshness freshness;
   private TestWrite testWrite = new TestWrite(0, Progress.NEVER);
@@ -442,6 +449,21 @@ final class Leader extends Role {
     heartbeatDue = true;
   }
 
+  /** See {@link RaftNode#announceCommit}. */
+  void announceCommit() {
+    announcementDue = true;
+  }
+
+  /** See {@link RaftNode#hasUnannouncedCommit}. */
+  boolean hasUnannouncedCommit() {
+    for (Progress progress : followers.all()) {
+      if (progress.lacksCommit(node.commitIndex())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   @Override
   long awaitedLatenessNanos() {
     return followers.latenessOfFastestMajority();
@@ -514,6 +536,7 @@ final class Leader extends Role {
       transferSnapshot(progress);
       sent |= sendAppends(ready, progress, round);
     }
+    announcementDue = false;
     if (sent || reads.wantsRound()) {
       reads.roundSent(node.now());
       reads.roundBuilt(number, readIndex());
@@ -527,7 +550,7 @@ final class Leader extends Role {
 
   /**
    * Sends one append for what is new, several if the backlog is long, or an empty one to get an
-   * answer. Returns whether anything was sent.
+   * answer or to announce the commit index. Returns whether anything was sent.
    *
    * <p>Only voters get uncommitted entries. A node that cannot campaign could otherwise have the
    * longest log, and deny its vote to all that can (safety rule 13.4).
@@ -537,16 +560,18 @@ final class Leader extends Role {
     long lastToSend = progress.isVoter() ? log.lastIndex() : log.commitIndex();
     boolean sent = false;
     while (progress.mayReplicate(node.config()) && progress.nextIndex() <= lastToSend) {
-      int maxBytes = node.config().flow().maxAppendBytes();
+      int limit = progress.repeatsProbe() ? REPEATED_PROBE_BYTES : Integer.MAX_VALUE;
+      int maxBytes = Math.min(limit, node.config().flow().maxAppendBytes());
       List<LogEntry> batch = progress.cursor.read(log, progress.nextIndex(), lastToSend, maxBytes);
       progress.cursor.readAhead(log, lastToSend);
-      if (batch.isEmpty()) {
+      if (batch.isEmpty() || batch.get(0).sizeBytes() > limit) {
         break;
       }
       sendAppend(ready, progress, round, batch);
       sent = true;
     }
-    if (!sent && (round.answerWanted() || progress.hasNoProbe())) {
+    boolean announces = announcementDue && progress.lacksCommit(log.commitIndex());
+    if (!sent && (round.answerWanted() || progress.hasNoProbe() || announces)) {
       sendAppend(ready, progress, round, List.of());
       sent = true;
     }
@@ -559,7 +584,8 @@ final class Leader extends Role {
     boolean inLog = progress.state() != Progress.State.SNAPSHOT;
     long prevIndex = inLog ? progress.nextIndex() - 1 : 0;
     LogPosition prev = inLog ? new LogPosition(prevIndex, log.termAt(prevIndex)) : LogPosition.ZERO;
-    boolean answerMayWait = !round.answerWanted() && !entries.isEmpty();
+    boolean isEmptyProbe = entries.isEmpty() && progress.hasNoProbe();
+    boolean answerMayWait = !round.answerWanted() && !isEmptyProbe;
     ready.send(
         progress.peer,
         new RaftMessage.AppendEntries(
@@ -575,6 +601,7 @@ final class Leader extends Role {
       bytes += entry.sizeBytes();
     }
     progress.sent(round.number(), entries.size(), bytes);
+    progress.toldCommit(log.commitIndex());
   }
 
   /**

@@ -61,6 +61,9 @@ final class Progress {
   /** No snapshot is sent before this time, because the last transfer failed. */
   private long snapshotPauseEndNanos = NEVER;
 
+  /** The commit index in the last append. */
+  private long toldCommitIndex;
+
   private long echoedRound;
   private long contactNanos = NEVER;
   private @Nullable VoterIdentity identity;
@@ -202,6 +205,20 @@ final class Progress {
   /** In PROBE: whether no append is under way that would show where the logs agree. */
   boolean hasNoProbe() {
     return state == State.PROBE && (probeRound == 0 || probeRepeats);
+  }
+
+  /** Whether the peer was sent entries that it does not know to be committed. */
+  boolean lacksCommit(long commitIndex) {
+    return state == State.REPLICATE && toldCommitIndex < Math.min(commitIndex, nextIndex - 1);
+  }
+
+  void toldCommit(long commitIndex) {
+    toldCommitIndex = commitIndex;
+  }
+
+  /** In PROBE: whether the next append repeats one that is unanswered. */
+  boolean repeatsProbe() {
+    return probeRepeats;
   }
 
   /** Whether entries from nextIndex on may be sent now. */

@@ -75,7 +75,8 @@ public record RaftConfig(
   }
 
   /**
-   * How much may be under way at a time.
+   * How much may be under way at a time. The default windows fill a link of 100 Mbit/s with round
+   * trips of 150 ms, even with appends of 1 KiB (ADR 111).
    *
    * @param maxCommandBytes size of the largest command; an append that holds only this command must
    *     fit into one message of the transport
@@ -101,7 +102,7 @@ public record RaftConfig(
     private static final int MAX_COMMAND_BYTES = (4 << 20) - (64 << 10);
 
     private static final Flow DEFAULT =
-        new Flow(MAX_COMMAND_BYTES, 256 << 10, 64, 4 << 20, 65_536, 64L << 20, 1_024, 1 << 20);
+        new Flow(MAX_COMMAND_BYTES, 256 << 10, 2_048, 4 << 20, 65_536, 64L << 20, 1_024, 1 << 20);
 
     /** Checks the ranges. */
     public Flow {

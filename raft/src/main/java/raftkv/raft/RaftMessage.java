@@ -106,7 +106,8 @@ public sealed interface RaftMessage {
    *     2.1)
    * @param quorumContactAgeNanos how long ago a majority was known to follow this leader
    * @param answerMayWait whether the answer may wait until the entries are durable: the round
-   *     serves no heartbeat and no read
+   *     serves no heartbeat and no read. Without entries, the append then only announces the commit
+   *     index, and needs no answer
    * @param latenessNanos how late the leader's loop runs (ADR 43)
    */
   record AppendEntries(

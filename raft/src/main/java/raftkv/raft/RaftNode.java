@@ -181,6 +181,22 @@ public final class RaftNode {
     return role.confirmRead(readId);
   }
 
+  /** Whether this node leads, and a follower has entries that it does not know to be committed. */
+  public boolean hasUnannouncedCommit() {
+    return role instanceof Leader leader && leader.hasUnannouncedCommit();
+  }
+
+  /**
+   * Makes the next {@link Ready} send the commit index to the followers that lack it. Otherwise
+   * they get it with the next append or heartbeat.
+   */
+  public void announceCommit() {
+    if (role instanceof Leader leader) {
+      changed = true;
+      leader.announceCommit();
+    }
+  }
+
   /** Makes the next {@link Ready} carry a write, so that the commit index survives a restart. */
   public void writeCommitIndex() {
     changed = true;

@@ -31,6 +31,7 @@ final class GraphDigest {
       Set.of(
           "now",
           "isLinkLost",
+          "toldCommitIndex",
           "incarnations",
           "applied",
           "starts",

@@ -272,4 +272,41 @@ class Section53ReplicationTest {
     assertThat(node.core().propose(Bytes.wrap(new byte[limit])))
         .isEqualTo(new ProposeResult.Accepted(at(3, 2)));
   }
+
+  /** On a slow link, a full copy for each heartbeat would take most of the bandwidth. */
+  @Test
+  void repeatsAProbeWithoutItsLargeEntries() {
+    PaperNode node = new PaperNode(3, 1);
+    node.lead();
+    node.hearAck(2, 2, 1);
+    node.propose("x".repeat(2_000));
+    node.said();
+    node.turn(core -> core.linkLost(PaperNode.id(2)));
+    assertThat(node.last(2, RaftMessage.AppendEntries.class).entries()).hasSize(1);
+    node.pass(50);
+    assertThat(node.last(2, RaftMessage.AppendEntries.class).entries()).isEmpty();
+  }
+
+  @Test
+  void announcesACommitOnceAndOnlyToFollowersThatHaveTheEntry() {
+    PaperNode node = new PaperNode(3, 1);
+    node.lead();
+    node.hearAck(2, 2, 1);
+    node.turn(RaftNode::announceCommit);
+    assertThat(node.said())
+        .singleElement()
+        .returns(PaperNode.id(2), Envelope::to)
+        .returns(2L, sent -> ((RaftMessage.AppendEntries) sent.message()).leaderCommit());
+    assertThat(node.core().hasUnannouncedCommit()).isFalse();
+  }
+
+  @Test
+  void followerAppliesAnAnnouncedCommitWithoutAnswering() {
+    PaperNode node = new PaperNode(3, 1);
+    node.hearPatientAppend(2, 1);
+    node.said();
+    node.hear(2, 1, new RaftMessage.AppendEntries(PaperNode.at(2, 1), List.of(), 2, 2, 0, true));
+    assertThat(node.applied()).containsExactly("2.1");
+    assertThat(node.said()).isEmpty();
+  }
 }

@@ -62,7 +62,7 @@ import raftkv.raft.RaftConfig;
  *                                                                               at the deadline
  * 6 WaitingWrites       one of the slots   as 5               the leader        as 5; "writes in
  *   on a follower       to the leader:                        answers an        flight to the
- *                       256, or 16 MiB                        earlier write     leader" when late
+ *                       2,048, or 16 MiB                      earlier write     leader" when late
  * 7 HeldWrites          disk, apply,       8,192 writes;      the leader has    names the backlog;
  *   on the leader       values, members    1/16 of the heap,  caught up, or     DISK_FULL if that
  *                       or a checkpoint    at most 32 MiB     no longer leads   is a full disk
@@ -92,7 +92,7 @@ public final class WriteRouter {
 
   private final PendingProposals pending = new PendingProposals();
 
-  private final ForwardedWrites forwarded = new ForwardedWrites();
+  private final ForwardedWrites forwarded;
   private final WaitingWrites waiting;
 
   private @Nullable Deadline reroute;
@@ -117,6 +117,7 @@ public final class WriteRouter {
       Supplier<ValueCheck> values,
       LongSupplier random) {
     this.marked = new MarkedWrites(random);
+    this.forwarded = new ForwardedWrites(ports.machine());
     this.context = context;
     this.ports = ports;
     this.requests = new PendingRequests<>(context, context.requestLimit, this::onDeadline);

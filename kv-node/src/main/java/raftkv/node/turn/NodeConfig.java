@@ -121,7 +121,7 @@ public record NodeConfig(
   public static NodeConfig of(RaftConfig raft) {
     return new NodeConfig(
         raft,
-        /* maxPeerMessages= */ 256,
+        /* maxPeerMessages= */ 4_096,
         /* maxPeerBytes= */ 8 << 20,
         /* maxQueuedRequests= */ 8_192,
         /* maxQueuedBytes= */ 32 << 20,

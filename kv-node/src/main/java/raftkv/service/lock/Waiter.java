@@ -26,8 +26,9 @@ import raftkv.state.model.Txn;
  * </pre>
  *
  * <p>A key that is first stays first until it is deleted. So a line that lags is enough to decide
- * that, and one linearizable read confirms that the key still exists. A call that is refused keeps
- * its key, and with it the place for a retry through another node.
+ * that, and one linearizable read confirms that the key still exists. A call that finds the lock
+ * free needs none: the write that has just entered the line proves as much. A call that is refused
+ * keeps its key, and with it the place for a retry through another node.
  */
 final class Waiter implements Lines.Task {
   private final Lines lines;
@@ -42,6 +43,9 @@ final class Waiter implements Lines.Task {
 
   /** Null before the key exists, and after the waiter has left. */
   private @Nullable Position position;
+
+  /** Whether this node has applied the call's write, and the call has not waited since. */
+  private boolean isCurrent;
 
   private boolean requestInFlight;
   private long withdrawByNanos;
@@ -69,14 +73,12 @@ final class Waiter implements Lines.Task {
                 LockCommands.enter(key, lease, value),
                 deadlineNanos,
                 new Callbacks<>(
-                    credentials,
-                    result -> onEntered(LockCommands.entered(key, result)),
-                    refused,
-                    this::fail,
-                    () -> candidate == null)));
+                    credentials, this::onEntered, refused, this::fail, () -> candidate == null)));
   }
 
-  private void onEntered(Place own) {
+  private void onEntered(KvAnswer result) {
+    isCurrent = lines.machine.appliedIndex() >= ((Txn.Done) result).index();
+    Place own = LockCommands.entered(key, result);
     WaitingLine line = lines.open(name);
     line.addWaiter(own, this);
     position = new Position(line, own);
@@ -111,8 +113,11 @@ final class Waiter implements Lines.Task {
       withdraw(line, own);
     } else if (line.predecessor(own) == null) {
       requestInFlight = true;
-      lines.read(this, new ReadRequest.Linearizable(), () -> confirm(own), this::retry);
+      ReadRequest.Consistency proof =
+          isCurrent ? new ReadRequest.Stale(0, 0) : new ReadRequest.Linearizable();
+      lines.read(this, proof, () -> confirm(own), this::retry);
     }
+    isCurrent = false;
   }
 
   private void confirm(Place own) {

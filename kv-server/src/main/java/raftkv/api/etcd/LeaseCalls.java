@@ -123,8 +123,9 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
 
   private void askLeader(
       LeaseTimeToLiveRequest request, long answerBy, Call<LeaseTimeToLiveResponse> call) {
-    node.requests.lease(
+    node.service.askForLease(
         new LeaseRequest(request.getID(), false, answerBy),
+        request.getKeys(),
         outcome ->
             call.run(
                 () -> {
@@ -149,12 +150,12 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
         : response.setTTL(time.leftMillis() / SECOND).setGrantedTTL(time.ttlMillis() / SECOND);
   }
 
-  /** The leader knows the time, and a linearizable read of this node the keys. */
+  /** The leader knows the time, and this node, whose state is current by now, the keys. */
   private void timeWithKeys(
       long id, LeaseTime time, long answerBy, Call<LeaseTimeToLiveResponse> call) {
     record Captured(LeaseTimeToLiveResponse.Builder response, List<byte[]> keys) {}
     node.service.scan(
-        new ReadRequest(new ReadRequest.Linearizable(), answerBy),
+        new ReadRequest(new ReadRequest.Stale(0, 0), answerBy),
         FormatLevel.HISTORY,
         Permit.lease(id, Access.READ),
         call,

@@ -170,10 +170,10 @@ final class DataRequests {
   /** The keys of a lease in the state that the header names. */
   record LeaseKeys(ResponseHeader header, List<byte[]> keys) {}
 
-  /** Reads the keys of a lease in a linearizable state. */
+  /** Reads the keys of a lease in a state that is known to be current. */
   <A> void scanKeysOf(long lease, long answerBy, Call<A> call, KvService.Scan<LeaseKeys, A> scan) {
     service.scan(
-        new ReadRequest(new ReadRequest.Linearizable(), answerBy),
+        new ReadRequest(new ReadRequest.Stale(0, 0), answerBy),
         FormatLevel.HISTORY,
         Permit.lease(lease, Access.READ),
         call,

@@ -38,6 +38,7 @@ final class LeaseInfoMethod extends DataMethod<LeaseInfoRequest, LeaseInfoRespon
     data.service()
         .whenLeaseKnown(
             new LeaseRequest(lease, false, answerBy),
+            /* withState= */ true,
             call,
             time ->
                 data.scanKeysOf(

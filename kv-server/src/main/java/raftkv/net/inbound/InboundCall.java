@@ -19,8 +19,14 @@ import raftkv.raft.Check;
  * </pre>
  */
 final class InboundCall implements InboundBudget.Holder, StartingCall {
-  /** For busy sessions, which the default window would limit to 64 KiB per round trip. */
-  static final int WIDE_WINDOW_BYTES = 1 << 20;
+  /**
+   * For busy sessions, which the default window would limit to 64 KiB per round trip. It is kept
+   * full, and so carries 100 Mbit/s at 150 ms.
+   */
+  static final int WIDE_WINDOW_BYTES = 2 << 20;
+
+  /** A session is busy once it has sent this much. */
+  private static final int BUSY_BYTES = 1 << 20;
 
   /** Each gRPC message begins with a flag byte and a 32-bit length. */
   private static final int PREFIX_BYTES = 5;
@@ -173,7 +179,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     }
     reject = null;
     if (reservation == Reservation.RECEIVING) {
-      connection.setWindow(stream, windowBytes, false);
+      connection.setWindow(stream, windowBytes, windowBytes == WIDE_WINDOW_BYTES);
       reservation = Reservation.HANDLING;
     }
     // A short call keeps its reservation, which now stands for the parsed request on the heap.
@@ -184,14 +190,14 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   }
 
   private void widenIfBusy() {
-    boolean busy = kind == CallKind.SESSION && receivedBytes > WIDE_WINDOW_BYTES;
+    boolean busy = kind == CallKind.SESSION && receivedBytes > BUSY_BYTES;
     if (busy
         && windowBytes < WIDE_WINDOW_BYTES
         && reservation == Reservation.NONE
         && node.wideWindows > 0) {
       node.wideWindows--;
       windowBytes = WIDE_WINDOW_BYTES;
-      connection.setWindow(stream, windowBytes, false);
+      connection.setWindow(stream, windowBytes, true);
     }
   }
 
