@@ -55,6 +55,11 @@ final class PeerReceiver implements Transport.Receiver {
   }
 
   @Override
+  public void arriving(NodeId from) {
+    inbox.arriving(from);
+  }
+
+  @Override
   public void linkLost(NodeId peer) {
     inbox.linkLost(peer);
   }

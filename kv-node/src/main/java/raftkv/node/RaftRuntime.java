@@ -404,6 +404,9 @@ public final class RaftRuntime {
       PeerMessage message = inbox.peers.takeFrom(peer);
       onMessage(peer, message);
     }
+    if (inbox.peers.takeArriving(peer)) {
+      raft.messageArriving(peer);
+    }
     if (lost) {
       raft.linkLost(peer);
       snapshots.sending.onLinkLost(peer);

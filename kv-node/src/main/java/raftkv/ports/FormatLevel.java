@@ -108,6 +108,11 @@ public enum FormatLevel {
     return includes(MARGINS);
   }
 
+  /** Whether every leader gives leases the same margins, whatever its timeouts (ADR 113). */
+  public boolean hasFixedLeaseMargins() {
+    return includes(MARGINS);
+  }
+
   /**
    * Whether commands give the corrected results in a few corner cases of ranges, leases and
    * compaction. A released level keeps its results, even wrong ones.

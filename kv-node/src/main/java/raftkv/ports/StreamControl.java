@@ -1,11 +1,18 @@
 package raftkv.ports;
 
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 
 /** What gRPC does not expose of the stream of one call. Called on the loop. */
 public interface StreamControl {
   /** Runs the action whenever the client reports that it has consumed data of the stream. */
   void onProgress(Runnable action);
+
+  /**
+   * Reports the size of each piece of a member's requests as it arrives, before the message that it
+   * may complete is delivered.
+   */
+  default void onMemberData(IntConsumer action) {}
 
   /**
    * Runs the action with a description if the first request exceeds the size limit, and discards

@@ -38,6 +38,9 @@ public interface Transport {
   /** The total size of their commands; one write is always allowed. */
   int MAX_FORWARD_BYTES = 16 << 20;
 
+  /** See {@link Receiver#arriving}. */
+  long ARRIVING_NANOS = 25_000_000L;
+
   /** The size of the largest membership request or response. */
   int MAX_MEMBER_REQUEST_BYTES = 256 << 10;
 
@@ -172,6 +175,12 @@ public interface Transport {
      * contiguous.
      */
     void received(NodeId from, PeerMessage message, int sizeBytes);
+
+    /**
+     * A part of a long message from the peer has arrived. Called at most every {@link
+     * #ARRIVING_NANOS}, and only while such a message makes progress.
+     */
+    default void arriving(NodeId from) {}
 
     /**
      * An established link to or from the peer broke. All messages that arrived on it were received

@@ -55,7 +55,7 @@ class StatusTest {
 
     assertThat(follower.status().raft().counts()).isFalse();
     assertThat(leader.status().members().get(follower.id.value() - 1).counts()).isFalse();
-    cluster.pass(1_000);
+    cluster.pass(3_000);
 
     Outcome<Written> outcome = cluster.await(follower.write("y=1", true, Routing.ANY, 300));
     assertThat(outcome.refusal().sentence()).contains("does not count");

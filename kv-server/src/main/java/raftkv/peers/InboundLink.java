@@ -19,6 +19,9 @@ import raftkv.raft.NodeId;
 
 /** A stream that a peer has opened. Owned by the loop. */
 final class InboundLink implements StreamObserver<ExchangeRequest> {
+  /** A message is long, and its progress is reported, from this size on. */
+  private static final int LONG_MESSAGE_BYTES = 8 << 10;
+
   private final InboundLinks links;
   private final LinkContext context;
   private final StreamObserver<ExchangeResponse> responses;
@@ -31,6 +34,12 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
   private @Nullable Remote remote;
   private long pingedNanos;
   private long usedNanos;
+  private long lastPing;
+
+  /** The bytes since the last complete message, and when progress was last reported. */
+  private long partialBytes;
+
+  private long reportedNanos;
   private boolean hasDelivered;
   private boolean closed;
   private boolean greeted;
@@ -78,9 +87,30 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
         && hello.getLinkNumber() >= other.getLinkNumber();
   }
 
+  /**
+   * Called for each piece of the stream. Heartbeats and pings wait behind a long message, so its
+   * progress stands in for both (ADR 112).
+   */
+  void onData(int bytes) {
+    partialBytes += bytes;
+    long now = context.loop().nowNanos();
+    if (partialBytes < LONG_MESSAGE_BYTES || now - reportedNanos < Transport.ARRIVING_NANOS) {
+      return;
+    }
+    Transport.Receiver receiver = links.receiver();
+    if (receiver != null && greeted && !closed) {
+      reportedNanos = now;
+      receiver.arriving(sender());
+      if (now - pingedNanos >= context.settings().limits().pingNanos()) {
+        pong();
+      }
+    }
+  }
+
   @Override
   public void onNext(ExchangeRequest frame) {
     context.loop().checkThread();
+    partialBytes = 0;
     if (closed) {
       return;
     }
@@ -171,11 +201,14 @@ final class InboundLink implements StreamObserver<ExchangeRequest> {
 
   private void onPing(Ping ping) {
     remote = remote().withIncarnation(ping.getIncarnation());
+    lastPing = ping.getNumber();
+    pong();
+  }
+
+  private void pong() {
     pingedNanos = context.loop().nowNanos();
     Pong.Builder pong =
-        Pong.newBuilder()
-            .setNumber(ping.getNumber())
-            .setIncarnation(context.handshake().incarnation());
+        Pong.newBuilder().setNumber(lastPing).setIncarnation(context.handshake().incarnation());
     respond(ExchangeResponse.newBuilder().setPong(pong).build());
   }
 

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.addressbook.KnownMembers;
+import raftkv.ports.StreamControl;
 import raftkv.ports.Transport;
 import raftkv.proto.raft.v1.ExchangeRequest;
 import raftkv.proto.raft.v1.ExchangeResponse;
@@ -75,6 +76,10 @@ final class InboundLinks {
   StreamObserver<ExchangeRequest> open(
       StreamObserver<ExchangeResponse> responses, Runnable whenMembers) {
     InboundLink link = new InboundLink(this, context, responses, whenMembers);
+    StreamControl stream = context.netty().connections().startingStream();
+    if (stream != null) {
+      stream.onMemberData(link::onData);
+    }
     // With a cancel handler, sending to a peer that has just closed the stream does not throw.
     ((ServerCallStreamObserver<ExchangeResponse>) responses).setOnCancelHandler(link::gone);
     return link;

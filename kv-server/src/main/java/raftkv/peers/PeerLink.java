@@ -61,7 +61,10 @@ final class PeerLink {
   private long linkNumber;
   private int failures;
   private long pingsSent;
-  private long pingsAnswered;
+
+  /** The pings since the last pong. A peer repeats its pong while they wait behind other data. */
+  private int pingsUnanswered;
+
   private boolean closed;
   private Runnable onDrop = () -> {};
   private @Nullable ManagedChannel channel;
@@ -259,7 +262,7 @@ final class PeerLink {
   }
 
   private void onPong(Pong pong) {
-    pingsAnswered = Math.max(pingsAnswered, pong.getNumber());
+    pingsUnanswered = 0;
     setRemote(remote == null ? null : remote.withIncarnation(pong.getIncarnation()));
   }
 
@@ -293,7 +296,7 @@ final class PeerLink {
     dialer.rewind();
     failures = 0;
     pingsSent = 0;
-    pingsAnswered = 0;
+    pingsUnanswered = 0;
     LOG.info("connected to node {} version={} link={}", peer, theirs.getVersion(), linkNumber);
     setTimer(this::ping, limits.pingNanos());
     receiver.linkEstablished(peer);
@@ -313,7 +316,7 @@ final class PeerLink {
     if (current == null) {
       return;
     }
-    if (pingsSent - pingsAnswered >= limits.pingsUnanswered()) {
+    if (pingsUnanswered++ >= limits.pingsUnanswered()) {
       fail("silent");
       return;
     }

@@ -13,6 +13,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -47,6 +48,7 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
   final BlockingQueue<String> events = new LinkedBlockingQueue<>();
   final BlockingQueue<PeerMessage> messages = new LinkedBlockingQueue<>();
   final BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
+  final AtomicInteger arrivals = new AtomicInteger();
   final ExecutorEventLoop loop;
   final GrpcTransport transport;
   volatile Consumer<Consumer<Outcome<Written>>> onForward =
@@ -193,6 +195,11 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
   @Override
   public void received(NodeId from, PeerMessage message, int sizeBytes) {
     messages.add(message);
+  }
+
+  @Override
+  public void arriving(NodeId from) {
+    arrivals.incrementAndGet();
   }
 
   @Override

@@ -28,7 +28,7 @@ final class AdmissionRules {
       return;
     }
     if (progress.state() == Progress.State.REPLICATE) {
-      progress.catchUp.onReply(progress.matchIndex(), leader.readIndex(), node.now(), lapNanos());
+      progress.catchUp.onReply(progress.matchIndex(), leader.readIndex(), node.now());
     }
     if (progress.isDistrusted()) {
       maybeRetire(progress);
@@ -111,7 +111,7 @@ final class AdmissionRules {
 
   private boolean hasCaughtUp(Progress progress) {
     return progress.state() == Progress.State.REPLICATE
-        && progress.catchUp.isDone(progress.matchIndex(), node.now(), lapNanos());
+        && progress.catchUp.isDone(progress.matchIndex(), node.now());
   }
 
   /**
@@ -123,7 +123,7 @@ final class AdmissionRules {
    */
   @Nullable Obstacle obstacleAt(Progress progress) {
     VoterIdentity identity = progress.identity();
-    if (identity == null || progress.silenceNanos(node.now()) >= node.longestTimeoutNanos()) {
+    if (identity == null || !followers.isHeard(progress)) {
       return Obstacle.SILENT;
     }
     String recorded = membership().address(progress.peer);
@@ -167,10 +167,6 @@ final class AdmissionRules {
 
   private boolean awaitsPromotion(Progress progress) {
     return !progress.isVoter() && !progress.isDeparting() && !membership().isReplica(progress.peer);
-  }
-
-  private long lapNanos() {
-    return node.config().elections().timeoutMinNanos();
   }
 
   private Membership membership() {

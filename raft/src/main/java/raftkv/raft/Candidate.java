@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each heartbeat interval it asks those again that have not granted. Messages get lost, and a
  * node that refused because it heard the leader may not hear it any more.
+ *
+ * <p>Votes may take longer than a timeout, because of distance or a slow disk. They still count
+ * while this node asks for the pre-votes of the next term, whose answers arrive after them.
  */
 final class Candidate extends Role {
   enum Phase {
@@ -25,6 +28,10 @@ final class Candidate extends Role {
   private final boolean transfer;
   private final ElectionTimer timer;
   private final SortedMap<NodeId, VoterIdentity> grants = new TreeMap<>();
+
+  /** In the phase PRE_VOTE: the votes of this term, if this node has campaigned in it. */
+  private final SortedMap<NodeId, VoterIdentity> openVotes = new TreeMap<>();
+
   private final SortedSet<NodeId> refusals = new TreeSet<>();
   private final SortedSet<NodeId> toAsk = new TreeSet<>();
   private long askAgainNanos;
@@ -36,6 +43,11 @@ final class Candidate extends Role {
     this.timer = timer;
     restartTimer();
     askOpenOnes();
+  }
+
+  /** Continues to count the votes of this term, which the previous role has asked for. */
+  void keepVotesOf(Candidate before) {
+    openVotes.putAll(before.phase == Phase.VOTE ? before.grants : before.openVotes);
   }
 
   private void restartTimer() {
@@ -142,6 +154,11 @@ final class Candidate extends Role {
   void onRequestVoteReply(NodeId from, RaftMessage.RequestVoteReply reply) {
     if (phase == Phase.VOTE) {
       answered(from, reply.granted(), reply.identity());
+    } else if (reply.granted() && openVotes.containsKey(node.self()) && voters().contains(from)) {
+      openVotes.put(from, reply.identity());
+      if (node.stable().votingRules().elects(openVotes, node.log().last())) {
+        node.becomeLeader(openVotes);
+      }
     }
   }
 

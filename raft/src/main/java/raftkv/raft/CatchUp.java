@@ -5,16 +5,17 @@ package raftkv.raft;
  *
  * <p>The peer runs laps, each to the commit index of the time when the lap began. Under steady load
  * it never has every entry, but its laps get shorter, and it has caught up when one takes no more
- * than an election timeout. On a slow disk a lap may never get that short. Then it is enough that a
- * lap took no less time than the one before.
+ * than 150 ms. On a slow disk or link, a lap may never get that short. Then it is enough that a lap
+ * took no less time than the one before.
  */
 final class CatchUp {
+  private static final long FAST_LAP_NANOS = 150_000_000L;
   private static final long NO_LAP = -1;
 
   private long targetIndex = NO_LAP;
   private long sinceNanos;
 
-  /** How long the previous lap took if that was more than an election timeout, else 0. */
+  /** How long the previous lap took if that was too long, else 0. */
   private long slowLapNanos;
 
   private boolean lastLapSufficed;
@@ -27,13 +28,13 @@ final class CatchUp {
   }
 
   /** Records a response of the peer, which has the log up to that index. */
-  void onReply(long matchIndex, long commitIndex, long nowNanos, long timeoutNanos) {
+  void onReply(long matchIndex, long commitIndex, long nowNanos) {
     if (targetIndex == NO_LAP) {
       beginLap(commitIndex, nowNanos);
     }
     if (matchIndex >= targetIndex) {
       long took = nowNanos - sinceNanos;
-      boolean isFast = took <= timeoutNanos || matchIndex >= commitIndex;
+      boolean isFast = took <= FAST_LAP_NANOS || matchIndex >= commitIndex;
       lastLapSufficed = isFast || (slowLapNanos > 0 && took >= slowLapNanos);
       slowLapNanos = isFast ? 0 : took;
       beginLap(commitIndex, nowNanos);
@@ -41,8 +42,8 @@ final class CatchUp {
   }
 
   /** Whether the last lap was good enough, and the current one has not taken longer so far. */
-  boolean isDone(long matchIndex, long nowNanos, long timeoutNanos) {
-    boolean keepsPace = nowNanos - sinceNanos <= Math.max(timeoutNanos, slowLapNanos);
+  boolean isDone(long matchIndex, long nowNanos) {
+    boolean keepsPace = nowNanos - sinceNanos <= Math.max(FAST_LAP_NANOS, slowLapNanos);
     return lastLapSufficed && (keepsPace || matchIndex >= targetIndex);
   }
 

@@ -17,9 +17,6 @@ final class ChangeRules {
   private static final List<String> LOOPBACK_HOSTS =
       List.of("localhost", "localhost.", "[::1]", "[0:0:0:0:0:0:0:1]");
 
-  /** How long a disk may take for the test write before a removal, beyond an election timeout. */
-  private static final long TEST_WRITE_NANOS = 1_000_000_000L;
-
   private final RaftNode node;
   private final Leader leader;
   private final Followers followers;
@@ -146,7 +143,7 @@ final class ChangeRules {
       Leader.TestWrite test = leader.testWriteSince(arrivalNanos);
       remaining = followers.rollCallWithout(id, test.index());
       if (!remaining.hasMajority()) {
-        return node.now() - test.nanos() < TEST_WRITE_NANOS + node.longestTimeoutNanos()
+        return node.now() - test.nanos() < node.quorumTimeoutNanos()
             ? new ChangeResult.Wait()
             : new Refused(Reason.NO_QUORUM, remaining.absent());
       }

@@ -5,6 +5,10 @@ import java.util.random.RandomGenerator;
 /**
  * A random election timeout (Raft §5.2), drawn anew at each restart.
  *
+ * <p>Failed elections back off. From the third vote since this node last knew a leader, a random
+ * time is added, which doubles with each vote. Candidates that are far apart need that much to stop
+ * splitting the votes.
+ *
  * <p>If the timer is checked long after its deadline, the process itself was paused, and messages
  * may still wait in socket buffers. Then the timer gives them a short grace before it expires.
  */
@@ -14,6 +18,9 @@ final class ElectionTimer {
   private static final long SOON_NANOS = 4_000_000;
   private static final long PLACE_DELAY_NANOS = 12_000_000;
   private static final long PLACE_JITTER_NANOS = 4_000_000;
+  private static final int VOTES_WITHOUT_BACKOFF = 2;
+  private static final long FIRST_BACKOFF_NANOS = 500_000_000;
+  private static final long MAX_BACKOFF_NANOS = 2_000_000_000;
 
   private final RaftConfig config;
   private final RandomGenerator random;
@@ -23,6 +30,12 @@ final class ElectionTimer {
   private long notBeforeNanos;
   private boolean graceGiven;
   private boolean leaderWasKnown;
+
+  /** The votes that this node has cast since it last knew a leader. */
+  private int votes;
+
+  /** The most time that is added to a timeout because elections have failed. */
+  private long backoffNanos;
 
   /** Until this time, a broken link does not shorten the timeout. */
   private long linkLossPauseEndNanos = Long.MIN_VALUE;
@@ -58,6 +71,15 @@ final class ElectionTimer {
   /** Records that this node leads or follows a leader. */
   void onLeader() {
     leaderWasKnown = true;
+    votes = 0;
+    backoffNanos = 0;
+  }
+
+  /** Records that this node votes, for itself or another. The paper has no backoff. */
+  void onVote() {
+    if (++votes > VOTES_WITHOUT_BACKOFF && config.elections().preVote()) {
+      backoffNanos = Math.min(MAX_BACKOFF_NANOS, Math.max(FIRST_BACKOFF_NANOS, 2 * backoffNanos));
+    }
   }
 
   /** Draws a new timeout for the leader's next message, longer if either node is slow. */
@@ -68,8 +90,15 @@ final class ElectionTimer {
   private void draw(long nowNanos, long extraNanos) {
     long drawn =
         Xoshiro256.between(
-            random, config.elections().timeoutMinNanos(), config.elections().timeoutMaxNanos());
+            random,
+            config.elections().timeoutMinNanos(),
+            config.elections().timeoutMaxNanos() + backoffNanos);
     timeoutNanos = drawn + extraNanos;
+    repeat(nowNanos);
+  }
+
+  /** Lets the same timeout begin again now. */
+  void repeat(long nowNanos) {
     deadlineNanos = nowNanos + timeoutNanos;
     notBeforeNanos = nowNanos;
     graceGiven = false;

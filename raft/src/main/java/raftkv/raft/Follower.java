@@ -20,6 +20,10 @@ final class Follower extends Role {
   private long leaderLatenessNanos;
 
   private boolean leaderLinkLost;
+
+  /** Whether the leader has asked for a pre-vote since its last append, and so leads no more. */
+  private boolean leaderResigned;
+
   private final ElectionTimer timer;
 
   /** Up to this index the log is known to equal the leader's (safety rule 1.3). */
@@ -41,6 +45,9 @@ final class Follower extends Role {
 
   private Freshness freshness;
   private int skippedTimeouts;
+
+  /** Whether this node's vote is still being written. Its timeout begins after that. */
+  private boolean isVoting;
 
   Follower(RaftNode node, @Nullable NodeId leader, ElectionTimer timer, ReadQuestions questions) {
     super(node);
@@ -88,6 +95,7 @@ final class Follower extends Role {
     checkHasCommitted(append);
     heardNanos = node.now();
     leaderLinkLost = false;
+    leaderResigned = false;
     skippedTimeouts = 0;
     leaderLatenessNanos = append.latenessNanos();
     timer.restart(node.now(), leaderLatenessNanos);
@@ -110,6 +118,27 @@ final class Follower extends Role {
         && node.now() - askedNanos > 2 * node.config().elections().heartbeatNanos()) {
       askOwed = true;
     }
+  }
+
+  /** A long message of the leader is on its way in. Neither node takes the other for silent. */
+  void onLeaderArriving() {
+    if (!leaderLinkLost && !leaderResigned) {
+      heardNanos = node.now();
+      timer.restart(node.now(), leaderLatenessNanos);
+      replyOwed = true;
+    }
+  }
+
+  /** A former leader may send other long messages, which must not hold up an election. */
+  void onLeaderResigned() {
+    leaderResigned = true;
+  }
+
+  /** Called when this node has given its vote to another one. */
+  void onVoteCast() {
+    isVoting = true;
+    timer.onVote();
+    timer.restartForVote(node.now());
   }
 
   /**
@@ -183,6 +212,10 @@ final class Follower extends Role {
   @Override
   void expireTimers() {
     if (!timer.hasExpired(node.now())) {
+      return;
+    }
+    if (isVoting) {
+      timer.repeat(node.now());
       return;
     }
     if (leader == null) {
@@ -291,7 +324,11 @@ final class Follower extends Role {
 
   @Override
   void onPersisted() {
-    // Nothing to do: the ack is computed when it is sent.
+    // An ack needs nothing here: it is computed when it is sent.
+    if (isVoting && node.stable().isHardStateDurable()) {
+      isVoting = false;
+      timer.repeat(node.now());
+    }
   }
 
   @Override

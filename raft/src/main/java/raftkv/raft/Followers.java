@@ -108,10 +108,14 @@ final class Followers {
     return !progress.isDistrusted() && votingRules().counts(progress.peer, progress.identity());
   }
 
-  /** Whether the follower has echoed a round that was sent within the last election timeout. */
+  /** Whether the follower has echoed a round of this term, and is not silent. */
   boolean responds(Progress progress) {
-    return progress.contactNanos() != Progress.NEVER
-        && node.now() - progress.contactNanos() < node.longestTimeoutNanos();
+    return progress.echoedRound() > 0 && isHeard(progress);
+  }
+
+  /** Whether the follower was heard, or first addressed, within the last election timeout. */
+  boolean isHeard(Progress progress) {
+    return progress.silenceNanos(node.now()) < node.longestTimeoutNanos();
   }
 
   /** Which of the current voters can help to commit. */
@@ -203,6 +207,11 @@ final class Followers {
     return byMajority(node.now(), Progress::contactNanos);
   }
 
+  /** The newest time since which answers of a majority have arrived. */
+  long heardByMajority() {
+    return byMajority(node.now(), Progress::heardNanos);
+  }
+
   /**
    * The lateness of the slowest node in the fastest majority, so that one slow node is not waited
    * for. 0 until a majority has answered.
@@ -239,7 +248,7 @@ final class Followers {
       full += hasRoom ? 0 : 1;
       boolean helps =
           (progress.identity() == null || counts(progress))
-              && progress.silenceNanos(node.now()) < node.longestTimeoutNanos()
+              && isHeard(progress)
               && progress.state() != Progress.State.SNAPSHOT;
       able += hasRoom && helps ? 1 : 0;
     }

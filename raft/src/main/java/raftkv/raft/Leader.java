@@ -14,6 +14,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Its own disk counts as one more replica, with what is durable on it. So the leader's write and
  * the replication overlap (thesis §10.2.1).
+ *
+ * <p>A follower is silent from the arrival of its last answer, however long that took, so distance
+ * and queues are not silence (ADR 112). Only freshness is dated by when a round was sent.
+ *
+ * <pre>
+ *   no majority has answered for        this leader
+ *   a heartbeat interval and 250 ms     is overdue: its lease clock stops, and member changes wait
+ *   an election timeout                 steps down if the links to a majority have broken
+ *   2 s, and an election timeout        steps down
+ * </pre>
  */
 final class Leader extends Role {
   /**
@@ -21,6 +31,12 @@ final class Leader extends Role {
    * slow link. A leader's first entry fits, which shows a follower a fork (safety rule 5.12).
    */
   private static final int REPEATED_PROBE_BYTES = 1 << 10;
+
+  /** How much later than expected the answers to a heartbeat may be; see {@link #isOverdue}. */
+  private static final long OVERDUE_NANOS = 250_000_000L;
+
+  /** A transfer takes two commits' time: the target catches up, and its request for votes comes. */
+  private static final int TRANSFER_COMMITS = 3;
 
   private record ReadAnswer(NodeId to, RaftMessage.ReadIndexReply reply) {}
 
@@ -40,7 +56,7 @@ final class Leader extends Role {
   private static final class Transfer {
     final NodeId target;
 
-    /** When this leader gives up and goes on: a minimum election timeout after the start. */
+    /** When this leader gives up and goes on. */
     final long deadlineNanos;
 
     boolean sent;
@@ -66,6 +82,15 @@ final class Leader extends Role {
   private boolean announcementDue;
   private @Nullable Transfer transfer;
   private Freshness freshness;
+
+  /** The entry whose commit is being timed, or 0, and when it was sent. */
+  private long timedIndex;
+
+  private long timedSinceNanos;
+
+  /** How long the last timed entry took to commit: a round trip and an fsync. */
+  private long commitNanos;
+
   private TestWrite testWrite = new TestWrite(0, Progress.NEVER);
 
   /** Begins to lead. The caller appends the first entry of the term at {@code firstIndex} next. */
@@ -127,8 +152,10 @@ final class Leader extends Role {
 
   /** See {@link RaftNode#isOverdue}. */
   boolean isOverdue() {
-    return node.lateness().patienceNanos() > 0
-        && node.now() - quorumContactNanos() > node.longestTimeoutNanos();
+    long expected =
+        node.config().elections().heartbeatNanos()
+            + node.lateness().extraNanos(awaitedLatenessNanos());
+    return node.now() - quorumHeardNanos() > expected + OVERDUE_NANOS;
   }
 
   /**
@@ -148,8 +175,25 @@ final class Leader extends Role {
     }
   }
 
+  /** Times one entry after the other, from its sending to its commit. */
+  private void timeCommit() {
+    if (timedIndex > 0 && node.commitIndex() >= timedIndex) {
+      commitNanos = node.now() - timedSinceNanos;
+      timedIndex = 0;
+    }
+    if (timedIndex == 0 && node.log().lastIndex() > node.commitIndex()) {
+      timedIndex = node.log().lastIndex();
+      timedSinceNanos = node.now();
+    }
+  }
+
+  /** When the answers of a majority last arrived. */
+  long quorumHeardNanos() {
+    return Math.max(sinceNanos, followers.heardByMajority());
+  }
+
   /** The newest time at which a majority is known to have followed this leader. */
-  long quorumContactNanos() {
+  private long quorumContactNanos() {
     return Math.max(sinceNanos, followers.contactByMajority());
   }
 
@@ -207,8 +251,7 @@ final class Leader extends Role {
       return new MemberLevel(member, 0, 0);
     }
     // Until the first answer, the vote that formed the cluster is what the member has said.
-    long saidNanos = progress.identity() == null ? sinceNanos : progress.contactNanos();
-    return isRecent(saidNanos)
+    return followers.isHeard(progress)
         ? new MemberLevel(member, progress.newestLevel(), progress.levelHeldNanos(node.now()))
         : new MemberLevel(member, 0, 0);
   }
@@ -366,23 +409,21 @@ final class Leader extends Role {
       return new TransferResult.NoTarget();
     }
     NodeId target = wanted == null ? able.get(0) : wanted;
-    transfer = new Transfer(target, node.now() + node.config().elections().timeoutMinNanos());
+    transfer = new Transfer(target, node.now() + transferNanos(target));
     node.notice(new Notice.TransferStarted(target));
     return new TransferResult.Started(target);
   }
 
+  /** The time for an election, and for the round trips and fsyncs of this cluster. */
+  private long transferNanos(NodeId target) {
+    long roundTrip = Check.present(followers.of(target), "it is a follower").roundTripNanos();
+    long slowness = TRANSFER_COMMITS * Math.max(commitNanos, roundTrip);
+    return node.config().elections().timeoutMinNanos()
+        + Math.min(slowness, node.quorumTimeoutNanos());
+  }
+
   private boolean mayTakeOver(Progress progress) {
-    return isInContact(progress) && followers.counts(progress) && progress.mayLead();
-  }
-
-  private boolean isInContact(Progress progress) {
-    return isRecent(progress.contactNanos());
-  }
-
-  /** Whether that time lies within the last election timeout. */
-  private boolean isRecent(long nanos) {
-    return nanos != Progress.NEVER
-        && node.now() - nanos < node.config().elections().timeoutMaxNanos();
+    return followers.responds(progress) && followers.counts(progress) && progress.mayLead();
   }
 
   /** The members that may take over, best first. */
@@ -477,8 +518,8 @@ final class Leader extends Role {
 
   @Override
   void expireTimers() {
-    long silence = node.now() - quorumContactNanos();
-    if (silence > node.longestTimeoutNanos() && !isPatient(silence)) {
+    long silence = node.now() - quorumHeardNanos();
+    if (silence > toleratedSilenceNanos()) {
       node.notice(new Notice.QuorumLost(node.term(), silence));
       node.becomeFollower(null);
       return;
@@ -499,9 +540,9 @@ final class Leader extends Role {
     }
   }
 
-  /** Whether this leader is warming up and still waits for a majority that is only silent. */
-  private boolean isPatient(long silenceNanos) {
-    return silenceNanos <= node.patientTimeoutNanos() && followers.isMajorityLinked();
+  /** A majority that is still connected may be held up by its links or disks, and gets longer. */
+  private long toleratedSilenceNanos() {
+    return followers.isMajorityLinked() ? node.quorumTimeoutNanos() : node.longestTimeoutNanos();
   }
 
   /**
@@ -527,6 +568,7 @@ final class Leader extends Role {
 
   @Override
   void emit(ReadyBuilder ready) {
+    timeCommit();
     long number = reads.upcomingRound();
     long age = node.now() - quorumContactNanos();
     Round round = new Round(number, age, heartbeatDue || reads.wantsRound());
@@ -619,7 +661,8 @@ final class Leader extends Role {
     RaftLog log = node.log();
     progress.logBeginsAfter(log.base().index());
     // Transfers to a peer that does not answer would fail, one after another.
-    if (isInContact(progress) && progress.takeTransferDue(log.snapshot().index(), node.now())) {
+    if (followers.responds(progress)
+        && progress.takeTransferDue(log.snapshot().index(), node.now())) {
       node.ready()
           .transfer(new SnapshotTransfer(progress.peer, node.term(), log.snapshot().index()));
     }

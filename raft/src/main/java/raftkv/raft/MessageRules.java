@@ -26,6 +26,9 @@ final class MessageRules implements RaftMessage.Handler {
   @Override
   public void onPreVote(NodeId from, long term, RaftMessage.PreVote message) {
     node.majority().onAsked(from, message.last());
+    if (node.role() instanceof Follower follower && from.equals(follower.leader())) {
+      follower.onLeaderResigned();
+    }
     boolean isOpen = message.prospectiveTerm() > node.term() && !node.role().isSticky();
     boolean granted = isOpen && wouldVoteFor(from, message.last());
     node.owed()
@@ -105,7 +108,7 @@ final class MessageRules implements RaftMessage.Handler {
       node.becomeFollower(null);
     }
     node.stable().vote(candidate);
-    node.timer().restartForVote(node.now());
+    ((Follower) node.role()).onVoteCast();
     node.notice(new Notice.VoteGranted(node.term(), candidate));
   }
 

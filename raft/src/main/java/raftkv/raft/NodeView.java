@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param firstIndex first index that the log still holds
  * @param handingOver whether leadership is being transferred and proposals are refused
  * @param leaderContactNanos on a follower, the time of the last message from its leader; on a
- *     leader, the newest time at which a majority was known to follow it; -1 if never
+ *     leader, when the answers of a majority last arrived; -1 if never
  * @param freshAsOfNanos a time (clock of {@link RaftNode#tick}) up to which the applied state
  *     contains everything that was committed; -1 if unknown (safety rule 2.4)
  * @param latenessNanos how late this node's loop runs; 0 if on time
@@ -101,7 +101,7 @@ public record NodeView(
     long contact = NEVER;
     long freshAsOf = NEVER;
     if (leader != null) {
-      contact = leader.quorumContactNanos();
+      contact = leader.quorumHeardNanos();
       freshAsOf = leader.freshAsOfNanos();
     } else if (role instanceof Follower follower) {
       contact = follower.leaderContactNanos();

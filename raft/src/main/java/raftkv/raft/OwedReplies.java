@@ -93,14 +93,15 @@ final class OwedReplies {
       boolean granted,
       boolean voteMaySpeak,
       VoterIdentity identity) {
-    RaftMessage.PreVoteReply preVote = o.preVote;
-    if (preVote != null) {
-      ready.send(to, preVote.with(identity));
-      o.preVote = null;
-    }
     if (o.vote && voteMaySpeak) {
       o.vote = false;
       ready.send(to, new RaftMessage.RequestVoteReply(granted, identity));
+    }
+    // A pre-vote that overtook the vote would make its receiver give up an election that it wins.
+    RaftMessage.PreVoteReply preVote = o.preVote;
+    if (preVote != null && !o.vote) {
+      ready.send(to, preVote.with(identity));
+      o.preVote = null;
     }
     if (o.refusedQuestion > 0) {
       ready.send(to, new RaftMessage.ReadIndexReply(o.refusedQuestion, 0));

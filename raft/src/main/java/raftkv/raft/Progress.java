@@ -131,6 +131,15 @@ final class Progress {
     heardNanos = nowNanos;
   }
 
+  long heardNanos() {
+    return heardNanos;
+  }
+
+  /** How long the peer's last answer took, or 0 if that is unknown. */
+  long roundTripNanos() {
+    return contactNanos == NEVER ? 0 : heardNanos - contactNanos;
+  }
+
   long silenceNanos(long nowNanos) {
     return nowNanos - heardNanos;
   }

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * reported. So the caller cannot send a promise that is not durable yet.
  */
 public final class RaftNode {
+  /** See {@link #quorumTimeoutNanos}. etcd's leaders wait for one to two seconds. */
+  private static final long QUORUM_TIMEOUT_NANOS = 2_000_000_000L;
+
   /** A leader that a peer named, and in which term. */
   private record LeaderHint(NodeId leader, long term) {}
 
@@ -291,6 +294,17 @@ public final class RaftNode {
   }
 
   /**
+   * Reports that a part of a long message from that peer has arrived, so the peer is not silent.
+   * Safety never depends on it.
+   */
+  public void messageArriving(NodeId peer) {
+    if (role instanceof Follower follower && peer.equals(follower.leader())) {
+      changed = true;
+      follower.onLeaderArriving();
+    }
+  }
+
+  /**
    * Reports where the link to that peer leads. Once a CONFIG entry exists, a leader admits a peer
    * only if this equals its recorded address (safety rule 13.15). Cheap to repeat.
    *
@@ -397,8 +411,8 @@ public final class RaftNode {
   }
 
   /**
-   * Whether this node has lost its majority, and still leads only because it is patient (ADR 79).
-   * It must not conclude anything from silence meanwhile: it may be the one that nobody reaches.
+   * Whether this node leads, but misses the answers of its majority (ADR 112). It must not conclude
+   * anything from silence meanwhile: it may be the one that nobody reaches.
    */
   public boolean isOverdue() {
     return role instanceof Leader leader && leader.isOverdue();
@@ -461,6 +475,11 @@ public final class RaftNode {
         + lateness.patientExtraNanos(role.awaitedLatenessNanos());
   }
 
+  /** How long a leader waits for a majority that is connected, but does not answer or store. */
+  long quorumTimeoutNanos() {
+    return Math.max(QUORUM_TIMEOUT_NANOS, patientTimeoutNanos());
+  }
+
   /** Returns a copy of this node's state, for status. */
   public NodeView view() {
     return NodeView.of(this);
@@ -511,6 +530,9 @@ public final class RaftNode {
     role.onEnd();
     notice(new Notice.BecamePreCandidate(term() + 1));
     Candidate candidate = new Candidate(this, Candidate.Phase.PRE_VOTE, false, timer);
+    if (role instanceof Candidate before) {
+      candidate.keepVotesOf(before);
+    }
     role = candidate;
     candidate.grantOwn();
   }
@@ -519,6 +541,7 @@ public final class RaftNode {
     role.onEnd();
     stable.adoptTerm(term() + 1);
     stable.vote(self());
+    timer.onVote();
     notice(new Notice.BecameCandidate(term(), transfer));
     role = new Candidate(this, Candidate.Phase.VOTE, transfer, timer);
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *   Candidate, PRE_VOTE   a majority would elect                      Candidate, VOTE
  *   Candidate, PRE_VOTE   a majority refuses, or a better one asks    Follower
  *   Candidate             timeout                                     Candidate, PRE_VOTE
- *   Candidate, VOTE       a majority elects                           Leader
+ *   Candidate             a majority elects                           Leader
  *   Leader                no majority answers                         Follower
  *   any                   higher term, or a leader of this term       Follower
  * </pre>

@@ -104,11 +104,10 @@ class AdmissionRulesTest {
   @Test
   void proposesNothingThatNoMajorityCouldCommit() {
     leader.lead();
-    leader.pass(200);
     hear(2, 4, 1, PaperNode.identity(2));
-    leader.pass(100);
+    leader.pass(300);
 
-    hear(3, 4, 3, NEW);
+    hear(3, 4, 2, NEW);
 
     assertThat(leader.view().peers().get(1).obstacle()).isEqualTo(Obstacle.NO_QUORUM);
     assertThat(lastKind()).isEqualTo(EntryKind.NOOP);
@@ -134,7 +133,7 @@ class AdmissionRulesTest {
     assertThat(leader.view().peers().get(1).obstacle()).isEqualTo(Obstacle.CATCHING_UP);
   }
 
-  /** Under load the peer never has every entry. A lap within an election timeout is enough. */
+  /** Under load the peer never has every entry. A lap within 150 ms is enough. */
   @Test
   void takesAPeerForCaughtUpThatDoesALapInTime() {
     leader.lead();

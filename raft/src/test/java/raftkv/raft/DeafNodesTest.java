@@ -12,8 +12,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * RandomClusterTest}.
  */
 class DeafNodesTest {
-  /** Eight of the longest election timeouts. The slowest of 1,000 seeds needed half of that. */
-  private static final long SERVES_WITHIN_MILLIS = 2_400;
+  /**
+   * The two seconds for which a deaf leader goes on, and eight of the longest election timeouts.
+   */
+  private static final long SERVES_WITHIN_MILLIS = 2_000 + 2_400;
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

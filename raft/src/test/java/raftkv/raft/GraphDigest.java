@@ -32,6 +32,8 @@ final class GraphDigest {
           "now",
           "isLinkLost",
           "toldCommitIndex",
+          "timedIndex",
+          "leaderResigned",
           "incarnations",
           "applied",
           "starts",

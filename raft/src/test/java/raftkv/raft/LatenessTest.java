@@ -260,6 +260,9 @@ class LatenessTest {
     long round = node.last(2, RaftMessage.AppendEntries.class).round();
     hearAck(node, 2, round, second);
     hearAck(node, 3, round, third);
+    // Without links, the leader waits for an election timeout and no longer.
+    node.turn(core -> core.linkLost(id(2)));
+    node.turn(core -> core.linkLost(id(3)));
     return node;
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Thesis §6.2: a leader steps down if an election timeout elapses without a majority. */
+/** Thesis §6.2: a leader steps down if no majority answers. ADR 112 has the times. */
 class Thesis62CheckQuorumTest {
   private static PaperNode leader() {
     PaperNode node = new PaperNode(5, 1);
@@ -12,11 +12,12 @@ class Thesis62CheckQuorumTest {
     return node;
   }
 
-  /** "A leader steps down if an election timeout elapses without a successful round." */
   @Test
   void stepsDownWithoutAMajority() {
     PaperNode node = leader();
-    for (int i = 0; i < 6; i++) {
+    for (int i = 0; i < 34; i++) {
+      assertThat(node.core().isLeader()).isTrue();
+      assertThat(node.core().isOverdue()).isEqualTo(i > 5);
       node.pass(60);
       node.hearAck(2, 1, i + 1);
     }
@@ -38,15 +39,30 @@ class Thesis62CheckQuorumTest {
     assertThat(node.core().isLeader()).isTrue();
   }
 
-  /** Old echoes from an inbox prove contact when their round was sent, not when they arrive. */
+  /** Answers that wait in queues keep a leader, but prove nothing about the present. */
   @Test
-  void isNotKeptAliveByEchoesOfOldRounds() {
+  void isKeptButNotFreshByEchoesOfOldRounds() {
     PaperNode node = leader();
-    for (int i = 0; i < 7; i++) {
+    long began = node.core().now();
+    for (int i = 0; i < 50; i++) {
       node.pass(60);
-      node.hearAck(2, 1, 1);
-      node.hearAck(3, 1, 1);
+      node.hearAck(2, 2, 1);
+      node.hearAck(3, 2, 1);
     }
+
+    assertThat(node.core().isLeader()).isTrue();
+    assertThat(node.core().isOverdue()).isFalse();
+    assertThat(node.view().freshAsOfNanos()).isEqualTo(began);
+  }
+
+  @Test
+  void waitsOnlyAnElectionTimeoutForAMajorityWhoseLinksBroke() {
+    PaperNode node = leader();
+    for (int peer = 2; peer <= 4; peer++) {
+      NodeId lost = PaperNode.id(peer);
+      node.turn(core -> core.linkLost(lost));
+    }
+    node.pass(310);
 
     assertThat(node.core().isLeader()).isFalse();
   }
@@ -56,7 +72,7 @@ class Thesis62CheckQuorumTest {
   void isNotKeptAliveByWipedNodes() {
     PaperNode node = leader();
     VoterIdentity wiped = new VoterIdentity(new Incarnation(9, 9), true);
-    for (int i = 0; i < 7; i++) {
+    for (int i = 0; i < 34; i++) {
       node.pass(60);
       for (int peer = 2; peer <= 5 && node.core().isLeader(); peer++) {
         node.hear(
@@ -71,7 +87,7 @@ class Thesis62CheckQuorumTest {
   @Test
   void keepsItsVoteWhenItStepsDown() {
     PaperNode node = leader();
-    node.pass(360);
+    node.pass(2_060);
 
     assertThat(node.core().isLeader()).isFalse();
     assertThat(node.view().votedFor()).isEqualTo(PaperNode.id(1));

@@ -20,8 +20,8 @@ import raftkv.raft.NodeView;
  * @param levelHeldBack on the leader: why it does not raise the level of the state, although its
  *     program knows a newer one; else empty
  * @param fence the durable fence of this replica, or null
- * @param contactAgeNanos on the leader: the time since a majority was known to follow it; on other
- *     nodes: the time since the last message from the leader; -1 if there was none
+ * @param contactAgeNanos on the leader: the time since a majority last answered; on other nodes:
+ *     the time since the last message from the leader; -1 if there was none
  * @param leaders the changes of the leader that this node has seen
  * @param uptimeNanos the time since the node started
  * @param waitingRequests the number of unanswered requests

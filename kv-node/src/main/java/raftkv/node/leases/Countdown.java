@@ -11,6 +11,9 @@ final class Countdown {
   /** Until when the holder may rely on the lease. */
   long untilMillis;
 
+  /** When the leader ends the lease, which is later by a margin. It never falls. */
+  long endMillis;
+
   /** When the lease is recorded as silent, unless it is renewed first. */
   long recordAtMillis;
 
@@ -20,12 +23,19 @@ final class Countdown {
   /** Whether this leader has proposed its expiry. */
   boolean expiring;
 
-  Countdown(Lease lease, long nowMillis) {
+  Countdown(Lease lease, long nowMillis, long marginMillis) {
     this.id = lease.id();
     this.grantIndex = lease.grantIndex();
     this.ttlMillis = lease.ttlMillis();
     this.untilMillis = nowMillis + lease.leftMillis();
+    this.endMillis = untilMillis + marginMillis;
     this.recorded = lease.leftMillis() < ttlMillis;
+  }
+
+  /** Restarts the TTL. */
+  void renew(long nowMillis, long marginMillis) {
+    untilMillis = nowMillis + ttlMillis;
+    endMillis = Math.max(endMillis, untilMillis + marginMillis);
   }
 
   long leftMillis(long nowMillis) {

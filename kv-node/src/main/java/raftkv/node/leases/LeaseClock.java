@@ -11,20 +11,31 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.NodeContext;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LeaseBook.Lease;
+import raftkv.ports.StateMachine;
 import raftkv.raft.RaftConfig;
 
 /**
- * Times all leases during one term of this leader, and proposes their expiry. It gives each lease
- * one election timeout more than its holder is told: too long is allowed, too short is not (safety
- * rule 10.3). Time in which no renewal can succeed does not count: pauses of this process and of
+ * Times all leases during one term of this leader, and proposes their expiry. It gives each lease a
+ * margin beyond what its holder is told: too long is allowed, too short is not (safety rule 10.3,
+ * ADR 113). Time in which no renewal can succeed does not count: pauses of this process and of
  * apply, and the time without a majority.
  *
  * <p>Each turn and each log entry handles at most one batch of leases. Owned by the loop.
  */
 final class LeaseClock {
   private static final long MILLISECOND = 1_000_000;
+
+  /** Covers the way of a response to the holder, and the drift of clocks. */
+  private static final long MARGIN_MILLIS = 300;
+
+  /**
+   * The longest time from the arrival of a renewal to its response. The next leader adds it to the
+   * leases that it inherits, so changing it needs a new format level.
+   */
+  private static final long MAX_DELAY_MILLIS = 1_000;
 
   /** One entry expires leases with at most this many keys, or a single larger lease. */
   private static final int MAX_EXPIRED_KEYS = 2_000;
@@ -41,9 +52,14 @@ final class LeaseClock {
   private static final long MAX_SLEEP_MILLIS = 1_000;
 
   private final NodeContext context;
+  private final StateMachine machine;
   private final LeaseBook book;
   private final Runnable onUnblocked;
   private final long term;
+
+  /** Leases that were granted up to this index are inherited from earlier leaders. */
+  private final long inheritedIndex;
+
   private final int batchSize;
   private final ProposalSlot expiry;
   private final SilentLeases silent;
@@ -51,7 +67,7 @@ final class LeaseClock {
   private final Map<Long, Countdown> byId = new TreeMap<>();
   private final NavigableSet<Countdown> byExpiry =
       new TreeSet<>(
-          Comparator.<Countdown>comparingLong(each -> each.untilMillis)
+          Comparator.<Countdown>comparingLong(each -> each.endMillis)
               .thenComparingLong(each -> each.id));
 
   /** Whether leases of earlier terms, from {@link #adoptFromId} on, may still lack a countdown. */
@@ -73,9 +89,11 @@ final class LeaseClock {
    *
    * @param onUnblocked called when {@link #renew} may succeed for a lease for which it has failed
    */
-  LeaseClock(NodeContext context, LeaseBook book, Runnable onUnblocked) {
+  LeaseClock(NodeContext context, StateMachine machine, Runnable onUnblocked) {
     this.context = context;
-    this.book = book;
+    this.machine = machine;
+    this.book = machine.leaseBook();
+    this.inheritedIndex = machine.appliedIndex();
     this.onUnblocked = onUnblocked;
     this.term = context.raft.term();
     RaftConfig.Flow flow = context.config.raft().flow();
@@ -94,7 +112,9 @@ final class LeaseClock {
   Countdown track(Lease lease) {
     Countdown countdown = byId.get(lease.id());
     if (countdown == null) {
-      countdown = new Countdown(lease, nowMillis());
+      boolean coversDelay = hasFixedMargins() && lease.grantIndex() <= inheritedIndex;
+      long margin = marginMillis() + (coversDelay ? MAX_DELAY_MILLIS : 0);
+      countdown = new Countdown(lease, nowMillis(), margin);
       byId.put(lease.id(), countdown);
       byExpiry.add(countdown);
       silent.add(countdown, nowMillis());
@@ -118,7 +138,7 @@ final class LeaseClock {
     Countdown countdown = track(lease);
     if (!countdown.expiring) {
       byExpiry.remove(countdown);
-      countdown.untilMillis = nowMillis() + countdown.ttlMillis;
+      countdown.renew(nowMillis(), marginMillis());
       byExpiry.add(countdown);
       silent.renewed(countdown);
     }
@@ -137,11 +157,21 @@ final class LeaseClock {
   }
 
   /**
-   * One election timeout. It leaves out the patience of a warm-up, which the next leader may not
-   * have: that leader's margin has to cover a renewal that this one acknowledges late.
+   * How long after its arrival a request may still be answered. Below level 5, the next leader
+   * covers that with half of its margin.
    */
-  long marginNanos() {
-    return context.raft.longestTimeoutNanos();
+  long maxDelayNanos() {
+    long millis = hasFixedMargins() ? MAX_DELAY_MILLIS : marginMillis() / 2;
+    return Math.min(millis, MAX_DELAY_MILLIS) * MILLISECOND;
+  }
+
+  /** Below level 5 an election timeout, without the patience that the next leader may not have. */
+  private long marginMillis() {
+    return hasFixedMargins() ? MARGIN_MILLIS : context.raft.longestTimeoutNanos() / MILLISECOND;
+  }
+
+  private boolean hasFixedMargins() {
+    return FormatLevel.of(machine.level()).hasFixedLeaseMargins();
   }
 
   void onApplied(long index) {
@@ -170,7 +200,7 @@ final class LeaseClock {
       boolean accepted = proposeExpiry(now) && silent.propose(now);
       retryMillis = accepted ? now : now + RETRY_MILLIS;
     }
-    long due = Math.min(expiryMillis(byExpiry.first()), silent.dueMillis());
+    long due = Math.min(byExpiry.first().endMillis, silent.dueMillis());
     boolean waiting = due <= now || retryMillis > now;
     wakeAfter(adopting ? 1 : waiting ? RETRY_MILLIS : Math.min(due - now, MAX_SLEEP_MILLIS));
   }
@@ -186,7 +216,7 @@ final class LeaseClock {
 
   /** Proposes to expire the leases that are due, if any. Returns false if Raft refused that. */
   private boolean proposeExpiry(long now) {
-    if (!expiry.isFree() || expiryMillis(byExpiry.first()) > now) {
+    if (!expiry.isFree() || byExpiry.first().endMillis > now) {
       return true;
     }
     List<Countdown> batch = new ArrayList<>();
@@ -194,7 +224,7 @@ final class LeaseClock {
     for (Countdown next : byExpiry) {
       keys += book.keyCount(next.id);
       boolean full = batch.size() == batchSize || (keys > MAX_EXPIRED_KEYS && !batch.isEmpty());
-      if (full || expiryMillis(next) > now) {
+      if (full || next.endMillis > now) {
         break;
       }
       batch.add(next);
@@ -204,10 +234,6 @@ final class LeaseClock {
     }
     batch.forEach(each -> each.expiring = true);
     return true;
-  }
-
-  private long expiryMillis(Countdown countdown) {
-    return countdown.untilMillis + marginNanos() / MILLISECOND;
   }
 
   /** The timer only causes a turn. It is never postponed, because an early turn does no harm. */

@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -15,6 +17,7 @@ import raftkv.node.requests.ReadRouter;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.PendingRequests;
+import raftkv.node.turn.TextFormat;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LeaseBook.Lease;
 import raftkv.ports.PeerMessage;
@@ -33,6 +36,9 @@ import raftkv.raft.NodeId;
  * </pre>
  */
 public final class LeaseRouter {
+  private static final Logger LOG = LogManager.getLogger("raftkv.node");
+  private static final long WARNING_PAUSE_NANOS = 60_000_000_000L;
+
   /** How long the leader works on a peer's request. The peer repeats it until its own deadline. */
   private static final long PEER_TIMEOUT_NANOS = 1_000_000_000L;
 
@@ -53,6 +59,7 @@ public final class LeaseRouter {
 
   private @Nullable LeaseClock clock;
   private boolean mayUnblock;
+  private long nextWarningNanos = Long.MIN_VALUE;
 
   LeaseRouter(NodeContext context, NodePorts ports, ReadRouter reads, LongSupplier random) {
     this.context = context;
@@ -113,10 +120,13 @@ public final class LeaseRouter {
 
   private void onConfirmed(LeaseCall call, LeaseClock running, long askedNanos) {
     Lease lease = book.find(call.request.lease());
-    boolean stale = context.clock() - askedNanos > running.marginNanos() / 2;
+    long delayNanos = context.clock() - askedNanos;
     if (lease == null) {
       refuse(call, Refusal.leaseNotFound(call.request.lease()));
-    } else if (stale || !running.isRunning()) {
+    } else if (!running.isRunning()) {
+      route(call);
+    } else if (delayNanos > running.maxDelayNanos()) {
+      warnOfDelay(delayNanos, running);
       route(call);
     } else if (!call.request.renew()) {
       requests.finish(
@@ -125,6 +135,19 @@ public final class LeaseRouter {
       requests.finish(call, Outcome.of(new LeaseTime(lease.ttlMillis(), lease.ttlMillis())));
     } else {
       route(call);
+    }
+  }
+
+  private void warnOfDelay(long delayNanos, LeaseClock running) {
+    if (context.now() >= nextWarningNanos) {
+      nextWarningNanos = context.now() + WARNING_PAUSE_NANOS;
+      LOG.warn(
+          "a lease request is repeated: a majority confirmed it after {}, but the limit is {}"
+              + " node={} term={}",
+          TextFormat.millis(delayNanos),
+          TextFormat.millis(running.maxDelayNanos()),
+          context.self(),
+          context.raft.term());
     }
   }
 

@@ -7,6 +7,7 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LeaseBook.Lease;
+import raftkv.ports.StateMachine;
 import raftkv.raft.LogPosition;
 
 /**
@@ -17,14 +18,14 @@ public final class Leases implements LeaseBook.Listener {
   public final LeaseRouter router;
 
   private final NodeContext context;
-  private final LeaseBook book;
+  private final StateMachine machine;
   private @Nullable LeaseClock clock;
 
   public Leases(NodeContext context, NodePorts ports, RequestRouters routers, LongSupplier random) {
     this.context = context;
-    this.book = ports.machine().leaseBook();
+    this.machine = ports.machine();
     this.router = new LeaseRouter(context, ports, routers.reads, random);
-    book.follow(this);
+    machine.leaseBook().follow(this);
   }
 
   /** Called after each applied entry. The first entry of a leader's own term starts its clock. */
@@ -32,7 +33,7 @@ public final class Leases implements LeaseBook.Listener {
     if (clock != null && clock.isRunning()) {
       clock.onApplied(position.index());
     } else if (context.raft.isLeader() && context.raft.term() == position.term()) {
-      clock = new LeaseClock(context, book, router::onUnblocked);
+      clock = new LeaseClock(context, machine, router::onUnblocked);
       router.use(clock);
     }
   }

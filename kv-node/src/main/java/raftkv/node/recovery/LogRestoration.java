@@ -57,6 +57,9 @@ public final class LogRestoration {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final long ROUND_NANOS = 1_000_000_000L;
 
+  /** A leader has a majority if one followed it this recently. The age includes a round trip. */
+  private static final long QUORUM_CONTACT_NANOS = 1_000_000_000L;
+
   /** The number of rounds between two log lines. */
   private static final int ROUNDS_A_LINE = 5;
 
@@ -373,7 +376,7 @@ public final class LogRestoration {
     private boolean isFromLeaderOfQuorum(Envelope envelope) {
       return envelope.message() instanceof RaftMessage.AppendEntries append
           && append.quorumContactAgeNanos() >= 0
-          && append.quorumContactAgeNanos() <= config.raft().elections().timeoutMaxNanos();
+          && append.quorumContactAgeNanos() <= QUORUM_CONTACT_NANOS;
     }
 
     @Override

@@ -144,6 +144,12 @@ public final class Inbox implements LogStore.Listener {
     loop.execute(task);
   }
 
+  public void arriving(NodeId peer) {
+    loop.checkThread();
+    peers.arriving(peer);
+    wake();
+  }
+
   public void linkLost(NodeId peer) {
     loop.checkThread();
     peers.linkLost(peer);

@@ -14,6 +14,7 @@ import raftkv.raft.NodeId;
 public final class PeerQueues {
   private final class Queue {
     final Lane<PeerMessage> messages = new Lane<>(config.maxPeerMessages(), config.maxPeerBytes());
+    boolean isArriving;
     boolean linkLost;
   }
 
@@ -27,6 +28,20 @@ public final class PeerQueues {
 
   boolean offer(NodeId peer, PeerMessage message, int sizeBytes) {
     return queueOf(peer).messages.offer(message, sizeBytes);
+  }
+
+  void arriving(NodeId peer) {
+    queueOf(peer).isArriving = true;
+  }
+
+  /** Whether a part of a long message has arrived since the last call. */
+  public boolean takeArriving(NodeId peer) {
+    Queue queue = queues.get(peer);
+    if (queue == null || !queue.isArriving) {
+      return false;
+    }
+    queue.isArriving = false;
+    return true;
   }
 
   void linkLost(NodeId peer) {

@@ -36,7 +36,7 @@ import raftkv.values.ValueVersion;
  * checkpoints, their logs still have the entry that wrote it.
  */
 final class ValueFetcher {
-  private static final long TIMEOUT_NANOS = 500_000_000L;
+  private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
   /** Extends the timeout enough for a link of 2 Mbit/s. */
   private static final long NANOS_PER_BYTE = 4_000;

@@ -112,7 +112,7 @@ record Tuning(EtcdConfig etcd, Plan plan) {
     if (heartbeat == ETCD_HEARTBEAT_MILLIS && election == ETCD_ELECTION_MILLIS) {
       plan.change(
           "The election timeout is 150 to 300 ms instead of 1 to 2 s, and grows on overloaded"
-              + " machines. Raise it if the members are far apart (election-timeout-min-ms).");
+              + " machines. Raise it if your network stalls for longer (election-timeout-min-ms).");
     } else {
       plan.set("heartbeat-ms", heartbeat);
       plan.set("election-timeout-min-ms", election);

@@ -4,6 +4,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Exception;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.raft.Check;
@@ -52,6 +53,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
 
   private @Nullable Runnable reject;
   private Runnable onProgress = () -> {};
+  private IntConsumer onMemberData = bytes -> {};
 
   /** Null once a message has been passed on. */
   private @Nullable Consumer<String> onOversized;
@@ -93,6 +95,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   /** Handles a DATA frame of a call that has not ended. */
   void receive(ByteBuf data, boolean last) throws Http2Exception {
     if (kind == CallKind.MEMBER) {
+      onMemberData.accept(data.readableBytes());
       connection.deliver(stream, data, last);
       return;
     }
@@ -269,6 +272,11 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   @Override
   public void onProgress(Runnable action) {
     onProgress = action;
+  }
+
+  @Override
+  public void onMemberData(IntConsumer action) {
+    onMemberData = action;
   }
 
   @Override

@@ -7,14 +7,14 @@ import raftkv.raft.RaftMessage;
 import raftkv.simulation.findings.Violations;
 
 /**
- * Checks that a leader steps down when no majority answers it (thesis §6.2). Election timeouts are
- * at most 300 ms here. A leader that paused in the middle of a turn may still send a few messages,
- * but not for several turns. A leader that runs late, or whose followers do, may wait longer (ADR
- * 43).
+ * Checks that a leader steps down when no majority answers it (thesis §6.2). It waits for 2 s if
+ * its links are up (ADR 112). A leader that paused in the middle of a turn may still send a few
+ * messages, but not for several turns. A leader that runs late, or whose followers do, may wait
+ * longer (ADR 43).
  */
 final class LeaderContactChecker {
   private static final String CHECKER = "liveness";
-  private static final long SILENCE_NANOS = 1_000_000_000L;
+  private static final long SILENCE_NANOS = 2_700_000_000L;
   private static final long LONGER_NANOS = 300_000_000L;
   private static final int TIMES = 12;
   private static final long LATENESS_FACTOR = 8;

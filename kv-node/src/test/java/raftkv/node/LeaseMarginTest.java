@@ -1,0 +1,167 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.node.VirtualTime.MILLI;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.errors.Outcome;
+import raftkv.node.contract.LeaseRequest;
+import raftkv.node.contract.LeaseRequest.LeaseTime;
+import raftkv.node.turn.NodeConfig;
+import raftkv.ports.FormatLevel;
+import raftkv.state.model.CommandCodec;
+import raftkv.state.model.GrantLease;
+import raftkv.state.model.KvCommand;
+import raftkv.state.model.ModelLimits;
+import raftkv.state.model.RaiseLevel;
+
+/** A lease never ends early, and ends soon after its time, however slow its renewals (ADR 113). */
+class LeaseMarginTest {
+  private static final long LEASE = 7;
+  private static final long TTL = 3_000;
+
+  private final FixedCluster cluster = new FixedCluster(3, 7);
+
+  private KvNode start(FormatLevel level) {
+    for (int id = 1; id <= 3; id++) {
+      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
+      cluster.node(id).raisesLevel = false;
+    }
+    cluster.startAll();
+    cluster.pass(10_000);
+    KvNode leader = cluster.awaitLeader();
+    raiseTo(level);
+    apply(new GrantLease(null, LEASE, TTL));
+    return leader;
+  }
+
+  private void useElectionTimeoutsOfUpTo10Seconds() {
+    cluster.tuning =
+        config ->
+            NodeConfig.of(config.raft().withTimes(5_000 * MILLI, 10_000 * MILLI, 500 * MILLI));
+  }
+
+  private void raiseTo(FormatLevel level) {
+    apply(new RaiseLevel(level.number(), ModelLimits.withHistory(1 << 20)));
+  }
+
+  private void apply(KvCommand command) {
+    assertThat(cluster.await(cluster.leaderNow().command(CommandCodec.encode(command))))
+        .matches(Outcome::isDone);
+  }
+
+  private Answer<Outcome<LeaseTime>> renew(KvNode node) {
+    Answer<Outcome<LeaseTime>> answer = new Answer<>();
+    long deadline = cluster.time.nowNanos() + 2_000 * MILLI;
+    node.requests().lease(new LeaseRequest(LEASE, true, deadline), answer);
+    return answer;
+  }
+
+  private long millisUntilItEndsOn(KvNode node) {
+    long began = cluster.time.nowNanos();
+    cluster.until(() -> node.machine.leases().get(LEASE) == null);
+    return (cluster.time.nowNanos() - began) / MILLI;
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {170, 400})
+  void isRenewedThroughEveryNodeAndExpiresAtLongRoundTrips(long roundTripMillis) {
+    KvNode leader = start(FormatLevel.NEWEST);
+    cluster.network.latencyNanos = roundTripMillis * MILLI / 2;
+    for (int i = 0; i < 6; i++) {
+      cluster.pass(1_000);
+      assertThat(cluster.await(renew(cluster.node(1 + i % 3))).result())
+          .isEqualTo(new LeaseTime(TTL, TTL));
+    }
+    cluster.pass(1_000);
+    cluster.await(renew(leader));
+
+    assertThat(millisUntilItEndsOn(leader) - roundTripMillis).isBetween(TTL + 290, TTL + 310);
+  }
+
+  /** The next leader may be of a release whose margin covers only 150 ms. */
+  @Test
+  void belowLevel5ALateRenewalIsNotAcknowledgedButLogged() {
+    KvNode leader = start(FormatLevel.LARGE_TXNS);
+    cluster.network.latencyNanos = 85 * MILLI;
+
+    assertThat(
+            MemberCluster.warningsDuring(
+                () -> assertThat(cluster.await(renew(leader)).isDone()).isFalse()))
+        .singleElement()
+        .asString()
+        .contains("a lease request is repeated", "170 ms", "150 ms");
+  }
+
+  /**
+   * Pauses the leader when the answers that confirm a renewal are on their way, and cuts it off.
+   */
+  private Answer<Outcome<LeaseTime>> renewOnADeposedLeader(KvNode leader, long pauseMillis) {
+    Answer<Outcome<LeaseTime>> answer = renew(leader);
+    cluster.time.pass(cluster.network.latencyNanos);
+    leader.pause();
+    cluster.pass(1);
+    cluster.cutOff(leader);
+    cluster.pass(pauseMillis);
+    assertThat(cluster.leaderNow()).isNotSameAs(leader);
+    leader.resume();
+    cluster.await(answer);
+    return answer;
+  }
+
+  @Test
+  void theNextLeaderCoversTheLatestRenewalOfItsPredecessor() {
+    KvNode old = start(FormatLevel.NEWEST);
+
+    assertThat(renewOnADeposedLeader(old, 990).get().isDone()).isTrue();
+
+    assertThat(millisUntilItEndsOn(cluster.leaderNow())).isBetween(TTL + 300, TTL + 700);
+  }
+
+  @Test
+  void aLaterRenewalIsNotAcknowledged() {
+    KvNode old = start(FormatLevel.NEWEST);
+
+    assertThat(renewOnADeposedLeader(old, 1_010).get().isDone()).isFalse();
+  }
+
+  /** The lease has 500 ms left when no renewal can succeed any more. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aOneWayPartitionOfTheLeaderEndsNoLease(boolean isDeaf) {
+    KvNode old = start(FormatLevel.NEWEST);
+    KvNode follower = cluster.otherThan(old);
+    cluster.await(renew(follower));
+    cluster.pass(TTL - 500);
+
+    for (int peer = 1; peer <= 3; peer++) {
+      cluster.network.cutOneWay(isDeaf ? peer : old.id.value(), isDeaf ? old.id.value() : peer);
+    }
+    cluster.awaitLeaderOtherThan(old);
+
+    assertThat(cluster.await(renew(follower)).result()).isEqualTo(new LeaseTime(TTL, TTL));
+    assertThat(millisUntilItEndsOn(follower)).isBetween(TTL + 290, TTL + 1_400);
+  }
+
+  @Test
+  void aLongElectionTimeoutDoesNotProlongALease() {
+    useElectionTimeoutsOfUpTo10Seconds();
+    KvNode leader = start(FormatLevel.NEWEST);
+
+    assertThat(millisUntilItEndsOn(leader)).isBetween(TTL + 290, TTL + 310);
+  }
+
+  /** The margin may cover a renewal that an earlier leader acknowledged late. */
+  @Test
+  void aRaiseToLevel5DoesNotShortenAMargin() {
+    useElectionTimeoutsOfUpTo10Seconds();
+    KvNode leader = start(FormatLevel.LARGE_TXNS);
+
+    raiseTo(FormatLevel.MARGINS);
+    cluster.await(renew(leader));
+
+    assertThat(millisUntilItEndsOn(leader)).isBetween(TTL + 9_900, TTL + 10_000);
+  }
+}

@@ -1,0 +1,99 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.node.VirtualTime.MILLI;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.errors.Outcome;
+import raftkv.ports.FormatLevel;
+import raftkv.ports.Written;
+import raftkv.raft.NodeId;
+
+/** Clusters whose round trips or fsyncs take longer than an election timeout (ADR 112). */
+class SlowClusterTest {
+  private static FixedCluster formed(long seed, long roundTripMillis, long fsyncMillis) {
+    FixedCluster cluster = new FixedCluster(3, seed);
+    cluster.network.latencyNanos = roundTripMillis * MILLI / 2;
+    for (int id = 1; id <= 3; id++) {
+      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
+      cluster.node(id).forceNanos = fsyncMillis * MILLI;
+    }
+    cluster.startAll();
+    cluster.awaitLeader();
+    cluster.await(
+        "the level rises", () -> cluster.running().stream().allMatch(SlowClusterTest::isUp));
+    return cluster;
+  }
+
+  private static boolean isUp(KvNode node) {
+    return node.machine.level() == FormatLevel.NEWEST.number()
+        && node.status().condition().isHealthy();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"400, 1", "2, 490", "400, 490"})
+  void formsAndThenKeepsItsLeaderAndStaysReady(long roundTripMillis, long fsyncMillis) {
+    FixedCluster cluster = formed(1, roundTripMillis, fsyncMillis);
+    KvNode leader = cluster.leaderNow();
+    long term = leader.status().raft().term();
+
+    for (int i = 0; i < 10; i++) {
+      assertThat(cluster.await(cluster.node(1 + i % 3).write("k=" + i))).matches(Outcome::isDone);
+      assertThat(cluster.running()).allMatch(SlowClusterTest::isUp);
+    }
+
+    assertThat(leader.status().raft().term()).isEqualTo(term);
+    assertThat(leader.status().raft().spareVoters()).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 340, 2000", "160, 1, 1200", "400, 1, 5000"})
+  void replacesAKilledLeader(long roundTripMillis, long fsyncMillis, long limitMillis) {
+    for (long seed = 1; seed <= 5; seed++) {
+      FixedCluster cluster = formed(seed, roundTripMillis, fsyncMillis);
+      cluster.pass(1_000);
+      KvNode old = cluster.leaderNow();
+      long began = cluster.time.nowNanos();
+
+      old.kill();
+
+      assertThat(cluster.await(cluster.otherThan(old).write("k=v"))).matches(Outcome::isDone);
+      assertThat((cluster.time.nowNanos() - began) / MILLI).isLessThan(limitMillis);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"400, 1", "2, 340"})
+  void handsOverWithAWriteInFlight(long roundTripMillis, long fsyncMillis) {
+    FixedCluster cluster = formed(2, roundTripMillis, fsyncMillis);
+    cluster.pass(1_000);
+    KvNode old = cluster.leaderNow();
+    NodeId target = cluster.otherThan(old).id;
+
+    Answer<Outcome<Written>> write = old.write("k=v");
+    Outcome<NodeId> transfer = cluster.await(old.transfer(target));
+
+    assertThat(transfer.result()).isEqualTo(target);
+    assertThat(cluster.await(write)).matches(Outcome::isDone);
+  }
+
+  @Test
+  void aDistantNodeGetsASnapshotAndIsAdmitted() {
+    FixedCluster cluster = SnapshotFixture.formed(3);
+    SnapshotFixture.trickle(cluster, 60);
+    KvNode wiped = cluster.otherThan(cluster.leaderNow());
+    cluster.network.latencyNanos = 200 * MILLI;
+    cluster.network.pieceBytes = 64 << 10;
+    cluster.pass(1_000);
+
+    wiped.kill();
+    wiped.wipe();
+    wiped.start();
+
+    cluster.await("it counts again", () -> wiped.status().raft().counts());
+    assertThat(wiped.probe.arrived).isPositive();
+    SnapshotFixture.awaitEqual(cluster);
+  }
+}
