@@ -117,6 +117,16 @@ record SeedPlan(
             128L * segment));
   }
 
+  /** A slow cluster gets the time to recover from one fault before the next. */
+  SeedPlan slowedBy(Slowness slowness) {
+    if (!slowness.isSlow()) {
+      return this;
+    }
+    long force = Math.max(forceNanos, slowness.forceNanos());
+    long gap = Math.max(faultGapNanos, 3 * Timeline.SECOND);
+    return new SeedPlan(nodes, clients, gap, severity, lossRate, force, tuning);
+  }
+
   /**
    * Draws a client.
    *

@@ -74,6 +74,7 @@ public final class SimWorld {
   private final Trace trace;
   private final EventCounts eventCounts = new EventCounts();
   private final Violations violations = new Violations();
+  private final Slowness slowness;
   private final SeedPlan plan;
   private final ValuePlan valuePlan;
   private final RandomGenerator valueRandom;
@@ -129,6 +130,7 @@ public final class SimWorld {
     RandomGenerator clientRandom = new Xoshiro256(seeds.nextLong());
     long nodeSeeds = seeds.nextLong();
     this.endingRandom = new Xoshiro256(seeds.nextLong());
+    this.slowness = Slowness.of(seed, scenario);
     this.plan = drawPlan();
     this.valueRandom = new Xoshiro256(~nodeSeeds);
     this.valuePlan = drawValuePlan();
@@ -139,8 +141,7 @@ public final class SimWorld {
     this.checker =
         new ClusterChecker(
             timeline, trace, eventCounts, violations, members.machines(), members.founders());
-    this.network =
-        new SimNetwork(timeline, new NetworkFaults(networkRandom), checker, members.machines());
+    this.network = buildNetwork(networkRandom, members);
     this.budget = new FaultBudget(checker, machines);
     buildMachines(members, nodeSeeds);
     this.clientNetwork = new ClientNetwork(timeline, networkRandom, machines);
@@ -159,10 +160,14 @@ public final class SimWorld {
     this.users = scenario.hasUsers() ? new Users(shared, machines, checker.committed()) : null;
   }
 
+  private SimNetwork buildNetwork(RandomGenerator random, MemberPlan members) {
+    return new SimNetwork(timeline, new NetworkFaults(random), checker, members.machines());
+  }
+
   private SeedPlan drawPlan() {
     return scenario.drillsRecovery()
         ? SeedPlan.scaledDown(faultRandom, pressure())
-        : SeedPlan.draw(faultRandom, pressure(), scenario.startsCold());
+        : SeedPlan.draw(faultRandom, pressure(), scenario.startsCold()).slowedBy(slowness);
   }
 
   private ValuePlan drawValuePlan() {
@@ -281,7 +286,8 @@ public final class SimWorld {
 
   private void play() {
     checker.leases().limitEntries(plan.tuning().appendBytes());
-    network.faults().distance(recoveryPlan.distanceNanos());
+    network.faults().distance(Math.max(recoveryPlan.distanceNanos(), slowness.distanceNanos()));
+    network.faults().bandwidth(slowness.bytesPerSecond());
     new RetryRulesTrial(endingRandom, violations).run(COPIED_WRITES);
     nodes().forEach(this::start);
     clients.forEach(SimClient::start);
@@ -302,14 +308,17 @@ public final class SimWorld {
       memberChanges.finish();
     }
     RecoveryPhase.expectAll(this);
-    if (levelThree != null) {
-      levelThree.afterRecovery();
+    if (slowness.isSlow()) {
+      // The other drills allow only the time that a fast cluster needs.
+      stopClients();
+      new SlowDrill(this).run();
+    } else {
+      playSequel(levelThree);
+      finish(levelThree);
     }
-    playSequel();
-    finish(levelThree);
   }
 
-  private void finish(@Nullable LevelThree levelThree) {
+  private void stopClients() {
     clients.forEach(SimClient::stop);
     if (users != null) {
       users.stop();
@@ -318,6 +327,10 @@ public final class SimWorld {
       levelTwo.finish();
     }
     runFor(5 * Timeline.SECOND);
+  }
+
+  private void finish(@Nullable LevelThree levelThree) {
+    stopClients();
     if (levelThree != null) {
       levelThree.finish();
       new OutageDrill(this, endingRandom).run(memberChanges != null);
@@ -339,7 +352,10 @@ public final class SimWorld {
     }
   }
 
-  private void playSequel() {
+  private void playSequel(@Nullable LevelThree levelThree) {
+    if (levelThree != null) {
+      levelThree.afterRecovery();
+    }
     if (recoveryPlan.sequel() == RecoveryPlan.Sequel.DAMAGED_NODE_IS_NEEDED) {
       new DamagedNode(this, endingRandom).run();
     } else if (recoveryPlan.sequel() == RecoveryPlan.Sequel.STATES_DIFFER) {
@@ -361,7 +377,7 @@ public final class SimWorld {
   }
 
   private boolean isStandard() {
-    if (!limits.isNone()) {
+    if (!limits.isNone() || slowness.isSlow()) {
       return timeline.baseNanos() >= STANDARD_NANOS;
     }
     return timeline.baseNanos() >= STANDARD_NANOS

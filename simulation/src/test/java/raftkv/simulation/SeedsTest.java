@@ -64,6 +64,16 @@ class SeedsTest {
     assertThat(total.of(EventCounts.Kind.VALUE_ROT)).isPositive();
   }
 
+  /** One seed of each {@link Slowness}. */
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(longs = {10_007, 10_017, 10_027, 10_037})
+  void slowSeedsPass(long seed) throws Exception {
+    Scenario standard = Scenario.ofLevel(FormatLevel.NEWEST.number());
+    assertThat(Slowness.of(seed, standard).isSlow()).isTrue();
+    run(standard, seed, 1);
+  }
+
   /** A cluster stays at an older level until its upgrade is finished. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})

@@ -198,6 +198,11 @@ public final class BusyCluster {
         });
   }
 
+  /** Adds between half of that time and all of it to each fsync of each node. */
+  void slowDownDisks(long nanos) {
+    nodes.forEach(node -> node.disk().faults().slowDown(nanos, LIMIT_NANOS));
+  }
+
   /** Drops all messages between a node and the others. The connections stay. */
   public void silence(int node) {
     for (int other = 1; other <= NODES; other++) {

@@ -20,6 +20,9 @@ final class Link {
   /** Arrival time of the last message. Later messages arrive no earlier, unless reordered. */
   long lastArrivalNanos;
 
+  /** Until when the link transmits what was sent so far. */
+  long busyUntilNanos;
+
   /** An attempt to connect is scheduled. */
   boolean dialling;
 
@@ -42,5 +45,6 @@ final class Link {
     up = true;
     number++;
     lastArrivalNanos = 0;
+    busyUntilNanos = 0;
   }
 }

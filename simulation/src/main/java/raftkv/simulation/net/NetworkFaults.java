@@ -12,6 +12,7 @@ public final class NetworkFaults {
   private long minLatencyNanos = 100 * Timeline.MICRO;
   private long maxLatencyNanos = 500 * Timeline.MICRO;
   private long distanceNanos;
+  private long bytesPerSecond;
   private int lossRate;
   private int duplicateRate;
   private int reorderRate;
@@ -30,6 +31,16 @@ public final class NetworkFaults {
   /** Adds a latency that {@link #reset} keeps: between {@code nanos} and a quarter more. */
   public void distance(long nanos) {
     distanceNanos = nanos;
+  }
+
+  /** Limits the bandwidth of each link, also after a {@link #reset}; 0 for no limit. */
+  public void bandwidth(long limitBytesPerSecond) {
+    bytesPerSecond = limitBytesPerSecond;
+  }
+
+  /** How long a link is busy with that many bytes. */
+  long transmissionNanos(int bytes) {
+    return bytesPerSecond == 0 ? 0 : bytes * Timeline.SECOND / bytesPerSecond;
   }
 
   boolean hasDistance() {

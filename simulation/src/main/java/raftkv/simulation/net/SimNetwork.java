@@ -1,5 +1,6 @@
 package raftkv.simulation.net;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.LogPage;
@@ -33,6 +34,8 @@ public final class SimNetwork {
 
   /** A link to a node that is not a member is closed after this time without a message. */
   private static final long IDLE_NANOS = 5 * Timeline.SECOND;
+
+  private static final long ARRIVING_NANOS = Transport.ARRIVING_NANOS;
 
   private final Timeline timeline;
   private final NetworkFaults faults;
@@ -337,24 +340,55 @@ public final class SimNetwork {
   private void deliverLater(SimTransport sender, NodeId to, PeerMessage message) {
     Link link = links[sender.self().value()][to.value()];
     long sentNanos = timeline.nowNanos();
-    long arrival = sentNanos + faults.latencyNanos();
-    if (faults.reorders()) {
-      arrival += faults.delayNanos();
-    } else {
-      arrival = Math.max(arrival, link.lastArrivalNanos);
-      link.lastArrivalNanos = arrival;
-    }
+    int bytes = MessageSize.of(message);
+    long transmission = faults.transmissionNanos(bytes);
+    long arrival = drawArrival(link, transmission);
     long number = link.number;
     SimTransport target = transports[to.value()];
+    BooleanSupplier arrives =
+        () ->
+            link.number == number
+                && transports[to.value()] == target
+                && link.passes()
+                && sender.wasAliveAt(sentNanos);
+    if (target == null) {
+      return;
+    }
+    for (long left = transmission; left > ARRIVING_NANOS; left -= ARRIVING_NANOS) {
+      timeline.at(
+          arrival - left + ARRIVING_NANOS,
+          () -> {
+            if (arrives.getAsBoolean()) {
+              target.receiver().arriving(sender.self());
+            }
+          });
+    }
     timeline.at(
         arrival,
         () -> {
-          boolean sameStream = link.number == number && transports[to.value()] == target;
-          if (target != null && sameStream && link.passes() && sender.wasAliveAt(sentNanos)) {
+          if (arrives.getAsBoolean()) {
             tap.delivered(sender.self(), to, message);
-            target.receiver().received(sender.self(), message, MessageSize.of(message));
+            target.receiver().received(sender.self(), message, bytes);
           }
         });
+  }
+
+  private long drawArrival(Link link, long transmissionNanos) {
+    long arrival = transmit(link, transmissionNanos) + faults.latencyNanos();
+    if (faults.reorders()) {
+      return arrival + faults.delayNanos();
+    }
+    link.lastArrivalNanos = Math.max(arrival, link.lastArrivalNanos);
+    return link.lastArrivalNanos;
+  }
+
+  /** Queues a transmission of that length on a link, and returns when it ends. */
+  private long transmit(Link link, long nanos) {
+    if (nanos == 0) {
+      return timeline.nowNanos();
+    }
+    link.busyUntilNanos = Math.max(link.busyUntilNanos, timeline.nowNanos()) + nanos;
+    return link.busyUntilNanos;
   }
 
   /** Runs a task at the other node, unless messages do not pass or that node has restarted. */

@@ -77,7 +77,13 @@ final class SnapshotStream {
 
   private void sendNext() {
     int bytes = network.faults().hasDistance() ? FAR_PIECE_BYTES : PIECE_BYTES;
-    source.read(offset, bytes, piece -> network.timeline().after(0, () -> send(piece)));
+    source.read(
+        offset,
+        bytes,
+        piece -> {
+          long nanos = network.faults().transmissionNanos(piece == null ? 0 : piece.length());
+          network.timeline().after(nanos, () -> send(piece));
+        });
   }
 
   private void send(@Nullable Bytes piece) {

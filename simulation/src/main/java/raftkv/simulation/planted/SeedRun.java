@@ -5,6 +5,7 @@ import raftkv.simulation.RunLimits;
 import raftkv.simulation.RunResult;
 import raftkv.simulation.Scenario;
 import raftkv.simulation.SimWorld;
+import raftkv.simulation.busy.PromptnessCheck;
 import raftkv.simulation.busy.RestartedFollowerCheck;
 import raftkv.simulation.busy.SilentLeaderCheck;
 import raftkv.simulation.upgrade.UpgradeCheck;
@@ -27,6 +28,9 @@ public final class SeedRun {
     String failure = SilentLeaderCheck.run(seed);
     if (failure == null) {
       failure = UpgradeCheck.run(seed);
+    }
+    if (failure == null) {
+      failure = PromptnessCheck.run(seed);
     }
     return failure == null ? RestartedFollowerCheck.run(seed) : failure;
   }

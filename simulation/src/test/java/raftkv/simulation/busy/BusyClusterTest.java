@@ -174,4 +174,10 @@ class BusyClusterTest {
   void followersDoNotLearnToWaitForASilentLeader(long seed) {
     assertThat(SilentLeaderCheck.run(seed)).isNull();
   }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5})
+  void followersApplyAtOnceAndSlowDisksElect(long seed) {
+    assertThat(PromptnessCheck.run(seed)).isNull();
+  }
 }
