@@ -312,7 +312,7 @@ class KvServiceTest {
     assertThat(requests.writes).isEqualTo(8);
 
     requests.held.removeLast().run();
-    assertThat(requests.read.consistency()).isInstanceOf(ReadRequest.Linearizable.class);
+    assertThat(requests.read.consistency()).isEqualTo(new ReadRequest.Stale(ahead.index(), 0));
     assertThat(requests.writes).isEqualTo(9);
   }
 
