@@ -31,6 +31,7 @@ import raftkv.storage.TokenFile;
 import raftkv.storage.snapshot.FileSnapshotStore;
 import raftkv.storage.snapshot.WriteThrottle;
 import raftkv.storage.values.FileValueStore;
+import raftkv.storage.values.ValueFiles;
 import raftkv.storage.wal.DamagedLog;
 import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.SegmentedWal;
@@ -133,7 +134,7 @@ public final class Node {
       RecoveredLog log, Platform platform, Platform.Host host, LogStore.Listener completions) {
     return log.start(
         new SegmentedWal.Dependencies(
-            host.worker(Job.DISK),
+            platform.directory().values().resources().preferring(host.worker(Job.DISK)),
             host.worker(Job.FILE),
             host.worker(Job.LOG_READ),
             new LoopTimer(host.loop()),
@@ -311,7 +312,9 @@ public final class Node {
     }
 
     private ValueStore values(Platform.Host host) {
-      return new FileValueStore(platform.directory().values(), host.worker(Job.LOAD));
+      ValueFiles files = platform.directory().values();
+      files.resources().use(host.worker(Job.FETCH), host.loop()::nowNanos);
+      return new FileValueStore(files, host.worker(Job.LOAD), host.worker(Job.FETCH));
     }
 
     private SnapshotStore snapshots(Platform.Host host, KvStateMachine reader) {

@@ -24,8 +24,10 @@ public interface Platform {
     FILE,
     /** Reads log entries that have left the cache. */
     LOG_READ,
-    /** Reads values. */
+    /** Reads values for apply, the scrub and repairs. */
     LOAD,
+    /** Reads values for clients, and helps the other workers with theirs. A pool. */
+    FETCH,
     /** Runs and serializes the reads that are too large for a turn. */
     READ,
     /** Writes and reads snapshots. */

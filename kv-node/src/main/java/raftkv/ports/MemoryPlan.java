@@ -46,6 +46,13 @@ public final class MemoryPlan {
     return Math.max(minHistory(heapBytes), Math.min(left, maxHistory(heapBytes)));
   }
 
+  /**
+   * The values that snapshots and backups read ahead: what index and history leave of their share.
+   */
+  public static long readAhead(long heapBytes, long stateBytes) {
+    return Math.min(1L << 30, Math.max(heapBytes / 32, heapBytes / 16 * 9 - stateBytes));
+  }
+
   /** The state, together with what a running snapshot keeps alive. */
   public static long stateWhileSnapshotting(long heapBytes) {
     return heapBytes / 4 * 3;

@@ -22,8 +22,14 @@ public interface ValueStore {
    */
   Worker reading(Worker worker);
 
-  /** A {@link #reading} worker for short loads that apply, watches and point reads wait for. */
+  /** A {@link #reading} worker for the node's own short loads, such as those of apply. */
   Worker loader();
+
+  /** A {@link #reading} pool for watches and point reads. */
+  Worker fetcher();
+
+  /** Sets the heap that snapshots may use to read ahead. What exceeds it is freed at once. */
+  void limitReadAhead(long heapBytes);
 
   /**
    * Reads the copy at a location from the device, past all caches. Unlike the other methods it

@@ -1,5 +1,6 @@
 package raftkv.service;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -10,6 +11,7 @@ import raftkv.raft.Bytes;
 import raftkv.state.model.KvEntry;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
+import raftkv.values.ValueReceiver;
 import raftkv.values.ValueScope;
 import raftkv.values.ValueUnavailable;
 
@@ -29,22 +31,21 @@ public final class LoadedValues {
     this.maxBytes = maxBytes;
   }
 
-  /** Reads and verifies values, on a worker. It goes on after a failure, to report more damage. */
-  void load(List<KvEntry> entries) {
+  /**
+   * Reads and verifies values as one batch, on a worker. It goes on after a failure, to report more
+   * damage.
+   *
+   * @return whether a read had to wait for the device
+   */
+  boolean load(List<KvEntry> entries) {
+    List<ValueHandle> handles = new ArrayList<>();
     for (KvEntry entry : entries) {
       ValueHandle handle = entry.handle();
-      if (handle != null && !values.containsKey(handle) && !failures.containsKey(handle)) {
-        try {
-          keep(handle, entry.valueBytes());
-        } catch (ValueUnavailable failure) {
-          failures.put(handle, failure);
-          // A bounded instance serves one response, which has failed by now.
-          if (maxBytes < Long.MAX_VALUE && failures.size() == MAX_FAILURES) {
-            return;
-          }
-        }
+      if (handle != null) {
+        handles.add(handle);
       }
     }
+    return ValueScope.loadAll(handles, new Receiver());
   }
 
   private void keep(ValueHandle handle, Bytes value) {
@@ -64,7 +65,7 @@ public final class LoadedValues {
       for (KvEntry entry : entries) {
         ValueUnavailable failure = failures.get(entry.handle());
         if (failure != null) {
-          return failure;
+          return failure.ofKey(entry.keyArray());
         }
       }
     }
@@ -73,22 +74,59 @@ public final class LoadedValues {
 
   /** Runs a task with these values. On a worker, it reads any others from disk. */
   void run(Runnable task) {
-    ValueScope.Source outer = ValueScope.current();
-    ValueScope.run(handle -> find(handle, outer), task);
-  }
-
-  private @Nullable Bytes find(ValueHandle handle, ValueScope.@Nullable Source outer) {
-    Bytes value = values.get(handle);
-    if (value == null && outer != null) {
-      value = outer.find(handle);
-      if (value != null) {
-        keep(handle, value);
-      }
-    }
-    return value;
+    ValueScope.run(new Source(ValueScope.current()), task);
   }
 
   void addTo(ValueCache cache) {
     values.forEach(cache::add);
+  }
+
+  private final class Receiver implements ValueReceiver {
+    @Override
+    public boolean wants(ValueHandle handle) {
+      // A bounded instance serves one response, which has failed by now.
+      boolean hopeless = maxBytes < Long.MAX_VALUE && failures.size() >= MAX_FAILURES;
+      return !hopeless && !values.containsKey(handle) && !failures.containsKey(handle);
+    }
+
+    @Override
+    public boolean expectsMore() {
+      return true;
+    }
+
+    @Override
+    public void accept(ValueHandle handle, Bytes value) {
+      keep(handle, value);
+    }
+
+    @Override
+    public void failed(ValueHandle handle, ValueUnavailable failure) {
+      failures.put(handle, failure);
+    }
+  }
+
+  private final class Source implements ValueScope.Source {
+    private final ValueScope.Source outer;
+
+    Source(ValueScope.Source outer) {
+      this.outer = outer;
+    }
+
+    @Override
+    public @Nullable Bytes find(ValueHandle handle) {
+      Bytes value = values.get(handle);
+      if (value == null) {
+        value = outer.find(handle);
+        if (value != null) {
+          keep(handle, value);
+        }
+      }
+      return value;
+    }
+
+    @Override
+    public boolean loadAll(List<ValueHandle> handles, ValueReceiver receiver) {
+      return outer.loadAll(handles, receiver);
+    }
   }
 }

@@ -1,7 +1,9 @@
 package raftkv.service;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.function.Consumer;
 import raftkv.identity.Client;
 import raftkv.ports.EventLoop;
@@ -13,9 +15,10 @@ import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
 
 /**
- * Loads the values of responses and watch events. Loads that arrive together share one trip to the
- * worker, which reads each value once. Only one trip is in flight, which bounds the heap and the
- * time that apply waits for the same worker. Clients share the trips fairly. Owned by the loop.
+ * Loads the values of responses and watch events. Loads that arrive together share one trip to a
+ * worker, which reads each value once. A trip ends as soon as a load has had to wait for the
+ * device, and its other loads are spread over new trips. So warm loads cost few wake-ups, and cold
+ * ones overlap. Clients share the trips fairly. Owned by the loop.
  */
 public final class ValueLoader {
   /** The most that the loop serializes at once. Larger messages are streamed on the read worker. */
@@ -26,6 +29,9 @@ public final class ValueLoader {
 
   private static final long FIRST_PAUSE_NANOS = 25_000_000L;
   private static final int LOADS_PER_TRIP = 256;
+
+  /** No trip starts while this many are in flight, or {@link #MAX_BYTES_ON_LOOP} in all. */
+  private static final int MAX_TRIPS = 8;
 
   /** Open calls are limited, but if the disk hangs, the loads of cancelled ones pile up. */
   private static final int MAX_QUEUED_ENTRIES = 1 << 18;
@@ -55,8 +61,14 @@ public final class ValueLoader {
   private final ValueCache cache;
   private final FairQueue<Load> queue =
       new FairQueue<>(load -> Cost.ofRead(load.entries.size(), load.bytes()));
+
+  /** The loads that a trip has brought back unread. They have had their turn, and go first. */
+  private final Queue<Load> returned = new ArrayDeque<>();
+
   private long queuedEntries;
-  private boolean busy;
+  private int trips;
+  private long bytesInFlight;
+  private boolean startIsDue;
 
   ValueLoader(EventLoop loop, ValueStore store, Worker readWorker, ValueCache cache) {
     this.loop = loop;
@@ -137,38 +149,55 @@ public final class ValueLoader {
   private void enqueue(Load load) {
     queue.add(load.client, load);
     queuedEntries += load.entries.size();
-    if (!busy) {
-      busy = true;
-      loop.execute(this::startTrip);
+    if (!startIsDue) {
+      startIsDue = true;
+      loop.execute(
+          () -> {
+            startIsDue = false;
+            startTrips();
+          });
     }
   }
 
-  private void startTrip() {
-    List<Load> trip = new ArrayList<>();
-    long bytes = 0;
-    while (!queue.isEmpty() && bytes < MAX_BYTES_ON_LOOP && trip.size() < LOADS_PER_TRIP) {
-      Load next = queue.remove();
-      queuedEntries -= next.entries.size();
-      trip.add(next);
-      bytes += next.bytes();
+  private void startTrips() {
+    while (trips < MAX_TRIPS && hasNext()) {
+      int size = returned.isEmpty() ? LOADS_PER_TRIP : 1 + returned.size() / MAX_TRIPS;
+      List<Load> trip = new ArrayList<>();
+      while (trip.size() < size && hasNext()) {
+        Load next = returned.isEmpty() ? queue.remove() : returned.remove();
+        queuedEntries -= next.entries.size();
+        bytesInFlight += next.bytes();
+        trip.add(next);
+      }
+      trips++;
+      store.fetcher().execute(() -> read(trip));
     }
-    busy = !trip.isEmpty();
-    if (busy) {
-      store.loader().execute(() -> read(trip));
-    }
+  }
+
+  private boolean hasNext() {
+    return bytesInFlight < MAX_BYTES_ON_LOOP && !(queue.isEmpty() && returned.isEmpty());
   }
 
   /** Runs on the worker. */
   private void read(List<Load> trip) {
     LoadedValues values = new LoadedValues(Long.MAX_VALUE);
-    trip.forEach(load -> values.load(load.entries));
-    loop.execute(() -> onRead(trip, values));
+    int count = 0;
+    for (boolean waited = false; !waited && count < trip.size(); count++) {
+      waited = values.load(trip.get(count).entries);
+    }
+    int read = count;
+    loop.execute(() -> onRead(trip, read, values));
   }
 
-  private void onRead(List<Load> trip, LoadedValues values) {
-
+  private void onRead(List<Load> trip, int count, LoadedValues values) {
+    trips--;
+    trip.forEach(load -> bytesInFlight -= load.bytes());
+    for (Load unread : trip.subList(count, trip.size())) {
+      returned.add(unread);
+      queuedEntries += unread.entries.size();
+    }
     values.addTo(cache);
-    for (Load load : trip) {
+    for (Load load : trip.subList(0, count)) {
       if (values.failureOf(load.entries) == null
           || !retry(load.attempt, () -> enqueue(load.again()))) {
         values.run(() -> load.done.accept(values));
@@ -177,6 +206,6 @@ public final class ValueLoader {
     }
     // Many trips can pass before the next turn trims the cache.
     cache.trim();
-    startTrip();
+    startTrips();
   }
 }

@@ -21,9 +21,10 @@ final class ChannelFile implements DiskFile {
   }
 
   /**
-   * Java reads into a heap buffer through a direct buffer of the same size; this limits that size.
+   * Java reads into a heap buffer through a direct buffer of the same size, which each thread
+   * keeps; this limits that size.
    */
-  private static final int MAX_READ_BYTES = 1 << 20;
+  private static final int MAX_READ_BYTES = 256 << 10;
 
   private final FileChannel channel;
 

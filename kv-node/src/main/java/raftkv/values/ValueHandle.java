@@ -65,7 +65,7 @@ public final class ValueHandle {
   /** Returns the value from memory or from this thread's {@link ValueScope}, or null. */
   public @Nullable Bytes find() {
     Bytes value = cached;
-    return value == null ? ValueScope.find(this) : value;
+    return value == null ? ValueScope.current().find(this) : value;
   }
 
   /**

@@ -24,7 +24,8 @@ final class IdleReclamationTest extends ValueCluster {
     third.disk.freeSpace(5 * FILE_BYTES);
     start(keys(30));
     third.checkpoint();
-    ValueStore.Pin reader = new FileValueStore(third.directory().values(), Runnable::run).pin();
+    ValueStore.Pin reader =
+        new FileValueStore(third.directory().values(), Runnable::run, Runnable::run).pin();
     TxnStep deleteAll = new TxnStep.Remove(KeyRange.prefix(key("k")), false);
     write(new Txn(null, new TxnBranches(List.of(), List.of(deleteAll), List.of())));
     compact();

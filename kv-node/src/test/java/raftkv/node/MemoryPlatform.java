@@ -178,13 +178,13 @@ public abstract class MemoryPlatform implements Platform {
     }
 
     private void submit(Job job, Runnable task) {
-      loads += job == Job.LOAD ? 1 : 0;
+      loads += job == Job.LOAD || job == Job.FETCH ? 1 : 0;
       long latencyNanos =
           switch (job) {
             case DISK -> forceNanos;
             case FILE, READ -> MILLI / 5;
             case LOG_READ -> logReadNanos;
-            case LOAD -> loadNanos;
+            case LOAD, FETCH -> loadNanos;
             case SNAPSHOT -> snapshotNanos;
           };
       on.schedule(() -> run(job, task), latencyNanos);

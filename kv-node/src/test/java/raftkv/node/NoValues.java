@@ -25,6 +25,14 @@ public final class NoValues implements ValueStore {
   }
 
   @Override
+  public Worker fetcher() {
+    return Runnable::run;
+  }
+
+  @Override
+  public void limitReadAhead(long heapBytes) {}
+
+  @Override
   public byte[] readDirect(long location, ValueHandle handle) {
     throw new AssertionError("there are no values on disk");
   }

@@ -53,7 +53,7 @@ final class ValueNode {
     machine = node.machine;
     files = node.directory.values();
     files.configure(FILE_BYTES, 2);
-    values = new FileValueStore(files, Runnable::run);
+    values = new FileValueStore(files, Runnable::run, Runnable::run);
     if (node.first != null && node.first.reset() != null) {
       write(node.first.reset(), List.of());
     }

@@ -48,7 +48,9 @@ final class ClientLimit {
   static void start(NodeHost host, int startupPeers, ValueFiles values, Monitoring monitoring) {
     int left = freeDescriptors();
     int valueFiles = Math.min(MAX_VALUE_FILES, left / 8);
-    values.configure(values.fileBytes(), valueFiles);
+    // Each read in flight has a descriptor of its own.
+    int idle = Math.max(valueFiles / 2, valueFiles - NodeHost.FETCH_THREADS);
+    values.configure(values.fileBytes(), idle);
     if (left != Integer.MAX_VALUE) {
       int monitors = monitoring.limitConnections(Math.max(MIN_MONITORS, left / 32));
       ClientLimit limit = new ClientLimit(host.netty, left - valueFiles - monitors - RESERVED);

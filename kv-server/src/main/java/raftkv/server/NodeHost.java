@@ -2,6 +2,7 @@ package raftkv.server;
 
 import java.io.IOException;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -31,11 +32,13 @@ import raftkv.peers.GrpcTransport;
 import raftkv.ports.EventLoop;
 import raftkv.ports.TokenExpiries;
 import raftkv.ports.Transport;
+import raftkv.ports.Worker;
 import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
 import raftkv.server.runtime.ExecutorEventLoop;
 import raftkv.server.runtime.MachineClock;
 import raftkv.server.runtime.MachineRandom;
+import raftkv.server.runtime.ThreadPool;
 import raftkv.server.runtime.ThreadWorker;
 import raftkv.service.KvService;
 import raftkv.service.UserService;
@@ -54,6 +57,9 @@ final class NodeHost implements Platform.Host {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
   private static final long CERTIFICATE_CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** Enough for the point reads in flight, and for one list or backup beside them. */
+  static final int FETCH_THREADS = 16;
+
   final NettyLoop netty;
   final ExpiringClients expiringClients = new ExpiringClients();
   final ExecutorEventLoop loop;
@@ -63,6 +69,7 @@ final class NodeHost implements Platform.Host {
   private final ServerConfig config;
   private final ThreadWorker authWorker;
   private final Map<Job, ThreadWorker> workers = new EnumMap<>(Job.class);
+  private final ThreadPool fetchers;
   private @Nullable Node node;
   private @Nullable ApiServer api;
   private boolean listens;
@@ -85,7 +92,10 @@ final class NodeHost implements Platform.Host {
             "kv-" + config.self() + "-loop", NodeSettings.security(config), dependencies.memory());
     this.loop = new ExecutorEventLoop(netty.executor(), dependencies.fatalListener());
     this.authWorker = dependencies.startWorker(config, "auth");
-    for (Job job : Job.values()) {
+    this.fetchers =
+        new ThreadPool(
+            "kv-" + config.self() + "-fetch", FETCH_THREADS, dependencies.fatalListener());
+    for (Job job : EnumSet.complementOf(EnumSet.of(Job.FETCH))) {
       String name = job.name().toLowerCase(Locale.ROOT).replace('_', '-');
       workers.put(job, dependencies.startWorker(config, name));
     }
@@ -138,7 +148,11 @@ final class NodeHost implements Platform.Host {
   }
 
   @Override
-  public ThreadWorker worker(Job job) {
+  public Worker worker(Job job) {
+    return job == Job.FETCH ? fetchers : thread(job);
+  }
+
+  private ThreadWorker thread(Job job) {
     return Objects.requireNonNull(workers.get(job));
   }
 
@@ -291,16 +305,17 @@ final class NodeHost implements Platform.Host {
       api().stop();
     }
     loop.close();
-    worker(Job.SNAPSHOT).close();
-    worker(Job.READ).close();
-    worker(Job.LOAD).close();
+    thread(Job.SNAPSHOT).close();
+    thread(Job.READ).close();
+    thread(Job.LOAD).close();
+    fetchers.close();
     authWorker.close();
     netty.close();
-    worker(Job.LOG_READ).close();
+    thread(Job.LOG_READ).close();
     if (node != null) {
       node.log().close();
     }
-    worker(Job.FILE).close();
-    worker(Job.DISK).close();
+    thread(Job.FILE).close();
+    thread(Job.DISK).close();
   }
 }

@@ -13,6 +13,7 @@ import raftkv.raft.Bytes;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Put;
+import raftkv.storage.ColdVolume;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.values.FileValueStore;
 import raftkv.storage.values.ValueFiles;
@@ -24,9 +25,10 @@ import raftkv.values.ValueLocation;
 final class DiskValues {
   final Queue<Runnable> loader = new ArrayDeque<>();
   final Queue<Runnable> reader = new ArrayDeque<>();
-  final ValueFiles files = new ValueFiles(new MemoryDisk());
+  private final MemoryDisk disk = new MemoryDisk();
+  final ValueFiles files = new ValueFiles(disk);
   final ServiceFixture node =
-      new ServiceFixture(CallMode.UNARY, new FileValueStore(files, loader::add))
+      new ServiceFixture(CallMode.UNARY, new FileValueStore(files, loader::add, loader::add))
           .atLevel2(ModelLimits.withHistory(64 << 20));
   private final ValueWriter writer = new ValueWriter(files);
 
@@ -51,6 +53,11 @@ final class DiskValues {
       values.add(put("k" + (100 + i), size));
     }
     return values;
+  }
+
+  /** From now on, the first read of each page is slow. */
+  ColdVolume reboot() {
+    return new ColdVolume(disk, files);
   }
 
   ValueHandle handle(String key) {

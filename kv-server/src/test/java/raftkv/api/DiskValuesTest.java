@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,7 @@ import raftkv.proto.kv.v1.Entry;
 import raftkv.proto.kv.v1.GetRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.ListRequest;
+import raftkv.storage.ColdVolume;
 
 /** Responses with values that are only on disk. The sizes cover loader, worker and streaming. */
 class DiskValuesTest {
@@ -100,6 +102,56 @@ class DiskValuesTest {
     assertThat(get.get().getBytesValue()).isEqualTo(stored.get(0));
     assertThat(range.get().getKvs(0).getValue()).isEqualTo(stored.get(1));
     assertThat(disk.await(list).getEntriesList()).map(Entry::getBytesValue).isEqualTo(stored);
+  }
+
+  @Test
+  void coldGetsOverlapAndFinishInAnyOrder() throws Exception {
+    disk.putAll(12, 4096);
+    disk.reboot();
+    List<Future<?>> gets = new ArrayList<>();
+    node.loop.hold();
+    for (int i = 0; i < 12; i++) {
+      gets.add(kv.get(GetRequest.newBuilder().setKey("k" + (100 + i)).build()));
+    }
+    node.loop.release();
+
+    disk.step(disk.loader);
+    assertThat(gets).filteredOn(Future::isDone).containsExactly(gets.get(0));
+    assertThat(disk.loader).as("trips in flight").hasSize(8);
+
+    Runnable hanging = disk.loader.remove();
+    disk.settle();
+    assertThat(gets).filteredOn(get -> !get.isDone()).containsExactly(gets.get(1), gets.get(2));
+    var later = kv.get(GetRequest.newBuilder().setKey("k105").build());
+    assertThat(disk.await(later).getBytesValue()).hasSize(4096);
+
+    disk.loader.add(hanging);
+    disk.settle();
+    assertThat(gets).allMatch(Future::isDone);
+    assertThat(node.budget.usedBytes()).isZero();
+  }
+
+  @Test
+  void coldListMergesItsReads() throws Exception {
+    List<ByteString> stored = disk.putAll(500, 4096);
+    ColdVolume volume = disk.reboot();
+
+    assertThat(values(disk.await(etcd.range(ALL)).getKvsList())).isEqualTo(stored);
+
+    assertThat(List.of(volume.reads, volume.serialReads)).containsExactly(9, 3);
+  }
+
+  @Test
+  void coldReplayOfAWatchMergesItsReads() throws Exception {
+    long start = node.machine.appliedIndex() + 1;
+    List<ByteString> stored = disk.putAll(500, 4096);
+    ColdVolume volume = disk.reboot();
+
+    EtcdWatchClient client = watcher().create(watch().setStartRevision(start));
+    disk.settle();
+
+    assertThat(client.events()).map(event -> event.getKv().getValue()).isEqualTo(stored);
+    assertThat(List.of(volume.reads, volume.serialReads)).containsExactly(12, 6);
   }
 
   @Test

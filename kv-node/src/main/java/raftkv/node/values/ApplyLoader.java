@@ -15,6 +15,7 @@ import raftkv.node.turn.NodePorts;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
 import raftkv.values.ValueHandle;
+import raftkv.values.ValueReceiver;
 import raftkv.values.ValueScope;
 import raftkv.values.ValueUnavailable;
 
@@ -52,7 +53,18 @@ public final class ApplyLoader {
     boolean failed;
   }
 
-  private record Read(Map<ValueHandle, Bytes> values, List<String> failures) {}
+  private record Read(Map<ValueHandle, Bytes> values, List<String> failures)
+      implements ValueReceiver {
+    @Override
+    public void accept(ValueHandle handle, Bytes value) {
+      values.put(handle, value);
+    }
+
+    @Override
+    public void failed(ValueHandle handle, ValueUnavailable failure) {
+      failures.add(String.valueOf(failure.getMessage()));
+    }
+  }
 
   ApplyLoader(NodeContext context, NodePorts ports, ValueWorker worker) {
     this.context = context;
@@ -112,13 +124,7 @@ public final class ApplyLoader {
   /** Runs on the worker. */
   private static Read readAll(List<ValueHandle> wanted) {
     Read read = new Read(new LinkedHashMap<>(), new ArrayList<>());
-    for (ValueHandle handle : wanted) {
-      try {
-        read.values.put(handle, handle.view());
-      } catch (ValueUnavailable failure) {
-        read.failures.add(String.valueOf(failure.getMessage()));
-      }
-    }
+    ValueScope.loadAll(wanted, read);
     return read;
   }
 

@@ -15,6 +15,8 @@ import raftkv.node.turn.NodeContext;
 import raftkv.ports.StateMachine;
 import raftkv.raft.Bytes;
 import raftkv.values.ValueHandle;
+import raftkv.values.ValueReceiver;
+import raftkv.values.ValueScope;
 import raftkv.values.ValueUnavailable;
 
 /**
@@ -40,7 +42,24 @@ final class ProposalLoader {
   private boolean reading;
   private long readingSinceNanos;
 
-  private record Read(Map<ValueHandle, Bytes> kept, Map<ValueHandle, ValueUnavailable> failed) {}
+  private static final class Read implements ValueReceiver {
+    final Map<ValueHandle, Bytes> kept = new LinkedHashMap<>();
+    final Map<ValueHandle, ValueUnavailable> failed = new LinkedHashMap<>();
+    private long keptBytes;
+
+    @Override
+    public void accept(ValueHandle handle, Bytes value) {
+      if (keptBytes < TRIP_BYTES) {
+        keptBytes += value.length();
+        kept.put(handle, value);
+      }
+    }
+
+    @Override
+    public void failed(ValueHandle handle, ValueUnavailable failure) {
+      failed.put(handle, failure);
+    }
+  }
 
   ProposalLoader(
       NodeContext context,
@@ -93,19 +112,8 @@ final class ProposalLoader {
 
   /** Runs on the worker. */
   private static Read readAll(Set<ValueHandle> handles) {
-    Read read = new Read(new LinkedHashMap<>(), new LinkedHashMap<>());
-    long bytes = 0;
-    for (ValueHandle handle : handles) {
-      try {
-        Bytes value = handle.view();
-        if (bytes < TRIP_BYTES) {
-          bytes += value.length();
-          read.kept.put(handle, value);
-        }
-      } catch (ValueUnavailable failure) {
-        read.failed.put(handle, failure);
-      }
-    }
+    Read read = new Read();
+    ValueScope.loadAll(handles, read);
     return read;
   }
 

@@ -6,6 +6,7 @@ import raftkv.node.turn.NodePorts;
 import raftkv.ports.DiskBudget;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.LimitBook;
+import raftkv.ports.MemoryPlan;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
 
@@ -46,6 +47,8 @@ final class ValueUpkeep {
     ValueCache cache = ports.machine().valueCache();
     cache.place(ports.log()::locate);
     cache.trim(ports.valueCacheBytes());
+    long heapBytes = context.config.snapshots().heapBytes();
+    ports.values().limitReadAhead(MemoryPlan.readAhead(heapBytes, ports.machine().heapBytes()));
     if (FormatLevel.of(ports.machine().level()).storesValuesOnDisk()) {
       ports.values().enable();
     }

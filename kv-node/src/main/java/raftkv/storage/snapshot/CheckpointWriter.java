@@ -2,12 +2,15 @@ package raftkv.storage.snapshot;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Collections;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.CheckpointSink;
+import raftkv.ports.StateCapture;
 import raftkv.ports.StateHash;
 import raftkv.raft.Bytes;
 import raftkv.raft.SnapshotMeta;
 import raftkv.storage.io.QuietCleanup;
+import raftkv.storage.values.ReadAhead;
 import raftkv.storage.values.ValueFiles;
 import raftkv.storage.values.ValueWriter;
 import raftkv.values.ValueHandle;
@@ -23,13 +26,27 @@ final class CheckpointWriter implements CheckpointSink, AutoCloseable {
   private final SnapshotMeta meta;
   private final SnapshotFileWriter output;
   private final ValueWriter values;
+  private final ReadAhead ownValues;
   private final Manifest.Builder manifest = new Manifest.Builder();
 
-  CheckpointWriter(ValueFiles files, SnapshotMeta meta) throws IOException {
+  /**
+   * Creates the file.
+   *
+   * @param present this node's state, whose values may be reused
+   */
+  CheckpointWriter(ValueFiles files, SnapshotMeta meta, @Nullable StateCapture present)
+      throws IOException {
     this.files = files;
     this.meta = meta;
     this.values = new ValueWriter(files);
+    this.ownValues =
+        new ReadAhead(files, present == null ? Collections::emptyIterator : present::valueHandles);
     this.output = new SnapshotFileWriter(files.disk(), SnapshotNames.arriving(meta.lastIncluded()));
+  }
+
+  /** Called before each piece of the stream. */
+  void beginPiece() {
+    ownValues.beginPiece();
   }
 
   @Override
@@ -52,7 +69,7 @@ final class CheckpointWriter implements CheckpointSink, AutoCloseable {
   private boolean isIntactCopy(ValueHandle handle, Bytes value) {
     try {
       return handle.location() != ValueLocation.NONE
-          && Bytes.wrap(files.read(handle)).equals(value);
+          && Bytes.wrap(ownValues.read(handle)).equals(value);
     } catch (ValueUnavailable unreadable) {
       return false;
     }
@@ -83,5 +100,6 @@ final class CheckpointWriter implements CheckpointSink, AutoCloseable {
   public void close() {
     QuietCleanup.close(output);
     values.close();
+    ownValues.close();
   }
 }

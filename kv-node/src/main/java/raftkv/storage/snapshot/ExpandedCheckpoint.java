@@ -3,25 +3,31 @@ package raftkv.storage.snapshot;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.Supplier;
 import raftkv.ports.DiskFile;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateReader;
 import raftkv.raft.Bytes;
 import raftkv.raft.SnapshotMeta;
+import raftkv.storage.values.ReadAhead;
 import raftkv.storage.values.ValueFiles;
+import raftkv.values.ValueHandle;
 import raftkv.values.ValueUnavailable;
 
 /**
- * Reads a checkpoint as a self-contained snapshot, in constant memory. The state hash is recomputed
+ * Reads a checkpoint as a self-contained snapshot, in bounded memory. The state hash is recomputed
  * from the values, and the footer follows only if it is right (safety rule 6.9). For one thread.
  */
-final class ExpandedCheckpoint {
+final class ExpandedCheckpoint implements AutoCloseable {
   /** All chunks but the last have this size, so the size of the stream is known in advance. */
   private static final int CHUNK_BYTES = 64 << 10;
 
   private final SnapshotFile snapshot;
+  private final ReadAhead values;
   private final StateReader.Expansion expansion;
   private final SnapshotFileReader checkpoint;
   private final SnapshotFraming framing = new SnapshotFraming();
@@ -30,9 +36,11 @@ final class ExpandedCheckpoint {
   private Bytes item = Bytes.EMPTY;
   private boolean ended;
 
-  ExpandedCheckpoint(DiskFile file, SnapshotFile snapshot, StateReader checker, ValueFiles values) {
+  ExpandedCheckpoint(
+      DiskFile file, SnapshotFile snapshot, Supplier<StateReader> checkers, ValueFiles files) {
     this.snapshot = snapshot;
-    this.expansion = checker.expanding(values::read);
+    this.values = new ReadAhead(files, () -> new Handles(file, checkers.get()));
+    this.expansion = checkers.get().expanding(values::read);
     this.checkpoint = new SnapshotFileReader(file, new SnapshotParser(expansion));
     output.add(framing.header(snapshot.meta()));
   }
@@ -51,6 +59,7 @@ final class ExpandedCheckpoint {
    * @throws ValueUnavailable if a value cannot be read
    */
   Bytes next(int maxBytes) throws IOException, DamagedSnapshot {
+    values.beginPiece();
     byte[] piece = new byte[maxBytes];
     int filled = 0;
     while (filled < maxBytes && !(ended && output.isEmpty())) {
@@ -95,5 +104,40 @@ final class ExpandedCheckpoint {
       throw DamagedSnapshot.noState(checkpoint.offset(), malformed);
     }
     ended = item.length() == 0 && checkpoint.step() != null;
+  }
+
+  /** Leaves the file open. */
+  @Override
+  public void close() {
+    values.close();
+  }
+
+  /** A second pass over the checkpoint, ahead of the first, that only lists its handles. */
+  private static final class Handles implements Iterator<List<ValueHandle>> {
+    private final SnapshotFileReader checkpoint;
+    private List<ValueHandle> found = new ArrayList<>();
+    private boolean ended;
+
+    Handles(DiskFile file, StateReader checker) {
+      checker.reportStored(value -> found.add(value.handle()));
+      this.checkpoint = new SnapshotFileReader(file, new SnapshotParser(checker));
+    }
+
+    @Override
+    public boolean hasNext() {
+      return !ended;
+    }
+
+    @Override
+    public List<ValueHandle> next() {
+      found = new ArrayList<>();
+      try {
+        ended = checkpoint.step() != null;
+        return found;
+      } catch (IOException | DamagedSnapshot reportedByTheFirstPass) {
+        ended = true;
+        return List.of();
+      }
+    }
   }
 }

@@ -148,7 +148,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         values,
         worker,
         file,
-        readers.checking().get(),
+        readers.checking(),
         warnings,
         what -> quarantine(opened, what),
         () -> {

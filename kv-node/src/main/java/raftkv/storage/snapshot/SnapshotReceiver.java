@@ -24,7 +24,7 @@ import raftkv.storage.values.ValueFiles;
 
 /**
  * Receives a snapshot from a peer: verifies each piece, and writes it to a checkpoint and value
- * files, in constant memory. The loop calls the methods of the interface; all fields belong to the
+ * files, in bounded memory. The loop calls the methods of the interface; all fields belong to the
  * worker.
  */
 final class SnapshotReceiver implements Incoming {
@@ -41,7 +41,7 @@ final class SnapshotReceiver implements Incoming {
   private final String unfinished;
   private final WhenNamed whenNamed;
 
-  /** Null at the end, because it refers to the old state. */
+  /** Null at the end, like the output, because both refer to the old state. */
   private @Nullable SnapshotParser parser;
 
   private @Nullable CheckpointWriter output;
@@ -71,7 +71,7 @@ final class SnapshotReceiver implements Incoming {
       return;
     }
     try {
-      output = new CheckpointWriter(files, offered.meta());
+      output = new CheckpointWriter(files, offered.meta(), present);
       checker.convertTo(output, present);
       parser = new SnapshotParser(checker);
     } catch (IOException e) {
@@ -120,6 +120,7 @@ final class SnapshotReceiver implements Incoming {
       if (receivedBytes + piece.length() > offered.sizeBytes()) {
         refusal = new Received.Refused("received more bytes than the sender announced");
       } else {
+        Check.present(output, "a parser has an output").beginPiece();
         reading.take(piece);
         receivedBytes += piece.length();
       }
@@ -193,6 +194,7 @@ final class SnapshotReceiver implements Incoming {
     if (parser != null) {
       parser = null;
       QuietCleanup.close(output);
+      output = null;
       QuietCleanup.delete(disk, unfinished);
     }
   }

@@ -2,6 +2,7 @@ package raftkv.storage.snapshot;
 
 import java.io.IOException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.ExitCode;
 import raftkv.errors.Refusal;
@@ -30,7 +31,7 @@ final class SnapshotSender implements SnapshotSource {
   private final ValueFiles values;
   private final Worker worker;
   private final SnapshotFile file;
-  private final StateReader checker;
+  private final Supplier<StateReader> checkers;
   private final Consumer<String> warnings;
   private final Consumer<String> whenDamaged;
   private final Runnable whenClosed;
@@ -58,7 +59,7 @@ final class SnapshotSender implements SnapshotSource {
       ValueFiles values,
       Worker worker,
       SnapshotFile file,
-      StateReader checker,
+      Supplier<StateReader> checkers,
       Consumer<String> warnings,
       Consumer<String> whenDamaged,
       Runnable whenClosed) {
@@ -66,7 +67,7 @@ final class SnapshotSender implements SnapshotSource {
     this.disk = values.disk();
     this.worker = worker;
     this.file = file;
-    this.checker = checker;
+    this.checkers = checkers;
     this.warnings = warnings;
     this.whenDamaged = whenDamaged;
     this.whenClosed = whenClosed;
@@ -74,7 +75,7 @@ final class SnapshotSender implements SnapshotSource {
 
   /** Makes this the source of a backup. Called before the first read. */
   SnapshotSender withoutSecrets() {
-    redacted = new RedactedSnapshot(file, checker, this::readVerified);
+    redacted = new RedactedSnapshot(file, checkers.get(), this::readVerified);
     return this;
   }
 
@@ -96,6 +97,7 @@ final class SnapshotSender implements SnapshotSource {
         () -> {
           if (!closed) {
             closed = true;
+            QuietCleanup.close(expanded);
             QuietCleanup.close(reading);
             values.references().release(this);
             whenClosed.run();
@@ -158,14 +160,14 @@ final class SnapshotSender implements SnapshotSource {
     if (open == null) {
       String name = SnapshotNames.of(file.meta().lastIncluded());
       DiskFile opened = SnapshotFileReader.openStored(disk, name);
-      open = new SnapshotFileReader(opened, new SnapshotParser(checker));
+      open = new SnapshotFileReader(opened, new SnapshotParser(checkers.get()));
       reading = open;
       Manifest manifest = Manifest.read(opened, open.sizeBytes());
       if (manifest != null && manifest.streamBytes() != file.sizeBytes()) {
         throw new StorageFailure(ExitCode.UNAVAILABLE, disk.describe(name) + " was just replaced");
       } else if (manifest != null) {
         values.references().retainForTransfer(this, manifest.files());
-        expanded = new ExpandedCheckpoint(opened, file, checker, values);
+        expanded = new ExpandedCheckpoint(opened, file, checkers, values);
       } else if (open.sizeBytes() != file.sizeBytes()) {
         throw new DamagedSnapshot(
             Math.min(open.sizeBytes(), file.sizeBytes()), "the file size has changed");

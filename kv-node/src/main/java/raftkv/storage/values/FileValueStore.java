@@ -1,5 +1,6 @@
 package raftkv.storage.values;
 
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.DiskBudget;
@@ -7,17 +8,26 @@ import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.raft.Bytes;
 import raftkv.values.ValueHandle;
+import raftkv.values.ValueReceiver;
 import raftkv.values.ValueScope;
 
 /** Gives the loop access to the {@link ValueFiles}, through workers. */
 public final class FileValueStore implements ValueStore {
   private final ValueFiles files;
   private final Worker loader;
+  private final Worker fetcher;
+  private final ValueScope.Source source = new FileSource();
 
-  /** The loader needs a thread of its own. */
-  public FileValueStore(ValueFiles files, Worker loader) {
+  /**
+   * Creates the store.
+   *
+   * @param loader a thread of its own
+   * @param fetcher runs several tasks at a time
+   */
+  public FileValueStore(ValueFiles files, Worker loader, Worker fetcher) {
     this.files = files;
     this.loader = reading(loader);
+    this.fetcher = reading(fetcher);
   }
 
   @Override
@@ -32,7 +42,7 @@ public final class FileValueStore implements ValueStore {
       worker.execute(
           () -> {
             try {
-              ValueScope.run(handle -> Bytes.wrap(files.read(handle)), task);
+              ValueScope.run(source, task);
             } finally {
               pin.release();
             }
@@ -43,6 +53,16 @@ public final class FileValueStore implements ValueStore {
   @Override
   public Worker loader() {
     return loader;
+  }
+
+  @Override
+  public Worker fetcher() {
+    return fetcher;
+  }
+
+  @Override
+  public void limitReadAhead(long heapBytes) {
+    files.resources().limitHeap(heapBytes);
   }
 
   @Override
@@ -90,5 +110,17 @@ public final class FileValueStore implements ValueStore {
   @Override
   public DiskBudget budget() {
     return files.space().last();
+  }
+
+  private final class FileSource implements ValueScope.Source {
+    @Override
+    public Bytes find(ValueHandle handle) {
+      return Bytes.wrap(files.read(handle));
+    }
+
+    @Override
+    public boolean loadAll(List<ValueHandle> handles, ValueReceiver receiver) {
+      return files.readAll(handles, receiver);
+    }
   }
 }

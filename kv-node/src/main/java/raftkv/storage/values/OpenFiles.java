@@ -29,9 +29,15 @@ final class OpenFiles {
     maxIdle = files;
   }
 
-  synchronized Loan borrow(long id) throws IOException {
-    DiskFile file = idle.remove(id);
-    return new Loan(id, file == null ? opener.open(id) : file, invalidations);
+  /** Opening may wait for the device, so it holds no lock. */
+  Loan borrow(long id) throws IOException {
+    DiskFile file;
+    long before;
+    synchronized (this) {
+      file = idle.remove(id);
+      before = invalidations;
+    }
+    return new Loan(id, file == null ? opener.open(id) : file, before);
   }
 
   synchronized void giveBack(Loan loan) {

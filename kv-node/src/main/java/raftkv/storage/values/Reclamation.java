@@ -3,7 +3,9 @@ package raftkv.storage.values;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -15,16 +17,20 @@ import raftkv.ports.StateCapture;
 import raftkv.raft.Bytes;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValueLocation;
+import raftkv.values.ValueReceiver;
 import raftkv.values.ValueUnavailable;
 
 /**
  * Prepares the values of a captured state for its checkpoint, like a copying garbage collector. The
- * first pass counts the live bytes of each file. The second copies the values of mostly dead files,
- * and those that are only in memory, to new files. Runs in steps on the snapshot worker.
+ * first pass counts the live bytes of each file. The second lists the values of mostly dead files,
+ * and those that are only in memory, which are then copied to new files in file order. Runs in
+ * steps on the snapshot worker.
  */
 public final class Reclamation implements AutoCloseable {
   private static final int STEP_BYTES = 2 << 20;
   private static final int STEP_BATCHES = 16;
+
+  private record Source(ValueHandle handle, long location) {}
 
   private record Move(ValueHandle handle, long from, long to) {}
 
@@ -33,7 +39,13 @@ public final class Reclamation implements AutoCloseable {
   private final ValueWriter writer;
   private final Map<Long, long[]> liveBytes = new TreeMap<>();
   private final Set<Long> inUse = new LinkedHashSet<>();
-  private final Queue<ValueHandle> toCopy = new ArrayDeque<>();
+
+  /** The values to copy, by file. They take one reference each, beside their entries. */
+  private final TreeMap<Long, List<ValueHandle>> selected = new TreeMap<>();
+
+  /** The rest of the file that is being copied, in file order. */
+  private final Queue<Source> toCopy = new ArrayDeque<>();
+
   private Iterator<List<ValueHandle>> batches;
   private long copiedBytes;
 
@@ -53,9 +65,11 @@ public final class Reclamation implements AutoCloseable {
       count();
     } else {
       select(victims);
-      copy();
+      if (!batches.hasNext()) {
+        copy();
+      }
     }
-    return batches.hasNext() || !toCopy.isEmpty();
+    return batches.hasNext() || hasMoreToCopy();
   }
 
   /** The files that the captured state refers to after the last step. */
@@ -101,34 +115,56 @@ public final class Reclamation implements AutoCloseable {
   }
 
   private void select(Set<Long> evacuated) {
-    int limit = toCopy.isEmpty() ? STEP_BATCHES : 0;
-    for (int i = 0; i < limit && batches.hasNext(); i++) {
+    for (int i = 0; i < STEP_BATCHES && batches.hasNext(); i++) {
       for (ValueHandle handle : batches.next()) {
-        if (evacuated.contains(ValueLocation.file(handle.location()))) {
-          toCopy.add(handle);
+        long file = ValueLocation.file(handle.location());
+        if (evacuated.contains(file)) {
+          selected.computeIfAbsent(file, any -> new ArrayList<>()).add(handle);
         }
       }
     }
   }
 
+  private boolean hasMoreToCopy() {
+    return !toCopy.isEmpty() || !selected.isEmpty();
+  }
+
+  /** Versions can share a handle, which is copied only once. */
+  private ValueHandle nextToCopy() {
+    if (toCopy.isEmpty()) {
+      selected.pollFirstEntry().getValue().stream()
+          .distinct()
+          .map(handle -> new Source(handle, handle.location()))
+          .sorted(Comparator.comparingLong(Source::location))
+          .forEach(toCopy::add);
+    }
+    return toCopy.remove().handle;
+  }
+
   private void copy() throws IOException {
-    List<Move> moves = new ArrayList<>();
+    List<Source> sources = new ArrayList<>();
     long bytes = 0;
-    long spareBytes = toCopy.isEmpty() ? 0 : spareBytes();
-    while (bytes < STEP_BYTES && !toCopy.isEmpty()) {
-      ValueHandle handle = toCopy.remove();
+    long spareBytes = hasMoreToCopy() ? spareBytes() : 0;
+    while (bytes < STEP_BYTES && hasMoreToCopy()) {
+      ValueHandle handle = nextToCopy();
       long from = handle.location();
       bytes += handle.length();
       if (bytes > spareBytes && from != ValueLocation.NONE) {
         inUse.add(ValueLocation.file(from));
-        continue;
+      } else {
+        sources.add(new Source(handle, from));
       }
-      try {
-        moves.add(new Move(handle, from, writer.append(Bytes.wrap(files.read(handle)))));
-        copiedBytes += handle.length();
-      } catch (ValueUnavailable unreadable) {
-        // The read has reported any damage. The value stays where it is until it is repaired.
-        inUse.add(ValueLocation.file(from));
+    }
+    Read read = new Read(new LinkedHashMap<>());
+    files.readAll(sources.stream().map(Source::handle).toList(), read);
+    List<Move> moves = new ArrayList<>();
+    for (Source source : sources) {
+      Bytes value = read.values.get(source.handle);
+      if (value == null) {
+        inUse.add(ValueLocation.file(source.location));
+      } else {
+        moves.add(new Move(source.handle, source.location, writer.append(value)));
+        copiedBytes += value.length();
       }
     }
     writer.sync();
@@ -154,5 +190,17 @@ public final class Reclamation implements AutoCloseable {
   @Override
   public void close() {
     writer.close();
+  }
+
+  private record Read(Map<ValueHandle, Bytes> values) implements ValueReceiver {
+    @Override
+    public void accept(ValueHandle handle, Bytes value) {
+      values.put(handle, value);
+    }
+
+    @Override
+    public void failed(ValueHandle handle, ValueUnavailable failure) {
+      // The read has reported any damage. The value stays where it is until it is repaired.
+    }
   }
 }

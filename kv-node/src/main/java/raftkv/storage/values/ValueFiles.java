@@ -19,15 +19,20 @@ import raftkv.storage.io.QuietCleanup;
 import raftkv.storage.io.Shortages;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValueLocation;
+import raftkv.values.ValueReceiver;
 import raftkv.values.ValueUnavailable;
 
 /** The value files of a data directory: reads, adopts and deletes them. For any worker thread. */
 public final class ValueFiles {
   private static final int DEFAULT_FILE_BYTES = 16 << 20;
 
+  /** Bounds the heap that sorting a batch takes. */
+  private static final int BATCH_VALUES = 1 << 16;
+
   private final Disk disk;
   private final SpaceMeter space;
   private final FileReferences references = new FileReferences();
+  private final ReadResources resources = new ReadResources();
   private final OpenFiles open = new OpenFiles(this::openFile);
   private final AtomicLong totalBytes = new AtomicLong();
 
@@ -74,6 +79,10 @@ public final class ValueFiles {
 
   public FileReferences references() {
     return references;
+  }
+
+  public ReadResources resources() {
+    return resources;
   }
 
   /** The size of a full file. */
@@ -135,6 +144,37 @@ public final class ValueFiles {
     }
   }
 
+  /** Reads and verifies values, and returns whether that had to wait for the device. Blocks. */
+  public boolean readAll(List<ValueHandle> handles, ValueReceiver receiver) {
+    boolean waited = false;
+    for (int from = 0; from < handles.size(); from += BATCH_VALUES) {
+      int to = Math.min(handles.size(), from + BATCH_VALUES);
+      ValueBatch batch = new ValueBatch(this, handles.subList(from, to), receiver);
+      while (batch.hasNext()) {
+        waited |= batch.step();
+      }
+    }
+    return waited;
+  }
+
+  /** Reads a part of a file, and returns the number of bytes; 0 after any failure. Blocks. */
+  int readUnverified(long location, ByteBuffer target) {
+    try {
+      OpenFiles.Loan loan = open.borrow(ValueLocation.file(location));
+      try {
+        return loan.file().read(target, ValueLocation.offset(location));
+      } finally {
+        open.giveBack(loan);
+      }
+    } catch (IOException reportedByTheReadOfAValue) {
+      return 0;
+    }
+  }
+
+  static boolean isIntact(Bytes value, ValueHandle handle) {
+    return ValueHandle.checksumOf(value) == handle.checksum();
+  }
+
   private byte[] readAt(long location, ValueHandle handle) {
     OpenFiles.Loan loan;
     try {
@@ -185,7 +225,7 @@ public final class ValueFiles {
     try {
       byte[] value = new byte[handle.length()];
       int count = file.read(ByteBuffer.wrap(value), ValueLocation.offset(location));
-      if (count != value.length || ValueHandle.checksumOf(Bytes.wrap(value)) != handle.checksum()) {
+      if (count != value.length || !isIntact(Bytes.wrap(value), handle)) {
         throw unavailable(location, "checksum mismatch", true);
       }
       return value;

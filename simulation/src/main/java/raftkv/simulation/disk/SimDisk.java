@@ -26,6 +26,9 @@ import raftkv.storage.values.ValueNames;
 public final class SimDisk implements Disk {
   private static final String LOG_SUFFIX = ".wal";
 
+  /** A read of a sector that is not in the page cache, as two of three are. */
+  private static final long COLD_READ_NANOS = 80 * Timeline.MICRO;
+
   private final Timeline timeline;
   private final DiskFaults faults;
   private final RandomGenerator random;
@@ -488,6 +491,7 @@ public final class SimDisk implements Disk {
     public int read(ByteBuffer target, long offset) throws IOException {
       checkOpen();
       call();
+      timeline.spend((offset / SimFile.SECTOR + epoch) % 3 == 0 ? 0 : COLD_READ_NANOS);
       return file.read(target, offset);
     }
 

@@ -1,9 +1,11 @@
 package raftkv.simulation.node;
 
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.boot.Instrumentation;
 import raftkv.boot.Node;
@@ -41,6 +43,7 @@ import raftkv.storage.wal.SegmentedWal;
 /** One process on a simulated machine: the platform on which the production code opens its node. */
 final class NodeRun implements Platform, Platform.Host, Instrumentation {
   private static final long TOKEN_KEY_NANOS = 7 * Timeline.SECOND;
+  private static final int POOL_THREADS = 3;
 
   private final NodeEnvironment environment;
   private final ProcessLifetime lifetime;
@@ -49,7 +52,8 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   private final RandomGenerator random;
   private final int newestLevel;
   private final Listener listener;
-  private final Map<Job, SimThread> threads = new EnumMap<>(Job.class);
+  private final Map<Job, List<SimThread>> threads = new EnumMap<>(Job.class);
+  private int poolTasks;
   private @Nullable DataDirectory directory;
   private @Nullable Transport transport;
   private @Nullable ObservedStateMachine observedMachine;
@@ -91,7 +95,11 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
     this.listener = listener;
     for (Job job : Job.values()) {
       long taskNanos = job == Job.READ ? 2 * Timeline.MILLI : 2 * Timeline.MICRO;
-      threads.put(job, new SimThread(environment.timeline(), lifetime, taskNanos));
+      threads.put(
+          job,
+          Stream.generate(() -> new SimThread(environment.timeline(), lifetime, taskNanos))
+              .limit(job == Job.FETCH ? POOL_THREADS : 1)
+              .toList());
     }
   }
 
@@ -210,7 +218,10 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
 
   @Override
   public Worker worker(Job job) {
-    return new SimWorker(Objects.requireNonNull(threads.get(job)));
+    List<SimThread> own = Objects.requireNonNull(threads.get(job));
+    return job == Job.FETCH
+        ? task -> own.get(poolTasks++ % POOL_THREADS).execute(task)
+        : new SimWorker(own.get(0));
   }
 
   @Override
@@ -315,12 +326,12 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   }
 
   boolean isHung() {
-    return threads.values().stream().anyMatch(SimThread::isHung);
+    return threads.values().stream().flatMap(List::stream).anyMatch(SimThread::isHung);
   }
 
   /** Pauses all threads. Disk calls under way continue. */
   void pause(long nanos) {
     loop.thread().pause(nanos);
-    threads.values().forEach(thread -> thread.pause(nanos));
+    threads.values().stream().flatMap(List::stream).forEach(thread -> thread.pause(nanos));
   }
 }
