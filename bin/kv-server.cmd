@@ -6,5 +6,5 @@ call "%~dp0find-java.cmd" kv-server
 if errorlevel 1 exit /b 2
 if not defined KV_HEAP set "KV_HEAP=1g"
 if not defined KV_DIRECT set "KV_DIRECT=512m"
-"%kv_java%" -Xmx%KV_HEAP% -XX:MaxDirectMemorySize=%KV_DIRECT% -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:+ExitOnOutOfMemoryError %kv_options% %KV_JAVA_OPTS% -cp "%kv_jar%" raftkv.server.Main %*
+"%kv_java%" -Xmx%KV_HEAP% -XX:MaxDirectMemorySize=%KV_DIRECT% -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6 -XX:+ExitOnOutOfMemoryError %kv_options% %KV_JAVA_OPTS% -cp "%kv_jar%" raftkv.server.Main %*
 exit /b %errorlevel%

@@ -38,6 +38,7 @@ class LaunchersIT {
   private static final String TELLS =
       """
       #!/bin/sh
+      case $* in *DefaultHeap*) all=$*; set -- ${all#*DefaultHeap}; echo "${NEEDED_HEAP:-$1}"; exit ;; esac
       echo "$LC_ALL/$LANGUAGE caller ${KV_CALLER_LC_ALL-unset}/${KV_CALLER_LANGUAGE-unset}"
       for word; do echo "$word"; done
       """;
@@ -97,39 +98,101 @@ class LaunchersIT {
   }
 
   @Test
-  void inliningIsLimitedOnFewCoresUnlessOverridden() throws IOException {
-    Path nproc = Files.writeString(telling.resolve("bin/nproc"), "#!/bin/sh\necho 4\n");
-    assertThat(nproc.toFile().setExecutable(true)).isTrue();
-    String path = nproc.getParent() + ":" + System.getenv("PATH");
-    Map<String, String> environment = Map.of("PATH", path, "KV_JAVA_OPTS", "-XX:MaxInlineLevel=15");
+  void inliningIsLimitedUnlessOverridden() {
+    Map<String, String> environment = Map.of("KV_JAVA_OPTS", "-XX:MaxInlineLevel=15");
 
     assertThat(javaArguments(Installation.launcher("kv-server"), environment))
         .containsSubsequence("-XX:MaxInlineLevel=6", "-XX:MaxInlineLevel=15");
   }
 
-  /** A copy of the launcher reads the machine's memory and cgroup from this test's directory. */
-  @Test
-  void defaultHeapFollowsTheMachineOrContainer() throws IOException {
+  /** A copy of the launcher that reads the machine's memory and cgroups from {@link #describe}. */
+  private Path launcherOnMachine() throws IOException {
     Path launcher = copied("kv-server", directory.resolve("copy"));
-    Path machine = Files.createDirectories(directory.resolve("machine/group")).getParent();
-    Files.writeString(
+    Path machine = directory.resolve("machine");
+    return Files.writeString(
         launcher,
         Files.readString(launcher)
             .replace("/proc/meminfo", machine + "/meminfo")
             .replace("/proc/self/cgroup", machine + "/cgroup")
             .replace("/sys/fs/cgroup", machine.toString()));
-    Map<Integer, Integer> heapByMemoryMib =
-        Map.of(600, 512, 1_500, 750, 4_096, 1_024, 16_384, 2_048, 131_072, 8_192);
-    for (Map.Entry<Integer, Integer> row : heapByMemoryMib.entrySet()) {
-      Files.writeString(machine.resolve("meminfo"), "MemTotal: " + row.getKey() * 1_024 + " kB\n");
+  }
 
-      assertThat(javaArguments(launcher, Map.of())).contains("-Xmx" + row.getValue() + "m");
+  private void describe(String name, Object line) throws IOException {
+    Path file = directory.resolve("machine").resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, line + "\n");
+  }
+
+  private void describeMemory(int mib) throws IOException {
+    describe("meminfo", "MemTotal: " + mib * 1_024 + " kB");
+  }
+
+  @Test
+  void defaultSizesFitTheMachineOrContainer() throws IOException {
+    Path launcher = launcherOnMachine();
+    int[][] memoryHeapDirect = {
+      {384, 160, 64},
+      {512, 256, 96},
+      {960, 480, 256},
+      {1_500, 750, 375},
+      {4_096, 1_024, 1_024},
+      {16_384, 2_048, 4_096},
+      {131_072, 8_192, 4_096}
+    };
+    for (int[] row : memoryHeapDirect) {
+      describeMemory(row[0]);
+
+      Program node = launched(launcher, Map.of(), "--id");
+
+      assertThat(node.out().lines())
+          .contains("-Xmx" + row[1] + "m", "-XX:MaxDirectMemorySize=" + row[2] + "m");
+      assertThat(node.err()).isEmpty();
     }
 
-    Files.writeString(machine.resolve("meminfo"), "MemTotal: 134217728 kB\n");
-    Files.writeString(machine.resolve("cgroup"), "0::/group/child\n");
-    Files.writeString(machine.resolve("group/memory.max"), (1_500L << 20) + "\n");
+    describe("cgroup", "0::/group/child");
+    describe("group/memory.max", 1_500L << 20);
     assertThat(javaArguments(launcher, Map.of())).contains("-Xmx750m");
+    assertThat(launched(launcher, Map.of("KV_HEAP", "1g"), "--id").err())
+        .contains("may be killed", "1559 MiB", "has 1500 MiB");
+  }
+
+  @Test
+  void smallDefaultHeapGivesWayToExistingDataAndToTools() throws IOException {
+    Path launcher = launcherOnMachine();
+    describeMemory(512);
+    assertThat(javaArguments(launcher, Map.of())).contains("-Xmx256m", "-Draftkv.smallHeap=true");
+
+    for (String answer : List.of("512", "a crash")) {
+      Program node = launched(launcher, Map.of("NEEDED_HEAP", answer), "--id");
+
+      assertThat(node.out().lines()).contains("-Xmx512m", "-XX:MaxDirectMemorySize=256m");
+      assertThat(node.err()).contains("stays at 512m", "default of 256m", "may be killed");
+    }
+    assertThat(launched(launcher, Map.of(), "--config=/dev/fd/63").out()).contains("-Xmx512m");
+    Program tool = launched(launcher, Map.of(), "verify");
+    assertThat(tool.out().lines()).contains("-Xmx512m");
+    assertThat(tool.err()).isEmpty();
+  }
+
+  @Test
+  void quotaBelowOneCoreTurnsOffTheSecondCompiler() throws IOException {
+    Path launcher = launcherOnMachine();
+    Map<String, String> plain = Map.of("KV_JAVA_OPTS", "");
+    String firstOnly = "-XX:TieredStopAtLevel=1";
+    describeMemory(4_096);
+    describe("cgroup", "0::/group/child");
+    describe("group/child/cpu.max", "max 100000");
+    describe("group/cpu.max", "100000 100000");
+    assertThat(javaArguments(launcher, plain)).doesNotContain(firstOnly);
+    describe("group/cpu.max", "99000 100000");
+    assertThat(javaArguments(launcher, plain)).contains(firstOnly);
+
+    describe("cgroup", "3:cpuset:/\n2:cpu,cpuacct:/old");
+    describe("cpu/old/cpu.cfs_period_us", 100_000);
+    describe("cpu/old/cpu.cfs_quota_us", -1);
+    assertThat(javaArguments(launcher, plain)).doesNotContain(firstOnly);
+    describe("cpu/old/cpu.cfs_quota_us", 25_000);
+    assertThat(javaArguments(launcher, plain)).contains(firstOnly);
   }
 
   @Test
@@ -397,11 +460,15 @@ class LaunchersIT {
 
   /** Runs a launcher and returns what Java gets: the locale, then each argument. */
   private List<String> javaArguments(Path launcher, Map<String, String> environment) {
+    return launched(launcher, environment, "--version").out().lines().toList();
+  }
+
+  private Program launched(Path launcher, Map<String, String> environment, String argument) {
     Map<String, String> all = new HashMap<>(environment);
     all.put("JAVA_HOME", telling.toString());
-    Program output = run(all, launcher.toString(), "--version");
+    Program output = run(all, launcher.toString(), argument);
     assertThat(output.exitCode()).as("%s", output).isZero();
-    return output.out().lines().toList();
+    return output;
   }
 
   private Program shell(

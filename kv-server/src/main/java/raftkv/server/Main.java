@@ -96,7 +96,10 @@ public final class Main {
           Server.start(
               config,
               dependencies,
-              () -> logs.toDirectory(config.dataDirectory()),
+              () -> {
+                logs.toDirectory(config.dataDirectory());
+                DefaultHeap.record(config.dataDirectory(), dependencies.heapBytes());
+              },
               systemd::reportStarted);
       RUNNING.set(server);
       systemd.reportStarted();
