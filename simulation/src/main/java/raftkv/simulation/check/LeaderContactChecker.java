@@ -33,6 +33,9 @@ final class LeaderContactChecker {
 
   private final int[] times;
 
+  /** By node: when it last sent an append. */
+  private final long[] sentNanos;
+
   LeaderContactChecker(Violations violations, NodeLogs logs) {
     this.violations = violations;
     this.logs = logs;
@@ -42,6 +45,7 @@ final class LeaderContactChecker {
     this.lateness = new long[nodes];
     this.sinceNanos = new long[nodes];
     this.times = new int[nodes];
+    this.sentNanos = new long[nodes];
   }
 
   void delivered(Envelope envelope, long nowNanos) {
@@ -64,6 +68,7 @@ final class LeaderContactChecker {
       Arrays.fill(contacts[leader], nowNanos);
       times[leader] = 0;
     }
+    dateUnreadAnswers(leader, nowNanos);
     if (hasMajoritySince(envelope.from(), nowNanos - SILENCE_NANOS - extraNanos())) {
       times[leader] = 0;
       return;
@@ -74,6 +79,17 @@ final class LeaderContactChecker {
       throw violations.violated(
           CHECKER, envelope + ": no majority has answered for too long, and it leads on");
     }
+  }
+
+  /** A leader that was paused reads only now what has been delivered since its last append. */
+  private void dateUnreadAnswers(int leader, long nowNanos) {
+    long[] heard = contacts[leader];
+    for (int peer = 0; peer < heard.length; peer++) {
+      if (heard[peer] > sentNanos[leader]) {
+        heard[peer] = nowNanos;
+      }
+    }
+    sentNanos[leader] = nowNanos;
   }
 
   /** How much longer a leader may wait because a loop runs late. */
