@@ -1,13 +1,12 @@
 """Uses kv.v1 on a stock gRPC channel. docs/api.md explains how to run it."""
 
+import functools
 import json
 import os
-import random
 import sys
 import time
 import uuid
 from pathlib import Path
-from typing import NoReturn
 
 import grpc
 from google.rpc import error_details_pb2, status_pb2
@@ -17,6 +16,7 @@ from kv.v1 import kv_pb2 as pb
 from kv.v1 import kv_pb2_grpc
 
 TEMPORARY = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "DATA_LOSS", "UNAUTHENTICATED"}
+HISTORY_ERRORS = {"COMPACTED", "CLUSTER_MISMATCH", "FUTURE_INDEX"}  # A mirror must list again.
 OPTIONS = {
     "grpc.default_authority": "kv",  # The name that all nodes' certificates share.
     "grpc.service_config": """{
@@ -37,53 +37,38 @@ tls = grpc.ssl_channel_credentials(ca, key, cert)
 channel = grpc.secure_channel(os.environ["KV_TARGET"], tls, list(OPTIONS.items()))
 kv, auth = kv_pb2_grpc.KvServiceStub(channel), auth_pb2_grpc.AuthStub(channel)
 user = auth_pb2.AuthenticateRequest(name=os.environ["KV_USER"], password=os.environ["KV_PASSWORD"])
-token = ""
 
 
-class KvError(Exception):
-    """A failed call. An error without details comes from the transport: its outcome is unknown."""
-
-    def __init__(self, error: grpc.RpcError) -> None:
-        super().__init__(error.details())
-        trailers = {trailer.key: trailer.value for trailer in error.trailing_metadata() or ()}
-        status = status_pb2.Status.FromString(trailers.get("grpc-status-details-bin", b""))
-        infos = [each.value for each in status.details if each.type_url.endswith(".ErrorInfo")]
-        info = error_details_pb2.ErrorInfo.FromString(infos[0] if infos else b"")
-        self.reason = info.reason or error.code().name
-        self.outcome = info.metadata.get("outcome", "UNKNOWN")
-        self.is_temporary = error.code().name in TEMPORARY or self.reason == "FUTURE_INDEX"
-
-
+@functools.cache
 def login() -> tuple[str, str]:
-    global token
-    token = token or auth.Authenticate(user, timeout=3).token
-    return "token", token
+    return "token", auth.Authenticate(user, timeout=3).token
 
 
-def prepare_retry(error: KvError) -> None:
-    global token
-    if not error.is_temporary:
-        raise error
-    if error.reason == "UNAUTHENTICATED":
-        token = ""
-    print(f"retrying after {error.reason}: {error}", file=sys.stderr)
-    time.sleep(random.uniform(0.1, 0.3))
+def prepare_retry(error: grpc.RpcError, retries: int = 0) -> str:
+    """Returns the error's reason. Exits if another attempt cannot help, or after 100 retries."""
+    trailers = {trailer.key: trailer.value for trailer in error.trailing_metadata() or ()}
+    status = status_pb2.Status.FromString(trailers.get("grpc-status-details-bin", b""))
+    infos = [each.value for each in status.details if each.type_url.endswith(".ErrorInfo")]
+    info = error_details_pb2.ErrorInfo.FromString(infos[0] if infos else b"")
+    reason, outcome = info.reason or error.code().name, info.metadata.get("outcome", "UNKNOWN")
+    if retries and outcome == "NOT_APPLIED":
+        outcome = "UNKNOWN"  # A failed login, for example, says nothing about earlier attempts.
+    if retries == 100 or not (error.code().name in TEMPORARY or reason in HISTORY_ERRORS):
+        sys.exit(f"{reason}, outcome {outcome}: {error.details()}")
+    if reason == "UNAUTHENTICATED":
+        login.cache_clear()
+    print(f"retrying after {reason}: {error.details()}", file=sys.stderr)
+    time.sleep(0.3)
+    return reason
 
 
-def call[Q, A](method: "grpc.UnaryUnaryMultiCallable[Q, A]", request: Q) -> A:
-    """Repeats the same request for up to 30 s. That is safe for a write only with a client_id."""
-    deadline, in_doubt = time.monotonic() + 30, False
-    while True:
-        try:
-            return method(request, timeout=3, metadata=(login(),))
-        except grpc.RpcError as cause:
-            error = KvError(cause)
-        in_doubt |= error.outcome == "UNKNOWN"  # That attempt may still be applied.
-        if in_doubt and error.outcome == "NOT_APPLIED":
-            error.outcome = "UNKNOWN"
-        if time.monotonic() > deadline:
-            raise error
-        prepare_retry(error)
+def call[Q, A](method: "grpc.UnaryUnaryMultiCallable[Q, A]", request: Q, retries: int = 0) -> A:
+    """Retries with the same request. That is safe for a write only with a client_id."""
+    try:
+        return method(request, timeout=3, metadata=(login(),))
+    except grpc.RpcError as error:
+        prepare_retry(error, retries)
+    return call(method, request, retries + 1)
 
 
 def count(key: str, times: int) -> None:
@@ -94,31 +79,36 @@ def count(key: str, times: int) -> None:
         current = call(kv.Get, pb.GetRequest(key=key))
         if current.found:
             write.expected_mod_index = current.entry.mod_index
+            write.value = str(int(current.entry.value) + 1)
         else:
-            write.expected_absent = True
-        write.value = str(int(current.value or 0) + 1)
+            write.expected_absent, write.value = True, "1"
         write.seq_num += 1  # A new write gets a new number; a retry keeps it.
         if call(kv.CompareAndSet, write).succeeded:
             print(write.value, flush=True)
             times -= 1
 
 
-def follow(prefix: str) -> NoReturn:
-    """Lists text keys at one index, and then keeps that copy up to date."""
-    start = call(kv.Count, pb.CountRequest(prefix=prefix))
-    index, copy = start.index, dict[str, str]()
-    listing = pb.ListRequest(prefix=prefix, at_index=index, page_size=1000)
+def load(prefix: str) -> tuple[dict[str, str], pb.WatchRequest]:
+    """Lists text keys at one index. Returns them, and the watch that continues from there."""
+    start = kv.Count(pb.CountRequest(prefix=prefix), timeout=3, metadata=(login(),))
+    watch = pb.WatchRequest(prefix=prefix, cluster_id=start.header.cluster_id)
+    listing = pb.ListRequest(prefix=prefix, at_index=start.index, page_size=1000)
+    copy, watch.from_index = dict[str, str](), start.index + 1
     while True:
-        page = call(kv.List, listing)
+        page = kv.List(listing, timeout=3, metadata=(login(),))
         copy.update((entry.key, entry.value) for entry in page.entries)
         listing.page_token = page.next_page_token
         if not page.next_page_token:
-            break
-    watch = pb.WatchRequest(prefix=prefix, cluster_id=start.header.cluster_id)
+            return copy, watch
+
+
+def mirror(prefix: str) -> None:
+    """Keeps a local copy up to date."""
+    state = None
     while True:
-        watch.from_index = index + 1
         batch: list[pb.WatchEvent] = []  # A new stream repeats an incomplete batch.
         try:
+            copy, watch = state = state or load(prefix)
             for message in kv.Watch(watch, metadata=(login(), ("hasleader", "true"))):
                 batch += message.events
                 if message.more:
@@ -128,28 +118,17 @@ def follow(prefix: str) -> NoReturn:
                         copy.pop(event.entry.key, None)
                     else:
                         copy[event.entry.key] = event.entry.value
-                index, batch = message.index, []
+                watch.from_index, batch = message.index + 1, []
                 print(json.dumps({"node": message.header.node_id, "copy": copy}), flush=True)
-        except grpc.RpcError as cause:
-            prepare_retry(KvError(cause))
+        except grpc.RpcError as error:
+            if prepare_retry(error) in HISTORY_ERRORS:
+                state = None
 
 
-def mirror(prefix: str) -> NoReturn:
-    while True:
-        try:
-            follow(prefix)
-        except KvError as error:
-            if not error.is_temporary and error.reason not in ("COMPACTED", "CLUSTER_MISMATCH"):
-                raise
-
-
-try:
-    match sys.argv[1:]:
-        case ["count", name, times] if times.isdecimal():
-            count(name, int(times))
-        case ["mirror", prefix]:
-            mirror(prefix)
-        case _:
-            sys.exit("usage: example.py count KEY TIMES | mirror PREFIX")
-except KvError as failure:
-    sys.exit(f"{failure.reason}, outcome {failure.outcome}: {failure}")
+match sys.argv[1:]:
+    case ["count", name, times] if times.isdecimal():
+        count(name, int(times))
+    case ["mirror", prefix]:
+        mirror(prefix)
+    case _:
+        sys.exit("usage: example.py count KEY TIMES | mirror PREFIX")

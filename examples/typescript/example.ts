@@ -13,6 +13,7 @@ type Method<Q, A> = Pick<
   "path" | "requestSerialize" | "responseDeserialize"
 >;
 const TEMPORARY = ["UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "DATA_LOSS", "UNAUTHENTICATED"];
+const HISTORY_ERRORS = ["COMPACTED", "CLUSTER_MISMATCH", "FUTURE_INDEX"]; // List again.
 const OPTIONS = {
   "grpc.ssl_target_name_override": "kv", // The name that all nodes' certificates share.
   "grpc.service_config": JSON.stringify({ loadBalancingConfig: [{ round_robin: {} }] }),
@@ -39,26 +40,7 @@ const { Authenticate } = api.etcdserverpb.Auth.service;
 const user = { name: env("KV_USER"), password: env("KV_PASSWORD") };
 let token = "";
 
-/** A failed call. An error without details comes from the transport: its outcome is unknown. */
-class KvError extends Error {
-  reason: string;
-  outcome: string;
-  isTemporary: boolean;
-
-  constructor(error: grpc.ServiceError) {
-    super(error.details);
-    const [status] = error.metadata.get("grpc-status-details-bin") as Buffer[];
-    const details = status ? api.google.rpc.Status.deserialize(status).details : [];
-    const packed = details.find((detail) => detail.type_url.endsWith("/google.rpc.ErrorInfo"));
-    const info = packed && api.google.rpc.ErrorInfo.deserialize(packed.value);
-    this.reason = info?.reason ?? grpc.status[error.code];
-    this.outcome = info?.metadata.outcome ?? "UNKNOWN";
-    this.isTemporary =
-      TEMPORARY.includes(grpc.status[error.code]) || this.reason === "FUTURE_INDEX";
-  }
-}
-
-function send<Q, A>(method: Method<Q, A>, request: Q, metadata: grpc.Metadata) {
+function send<Q, A>(method: Method<Q, A>, request: NoInfer<Q>, metadata = new grpc.Metadata()) {
   const { path, requestSerialize: write, responseDeserialize: read } = method;
   const options = { deadline: Date.now() + 3000 };
   return new Promise<A>((resolve, reject) =>
@@ -68,31 +50,36 @@ function send<Q, A>(method: Method<Q, A>, request: Q, metadata: grpc.Metadata) {
   );
 }
 
-async function login(): Promise<grpc.Metadata> {
-  token ||= (await send(Authenticate, user, new grpc.Metadata())).token;
-  return grpc.Metadata.fromHttp2Headers({ token });
+async function login(headers = {}): Promise<grpc.Metadata> {
+  token ||= (await send(Authenticate, user)).token;
+  return grpc.Metadata.fromHttp2Headers({ token, ...headers });
 }
 
-async function prepareRetry(error: KvError): Promise<void> {
-  if (!error.isTemporary) throw error;
-  if (error.reason === "UNAUTHENTICATED") token = "";
-  console.error(`retrying after ${error.reason}: ${error.message}`);
-  await sleep(100 + Math.random() * 200);
+/** Returns the error's reason. Exits if another attempt cannot help, or after 100 retries. */
+async function prepareRetry(error: grpc.ServiceError, retries = 0): Promise<string> {
+  if (!error.metadata) throw error; // It does not come from gRPC.
+  const [status] = error.metadata.get("grpc-status-details-bin") as Buffer[];
+  const details = status ? api.google.rpc.Status.deserialize(status).details : [];
+  const packed = details.find((detail) => detail.type_url.endsWith(".ErrorInfo"));
+  const info = packed && api.google.rpc.ErrorInfo.deserialize(packed.value);
+  const reason = info?.reason ?? grpc.status[error.code];
+  let outcome = info?.metadata.outcome ?? "UNKNOWN";
+  // A failed login, for example, says nothing about earlier attempts.
+  if (retries > 0 && outcome === "NOT_APPLIED") outcome = "UNKNOWN";
+  const mayPass = TEMPORARY.includes(grpc.status[error.code]) || HISTORY_ERRORS.includes(reason);
+  if (!mayPass || retries === 100) exit(`${reason}, outcome ${outcome}: ${error.details}`);
+  if (reason === "UNAUTHENTICATED") token = "";
+  console.error(`retrying after ${reason}: ${error.details}`);
+  return sleep(300, reason);
 }
 
-/** Repeats the same request for up to 30 s. That is safe for a write only with a client_id. */
+/** Retries with the same request. That is safe for a write only with a client_id. */
 async function call<Q, A>(method: Method<Q, A>, request: NoInfer<Q>): Promise<A> {
-  const deadline = performance.now() + 30_000;
-  let inDoubt = false;
-  while (true) {
+  for (let retries = 0; ; retries++) {
     try {
       return await send(method, request, await login());
-    } catch (cause) {
-      const error = new KvError(cause as grpc.ServiceError);
-      inDoubt ||= error.outcome === "UNKNOWN"; // That attempt may still be applied.
-      if (inDoubt && error.outcome === "NOT_APPLIED") error.outcome = "UNKNOWN";
-      if (performance.now() > deadline) throw error;
-      await prepareRetry(error);
+    } catch (error) {
+      await prepareRetry(error as grpc.ServiceError, retries);
     }
   }
 }
@@ -105,53 +92,51 @@ async function count(key: string, times: number): Promise<void> {
   for (let done = 0, seq_num = 1; done < times; seq_num++) {
     const { entry } = await call(Get, { key });
     const condition = entry ? { expected_mod_index: entry.mod_index } : { expected_absent: true };
-    const value = String(BigInt(entry?.value ?? 0) + 1n);
+    const value = entry ? String(BigInt(entry.value || Number.NaN) + 1n) : "1";
     const write = { key, value, ...condition, client_id, seq_num, session_start };
-    if ((await call(CompareAndSet, write)).succeeded) {
-      console.log(value);
-      done++;
-    }
+    if (!(await call(CompareAndSet, write)).succeeded) continue;
+    console.log(value);
+    done++;
   }
 }
 
-/** Lists text keys at one index, and then keeps that copy up to date. */
-async function follow(prefix: string): Promise<never> {
-  let { index, header } = await call(Count, { prefix });
+/** Lists text keys at one index. Returns them, and the watch that continues from there. */
+async function load(prefix: string) {
+  const { index, header } = await send(Count, { prefix }, await login());
+  const watch = { prefix, from_index: `${BigInt(index) + 1n}`, cluster_id: header?.cluster_id };
+  const listing = { prefix, at_index: index, page_size: 1000, page_token: "" };
   const copy = new Map<string, string | undefined>();
-  let page_token = "";
   do {
-    const page = await call(List, { prefix, at_index: index, page_size: 1000, page_token });
+    const page = await send(List, listing, await login());
     for (const entry of page.entries) copy.set(entry.key, entry.value);
-    page_token = page.next_page_token;
-  } while (page_token);
+    listing.page_token = page.next_page_token;
+  } while (listing.page_token);
+  return { copy, watch };
+}
+
+/** Keeps a local copy up to date. */
+async function mirror(prefix: string): Promise<never> {
+  let state: Awaited<ReturnType<typeof load>> | undefined;
   while (true) {
-    const watch = { prefix, from_index: `${BigInt(index) + 1n}`, cluster_id: header?.cluster_id };
     const batch: WatchResponse["events"] = []; // A new stream repeats an incomplete batch.
     try {
-      const metadata = await login();
-      metadata.set("hasleader", "true");
-      for await (const message of kv.Watch(watch, metadata) as AsyncIterable<WatchResponse>) {
-        for (const event of message.events) batch.push(event);
-        if (message.more) continue;
+      state ??= await load(prefix);
+      const { copy, watch } = state;
+      const stream = kv.Watch(watch, await login({ hasleader: "true" }));
+      for await (const { events, more, index, header } of stream as AsyncIterable<WatchResponse>) {
+        for (const event of events) batch.push(event);
+        if (more) continue;
         for (const { entry, deleted } of batch.splice(0)) {
           if (entry && deleted) copy.delete(entry.key);
           else if (entry) copy.set(entry.key, entry.value);
         }
-        ({ index, header } = message);
+        watch.from_index = `${BigInt(index) + 1n}`;
         console.log(JSON.stringify({ node: header?.node_id, copy: Object.fromEntries(copy) }));
       }
-    } catch (cause) {
-      await prepareRetry(new KvError(cause as grpc.ServiceError));
+    } catch (error) {
+      const reason = await prepareRetry(error as grpc.ServiceError);
+      if (HISTORY_ERRORS.includes(reason)) state = undefined;
     }
-  }
-}
-
-async function mirror(prefix: string): Promise<never> {
-  while (true) {
-    await follow(prefix).catch((error: KvError) => {
-      if (!error.isTemporary && !["COMPACTED", "CLUSTER_MISMATCH"].includes(error.reason))
-        throw error;
-    });
   }
 }
 
@@ -161,12 +146,7 @@ function exit(message: string): never {
 }
 
 const [command, name, times = ""] = process.argv.slice(2);
-try {
-  if (command === "count" && /^\d+$/.test(times)) await count(name, Number(times));
-  else if (command === "mirror" && name !== undefined) await mirror(name);
-  else exit("usage: example.js count KEY TIMES | mirror PREFIX");
-  process.exit(0); // An attempt to connect to a frozen node would keep the process alive.
-} catch (error) {
-  if (!(error instanceof KvError)) throw error;
-  exit(`${error.reason}, outcome ${error.outcome}: ${error.message}`);
-}
+if (command === "count" && /^\d+$/.test(times)) await count(name, Number(times));
+else if (command === "mirror" && name !== undefined) await mirror(name);
+else exit("usage: example.js count KEY TIMES | mirror PREFIX");
+process.exit(0); // An attempt to connect to a frozen node would keep the process alive.

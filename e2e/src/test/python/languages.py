@@ -273,6 +273,11 @@ async def check_errors(cluster, language):
     outcome = "" if "retrying" in text else "NOT_APPLIED: "
     assert code == 1 and f"PERMISSION_DENIED, outcome {outcome}" in text, text
 
+    key = f"web/{language}/binary"
+    await cluster.call("Put", kv_pb2.PutRequest(key=key, bytes_value=b"\xff"))
+    code, text = await output_of(await cluster.run(language, "count", key, "1", stderr=PIPE))
+    assert code == 1, f"the counter has overwritten a binary value: {text}"
+
 
 async def check_oversized_requests(cluster):
     expected = "RESOURCE_EXHAUSTED MESSAGE_TOO_LARGE NOT_APPLIED"
