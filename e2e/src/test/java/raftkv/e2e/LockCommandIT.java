@@ -63,7 +63,9 @@ class LockCommandIT {
 
     Program shown = kvCli(environment, "lock", "job", "--", "env");
 
-    assertThat(shown.out()).contains("app.mode=a=b\nc\n").doesNotContain("KV_CALLER");
+    // A failure must not print the other variables, which may be secrets.
+    assertThat(shown.out().lines().filter(line -> line.matches("app\\.mode=.*|c|.*KV_CALLER.*")))
+        .containsExactly("app.mode=a=b", "c");
   }
 
   /** The command never reads its value, which is larger than a pipe's buffer. */
