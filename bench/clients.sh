@@ -5,15 +5,16 @@
 #
 #   TREE  a built source tree of the other version, such as "$(e2e/build-release fb9f2d8)"
 #
-# Both versions' clients use one cluster of this tree, with 256-byte values and 64 requests in flight. Prints the ratio
-# of this version to the other for each pair, and the medians. Takes about three minutes. The output is also in
-# bench_clients.log.
+# Both versions' clients use one cluster of this tree, with 256-byte values and 64 requests in flight. Prints the ratios
+# of this version to the other for each pair, also of the client's CPU time per operation, and their medians. Takes about
+# three minutes, and needs an idle machine. The output is also in bench_clients.log.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 . "$home/bin/find-java.sh"
 pairs=5
 seconds=4
+cpu_user=client
 starts=15
 keys=20000
 value_bytes=256

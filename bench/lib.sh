@@ -51,16 +51,17 @@ count_since() {
 
 median() { printf '%s\n' "$@" | sort -n | awk '{all[NR] = $1} END {print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2}'; }
 
-# cpu_of NAME: the servers' CPU time per operation in microseconds. It is 0 unless the load had --pids.
+# cpu_of NAME WHO: the CPU time of the client or the servers per operation, in microseconds. That of the servers is 0
+# unless the load had --pids.
 cpu_of() {
-  { line_of "$1" result; line_of "$1" spent; } | tr -d , |
-    awk 'NR == 1 {count = $1 * $4} NR == 2 {printf "%.1f", $5 * 1e6 / count}'
+  { line_of "$1" result; line_of "$1" spent | sed "s/.*$2 //"; } | tr -d , |
+    awk 'NR == 1 {count = $1 * $4} NR == 2 {printf "%.1f", $1 * 1e6 / count}'
 }
 
 ratio_of() { awk -v a="$1" -v b="$2" 'BEGIN {printf "%.3f", a / b}'; }
 
 # compare_in_pairs WHAT FIRST SECOND OPTION...: FIRST and SECOND are functions that pass the options to a
-# put_load of their own name. They take turns to begin a pair. Expects: pairs and seconds.
+# put_load of their own name. They take turns to begin a pair. Expects: pairs, seconds, and cpu_user (WHO of cpu_of).
 compare_in_pairs() {
   local pair name order ratios=() cpu_ratios=()
   local -A rate cpu
@@ -69,15 +70,15 @@ compare_in_pairs() {
     for name in $order; do
       "$name" "${@:4}" --seconds "$seconds"
       rate[$name]=$(line_of "$name" result | sed 's/,//g; s/ .*//')
-      cpu[$name]=$(cpu_of "$name")
+      cpu[$name]=$(cpu_of "$name" "$cpu_user")
     done
     ratios+=("$(ratio_of "${rate[$2]}" "${rate[$3]}")")
     say "$1, pair $pair: ${rate[$2]}/s against ${rate[$3]}/s, ratio ${ratios[-1]}"
     if [ "${cpu[$3]}" != 0.0 ]; then
       cpu_ratios+=("$(ratio_of "${cpu[$2]}" "${cpu[$3]}")")
-      say "  server CPU: ${cpu[$2]} us against ${cpu[$3]} us each, ratio ${cpu_ratios[-1]}"
+      say "  CPU of the $cpu_user: ${cpu[$2]} us against ${cpu[$3]} us each, ratio ${cpu_ratios[-1]}"
     fi
   done
   say "$1: median ratio $(median "${ratios[@]}")"
-  if [ ${#cpu_ratios[@]} -gt 0 ]; then say "$1: median ratio of server CPU $(median "${cpu_ratios[@]}")"; fi
+  if [ ${#cpu_ratios[@]} -gt 0 ]; then say "$1: median ratio of CPU $(median "${cpu_ratios[@]}")"; fi
 }

@@ -17,6 +17,7 @@ home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 . "$home/bin/find-java.sh"
 pairs=5
 seconds=4
+cpu_user=servers
 warm_up=30
 other=
 keys=100000
