@@ -34,6 +34,9 @@ public final class KvView implements EntrySource {
     if (range.isEmpty()) {
       return 0;
     }
+    if (range.isOneKey()) {
+      return root.get(range.from()) == null ? 0 : 1;
+    }
     byte[] end = range.end();
     return (end == null ? root.count() : root.rank(end)) - root.rank(range.from());
   }
@@ -50,7 +53,7 @@ public final class KvView implements EntrySource {
 
   @Override
   public boolean scan(KeyRange range, boolean descending, Visitor visitor) {
-    Within within = new Within(range, visitor);
+    Within within = new Within(count(range), visitor);
     if (descending) {
       root.scanDown(range.end(), within);
     } else {
@@ -59,24 +62,25 @@ public final class KvView implements EntrySource {
     return !within.ended;
   }
 
-  /** Ends a scan at the border of a range. */
+  /** Ends a scan at the border of a range. Counting is much faster than comparing each key. */
   private static final class Within implements Visitor {
-    private final KeyRange range;
     private final Visitor visitor;
+    private long remaining;
 
     /** Whether the visitor ended the scan, not the range. */
     boolean ended;
 
-    Within(KeyRange range, Visitor visitor) {
-      this.range = range;
+    Within(long count, Visitor visitor) {
+      this.remaining = count;
       this.visitor = visitor;
     }
 
     @Override
     public boolean visit(KvEntry entry) {
-      if (!range.contains(entry.keyArray())) {
+      if (remaining == 0) {
         return false;
       }
+      remaining--;
       ended = !visitor.visit(entry);
       return !ended;
     }

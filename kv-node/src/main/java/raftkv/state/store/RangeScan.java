@@ -14,10 +14,8 @@ import raftkv.state.model.RangeResult;
  * is.
  */
 public final class RangeScan implements EntrySource.Visitor {
-  /** A sorted scan with a limit discards the losers once it holds this many of them. */
-  private static final int MIN_DISCARD = 1_024;
-
   private final RangeQuery query;
+  private final Comparator<KvEntry> order;
   private final long limit;
   private final long maxBytes;
   private final List<KvEntry> found = new ArrayList<>();
@@ -32,6 +30,7 @@ public final class RangeScan implements EntrySource.Visitor {
    */
   public RangeScan(RangeQuery query, long maxBytes) {
     this.query = query;
+    this.order = comparator(query.order());
     this.limit = query.limit() == 0 ? Long.MAX_VALUE : query.limit();
     this.maxBytes = maxBytes;
   }
@@ -50,10 +49,7 @@ public final class RangeScan implements EntrySource.Visitor {
       return true;
     }
     if (!isInKeyOrder()) {
-      found.add(entry);
-      if (found.size() - limit >= Math.max(limit, MIN_DISCARD)) {
-        sortAndTrim();
-      }
+      offer(entry);
       return true;
     }
     bytes +=
@@ -63,6 +59,20 @@ public final class RangeScan implements EntrySource.Visitor {
       found.add(entry);
     }
     return !hasMore;
+  }
+
+  /**
+   * Holds at most twice the limit. After the first trim, most entries cost one comparison with the
+   * last one that was kept. Each waiter for a lock reads its whole queue in this way.
+   */
+  private void offer(KvEntry entry) {
+    if (hasMore && order.compare(entry, found.get((int) limit - 1)) >= 0) {
+      return;
+    }
+    found.add(entry);
+    if (found.size() - limit >= limit) {
+      sortAndTrim();
+    }
   }
 
   /** Returns the page of the visited entries, out of {@code count} in the whole range. */
@@ -79,7 +89,7 @@ public final class RangeScan implements EntrySource.Visitor {
 
   /** The sort is stable, so equal entries stay in key order. */
   private void sortAndTrim() {
-    found.sort(comparator(query.order()));
+    found.sort(order);
     if (found.size() > limit) {
       found.subList((int) limit, found.size()).clear();
       hasMore = true;
@@ -89,11 +99,11 @@ public final class RangeScan implements EntrySource.Visitor {
   private static Comparator<KvEntry> comparator(RangeQuery.Order order) {
     Comparator<KvEntry> ascending =
         switch (order.by()) {
-          case KEY -> Comparator.comparing(KvEntry::keyArray, Arrays::compareUnsigned);
-          case VERSION -> Comparator.comparingLong(KvEntry::version);
-          case CREATE_INDEX -> Comparator.comparingLong(KvEntry::createIndex);
-          case MOD_INDEX -> Comparator.comparingLong(KvEntry::modIndex);
-          case VALUE -> Comparator.comparing(KvEntry::valueArray, Arrays::compareUnsigned);
+          case KEY -> (a, b) -> Arrays.compareUnsigned(a.keyArray(), b.keyArray());
+          case VERSION -> (a, b) -> Long.compare(a.version(), b.version());
+          case CREATE_INDEX -> (a, b) -> Long.compare(a.createIndex(), b.createIndex());
+          case MOD_INDEX -> (a, b) -> Long.compare(a.modIndex(), b.modIndex());
+          case VALUE -> (a, b) -> Arrays.compareUnsigned(a.valueArray(), b.valueArray());
         };
     return order.descending() ? ascending.reversed() : ascending;
   }
