@@ -12,7 +12,8 @@ import java.util.Set;
  * order of arrival. Owned by the loop.
  */
 final class LocalQueues {
-  static final int MAX_IN_CLUSTER = 1_000;
+  /** More than the usual thread pool has, so that its waiters keep their order among clients. */
+  private static final int MAX_IN_CLUSTER = 250;
 
   private final Map<String, Waiters> byName = new HashMap<>();
 

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -22,6 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -295,19 +297,44 @@ class ClientInProgramsTest {
     observer.put("crowded/holder", "blocks the queue");
     KvClient client = connect();
     List<Turn<Lock>> turns =
-        IntStream.range(0, 1_100).mapToObj(i -> client.async().lock("crowded", OPTIONS)).toList();
+        IntStream.range(0, 300).mapToObj(i -> client.async().lock("crowded", OPTIONS)).toList();
     await()
         .atMost(Duration.ofMinutes(2))
-        .until(() -> turns.stream().limit(1_000).allMatch(turn -> turn.blocker() != null));
+        .until(() -> turns.stream().limit(250).allMatch(turn -> turn.blocker() != null));
 
     assertThat(client.tryLock("crowded", OPTIONS.withPatience(Duration.ZERO))).isNull();
-    assertThat(queue("crowded")).isEqualTo(1 + 1_000);
+    assertThat(queue("crowded")).isEqualTo(1 + 250);
 
     List<CompletableFuture<Void>> served =
         turns.stream().map(turn -> turn.thenCompose(Lock::release)).toList();
     observer.delete("crowded/holder");
     served.forEach(CompletableFuture::join);
     assertThat(queue("crowded")).isZero();
+  }
+
+  @Test
+  @Tag("long")
+  @Tag("release")
+  @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void tenThousandWaitersWithDefaultSettingsAreServedInTheOrderOfTheirTokens() {
+    List<KvClient> four =
+        Stream.generate(() -> connect(ClientConfig.of(cluster.endpoints()))).limit(4).toList();
+    List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
+
+    List<CompletableFuture<Void>> served = new ArrayList<>();
+    for (int i = 0; i < 10_000; i++) {
+      Turn<Lock> turn = four.get(i % 4).async().lock("popular", LockOptions.DEFAULT);
+      served.add(
+          turn.thenCompose(
+              lock -> {
+                tokens.add(lock.token());
+                return lock.release();
+              }));
+    }
+    served.forEach(CompletableFuture::join);
+
+    assertThat(tokens).hasSize(10_000).isSorted();
+    assertThat(queue("popular")).isZero();
   }
 
   private ClientConfig config() {
