@@ -162,7 +162,9 @@ public record Refusal(
    * No majority has free disk space, or this leader has none and no other member could take over.
    */
   public static Refusal diskFull() {
-    return notApplied(Reason.DISK_FULL, "the disks are full: delete keys, or free disk space");
+    return notApplied(
+        Reason.DISK_FULL,
+        "the disks are full: delete keys; if deletes keep failing too, enlarge the volumes");
   }
 
   /** The data has reached the limit that the leader's heap sets. Waiting does not help. */

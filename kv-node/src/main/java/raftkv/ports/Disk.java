@@ -73,6 +73,11 @@ public interface Disk {
   /** The free space of the disk; {@link Long#MAX_VALUE} if it is not known. */
   long freeSpaceBytes();
 
+  /** The size of the disk, or of the quota; {@link Long#MAX_VALUE} if it is not known. */
+  default long volumeBytes() {
+    return Long.MAX_VALUE;
+  }
+
   /** The path of the file, for messages. */
   String describe(String name);
 

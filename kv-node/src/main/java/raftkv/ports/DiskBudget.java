@@ -1,29 +1,35 @@
 package raftkv.ports;
 
 /**
- * Every decision about a node's disk space, as a function of five sizes (ADR 73).
+ * Every decision about a node's disk space, as a function of a few sizes (ADR 73).
  *
- * <p>Only a checkpoint frees space, and only deletes make the data smaller. The <i>reserve</i>
- * keeps both possible: it has space for the next checkpoint, for the segment that takes the deletes
- * and for the live values of one file. The rest of the free space is <i>unreserved</i>.
+ * <p>Only a checkpoint frees space, and only deletes make the data smaller. So a put is admitted
+ * only if everything that can follow without a put still fits, and nothing else is rationed. That
+ * <i>reserve</i> is the next checkpoint and a {@linkplain #margin margin}. The rest of the free
+ * space is <i>unreserved</i>.
  *
  * <pre>
  *   unreserved, in segments
  *   under 16 + 4 checkpoints   history shrinks to two segments
  *   under 4: tight             one checkpoint is kept; the next is early, and packs value files
- *   under 2: short             any garbage is worth a checkpoint; stored answers are released
- *   under 1                    the WAL does not grow, except for deletes
+ *   under 2: short             any garbage is worth a checkpoint
  *   under 0                    only deletes are accepted
  * </pre>
  *
  * @param freeBytes the free space of the disk, or of the quota
+ * @param marginBytes see {@link #margin}
  * @param checkpointBytes an upper estimate of a checkpoint of the present state
  * @param storedBytes the size of the newest checkpoint on the disk; 0 if there is none
  * @param segmentBytes the size of a WAL segment
  * @param fileBytes the size of a full value file
  */
 public record DiskBudget(
-    long freeBytes, long checkpointBytes, long storedBytes, long segmentBytes, long fileBytes) {
+    long freeBytes,
+    long marginBytes,
+    long checkpointBytes,
+    long storedBytes,
+    long segmentBytes,
+    long fileBytes) {
   private static final long TIGHT_SEGMENTS = 4;
   private static final long SHORT_SEGMENTS = 2;
 
@@ -41,14 +47,39 @@ public record DiskBudget(
   /** A checkpoint that is too large by less than this is replaced when the next one is due. */
   private static final long OVERSIZE_SEGMENTS = 8;
 
+  /** All files of {@code node.log} and {@code audit.log}. */
+  private static final long LOG_FILE_SEGMENTS = 8;
+
+  /** The WAL's two spare segments and the one in use, a file being packed, and its copy. */
+  private static final long WORKING_SEGMENTS = 5;
+
+  /** Puts that were admitted before the free space was measured again. */
+  private static final long IN_FLIGHT_SEGMENTS = 2;
+
+  /** The margin takes at most this part of a volume. */
+  private static final long VOLUME_PARTS = 4;
+
   /** A disk may report an unlimited size, which must not overflow. */
   public DiskBudget {
     freeBytes = Math.min(freeBytes, Long.MAX_VALUE / 16);
   }
 
+  /**
+   * The most that the files can grow without a put, but at most a quarter of the volume. Deletes
+   * add to the sessions and to the history, and those are in two checkpoints at once.
+   *
+   * @param sessionBytes the most that the cluster's limits let sessions take in a checkpoint
+   */
+  public static long margin(long volumeBytes, long sessionBytes, long segmentBytes) {
+    long inCheckpoint = sessionBytes + MIN_HISTORY_SEGMENTS * segmentBytes;
+    long beside = (LOG_FILE_SEGMENTS + WORKING_SEGMENTS + IN_FLIGHT_SEGMENTS) * segmentBytes;
+    return Math.min(2 * inCheckpoint + beside, volumeBytes / VOLUME_PARTS);
+  }
+
   /** The budget after the state has grown. */
   public DiskBudget afterGrowth(long bytes) {
-    return new DiskBudget(freeBytes, checkpointBytes + bytes, storedBytes, segmentBytes, fileBytes);
+    return new DiskBudget(
+        freeBytes, marginBytes, checkpointBytes + bytes, storedBytes, segmentBytes, fileBytes);
   }
 
   /**
@@ -57,12 +88,7 @@ public record DiskBudget(
    */
   public long reservedBytes() {
     long growth = Math.max(0, checkpointBytes - storedBytes);
-    return checkpointBytes + growth + segmentBytes + copyReserveBytes();
-  }
-
-  /** A segment becomes a value file when the log drops it, so either may have to be copied. */
-  private long copyReserveBytes() {
-    return Math.max(segmentBytes, fileBytes);
+    return checkpointBytes + growth + marginBytes;
   }
 
   /** Negative if the reserve is in use. */
@@ -80,59 +106,13 @@ public record DiskBudget(
     return unreservedBytes() < SHORT_SEGMENTS * segmentBytes;
   }
 
-  /**
-   * Whether the WAL may prepare a segment.
-   *
-   * <pre>
-   *   spare segments                the new one must leave
-   *   some                          the reserve
-   *   none                          a checkpoint and a value file
-   *   none since the node started   a checkpoint
-   * </pre>
-   *
-   * <p>The last row is for a disk that was filled without this reserve, by an earlier release or by
-   * other files. It is not the general rule, because a full follower still receives puts.
-   */
-  public boolean admitsSegment(boolean hasSpare, boolean sinceStart) {
-    long kept =
-        hasSpare ? reservedBytes() : checkpointBytes + (sinceStart ? 0 : copyReserveBytes());
-    return freeBytes - segmentBytes >= kept;
-  }
-
-  /**
-   * Whether a WAL without a spare segment gets one in the space that history takes in a checkpoint.
-   * A large delete enlarges the checkpoint until its history is dropped, which takes a log entry.
-   * As long as a checkpoint can return a segment, the WAL waits for that instead.
-   *
-   * @param withoutHistoryBytes the size of a checkpoint once all history is dropped
-   */
-  public boolean admitsSegmentToDropHistory(long withoutHistoryBytes, boolean hasOlderSegment) {
-    return !(hasOlderSegment && admitsCheckpoint())
-        && freeBytes - segmentBytes - copyReserveBytes() >= withoutHistoryBytes;
+  /** Whether the WAL may prepare a segment. It may use the margin. */
+  public boolean admitsSegment() {
+    return freeBytes - segmentBytes >= checkpointBytes;
   }
 
   public boolean admitsCheckpoint() {
     return freeBytes >= checkpointBytes;
-  }
-
-  /**
-   * Whether a delete may use the reserve although it stores another answer. The checkpoint's growth
-   * counts twice, so answers take at most one segment of the reserve, and one more answer.
-   *
-   * @param answerBytes the stored answers, and those of the writes in flight
-   */
-  public boolean reservesForAnswer(long answerBytes) {
-    return answerBytes < segmentBytes / 2;
-  }
-
-  /** Whether a full disk gives up stored answers. It starts before deletes have to wait. */
-  public boolean wantsFewerAnswers(long answerBytes) {
-    return !reservesForAnswer(2 * answerBytes);
-  }
-
-  /** Less than this is not worth the clients' retries. */
-  public long negligibleAnswerBytes() {
-    return segmentBytes / 16;
   }
 
   /**
@@ -189,19 +169,10 @@ public record DiskBudget(
         : isTight() && droppableBytes >= Math.max(2 * segmentBytes, checkpointBytes / 2);
   }
 
-  /**
-   * The size of the history that this disk can hold, with its values.
-   *
-   * @param inCheckpointBytes an upper estimate of the history's part of {@link #checkpointBytes}
-   */
-  public long historyBytes(long inCheckpointBytes) {
-    long floor = MIN_HISTORY_SEGMENTS * segmentBytes;
-    boolean fitsWithout = freeBytes >= checkpointBytes - inCheckpointBytes;
-    if (!admitsCheckpoint() && fitsWithout && inCheckpointBytes <= floor) {
-      // Nothing else keeps the next checkpoint from freeing the disk.
-      return 0;
-    }
+  /** The size of the history that this disk can hold, with its values. */
+  public long historyBytes() {
     long lag = LAG_SEGMENTS * segmentBytes + LAG_CHECKPOINTS * checkpointBytes;
-    return Math.max(floor, (unreservedBytes() - lag) * HISTORY_PER_FREE_BYTE);
+    return Math.max(
+        MIN_HISTORY_SEGMENTS * segmentBytes, (unreservedBytes() - lag) * HISTORY_PER_FREE_BYTE);
   }
 }

@@ -113,6 +113,11 @@ public enum FormatLevel {
     return includes(MARGINS);
   }
 
+  /** Whether sessions have their own share of the heap, and so do not fill the store (ADR 119). */
+  public boolean budgetsSessions() {
+    return includes(MARGINS);
+  }
+
   /**
    * Whether commands give the corrected results in a few corner cases of ranges, leases and
    * compaction. A released level keeps its results, even wrong ones.

@@ -42,9 +42,6 @@ public interface LimitBook {
   /** The same for the rest of the state: keys, values, leases and sessions. */
   long bytesWithoutHistory();
 
-  /** An upper estimate of the size of a checkpoint once all history is dropped. */
-  long checkpointBytesWithoutHistory();
-
   /** The oldest revision that remains if history is cut to a total size and a size on the heap. */
   long oldestWithin(long totalBytes, long heapBytes);
 
@@ -60,8 +57,6 @@ public interface LimitBook {
    * @throws IllegalArgumentException if it is malformed
    */
   boolean mergeDroppedDeletes(Bytes table);
-
-  AnswerBook answers();
 
   /** The command that records a member's heap. */
   Bytes reportCommand(NodeId member, long heapBytes);

@@ -6,12 +6,13 @@ package raftkv.ports;
  * <pre>
  *   heap, in sixteenths                    direct memory
  *   index and history   9, up to 11        unread responses         1/2
- *   caches              2                  received data            1/4
- *   clients             5.5                large requests           1/16
+ *   sessions            1.5                received data            1/4
+ *   caches              2                  large requests           1/16
+ *   clients             5.5
  * </pre>
  *
- * <p>Index and history follow the heap of the smallest member (ADR 62). When the store is nearly
- * full, the clients cannot use all of their shares at once.
+ * <p>Index, history and sessions follow the heap of the smallest member (ADR 62). When the store is
+ * nearly full, the clients cannot use all of their shares at once.
  */
 public final class MemoryPlan {
   /** What an idle stream is charged, of which it takes about an eighth. */
@@ -25,9 +26,19 @@ public final class MemoryPlan {
 
   private MemoryPlan() {}
 
-  /** The size of keys, small values, leases and sessions above which the store is full. */
+  /** The size of keys, small values and leases above which the store is full. */
   public static long index(long heapBytes) {
     return heapBytes / 8 * 5;
+  }
+
+  /** The answers that sessions store. Apply enforces it, so it is part of level 5. */
+  public static long storedAnswers(long heapBytes) {
+    return heapBytes / 16;
+  }
+
+  /** The sessions without their answers. What they take beyond this counts toward the index. */
+  public static long sessions(long heapBytes) {
+    return heapBytes / 32;
   }
 
   /** The history that is kept however old it is, and however large the index. */

@@ -20,25 +20,21 @@ public interface StateMachine {
    * What the node has to know about a command before it proposes it.
    *
    * @param refusal why {@link #apply} would reject the command; null if it would not
-   * @param freesSpace whether the command makes the state smaller; then it is accepted on full
-   *     disks
+   * @param freesSpace whether the command adds no data; then a full store or disk accepts it
    * @param answerBytes the approximate size of the answer, estimated from the present state; 0 if
    *     the answer is always small
    * @param level the lowest {@link #level} at which the command can be applied
    * @param needsValues false if {@link #valuesNeeded} is certainly empty
-   * @param storesAnswer whether a session keeps an answer that may outweigh what the command
-   *     deletes
    */
   record Examined(
       @Nullable Refusal refusal,
       boolean freesSpace,
       int answerBytes,
       int level,
-      boolean needsValues,
-      boolean storesAnswer) {
-    /** A command that needs no stored value, and stores no answer. */
+      boolean needsValues) {
+    /** A command that needs no stored value. */
     public Examined(@Nullable Refusal refusal, boolean freesSpace, int answerBytes, int level) {
-      this(refusal, freesSpace, answerBytes, level, false, false);
+      this(refusal, freesSpace, answerBytes, level, false);
     }
 
     /** A command that every level has. */
@@ -157,8 +153,8 @@ public interface StateMachine {
   long allocatedBytes();
 
   /**
-   * The part of {@link #heapBytes} that only deletes make smaller. The rest has its own limit, such
-   * as the history of changes.
+   * The part of {@link #heapBytes} that makes the store full. The rest has its own limits: the
+   * history, and from level 5 on the sessions.
    */
   long dataBytes();
 
@@ -211,4 +207,9 @@ public interface StateMachine {
 
   /** An upper estimate of the size of a checkpoint of this state. */
   long checkpointBytes();
+
+  /** The most that the cluster's limits let sessions take in a checkpoint. */
+  default long maxSessionBytes() {
+    return 0;
+  }
 }

@@ -57,9 +57,9 @@ public interface ValueStore {
   /**
    * Sets the size of the next checkpoint, for which disk space is reserved (safety rule 12.8).
    *
-   * @param withoutHistoryBytes its size once all history is dropped
+   * @param maxSessionBytes see {@link StateMachine#maxSessionBytes}
    */
-  void reserve(long checkpointBytes, long withoutHistoryBytes);
+  void reserve(long checkpointBytes, long maxSessionBytes);
 
   /** The disk's budget. Its free space is up to a second old. */
   DiskBudget budget();

@@ -119,8 +119,8 @@ public final class KvStateMachine implements StateMachine {
         return new Examined(null, false, 0, FormatLevel.ON_DISK.number());
       }
       if (!(decoded instanceof KvCommand.Operation operation)) {
-        boolean frees = storedAnswers().isRelease(decoded);
-        return new Examined(null, frees, sessions.storedBytes(decoded.identity()));
+        // A cancel changes only its session, as every delete may.
+        return new Examined(null, true, sessions.storedBytes(decoded.identity()));
       }
       KvAnswer.Refused refused = operations.refusalOf(operation);
       // A new cluster is about to get the newest level and its larger limits: the write waits for
@@ -134,16 +134,10 @@ public final class KvStateMachine implements StateMachine {
         return new Examined(refusal, operation.freesSpace(), 0, level);
       }
       boolean needsValues = storedValueBytes() > 0 && NeededValues.mayExist(operation);
-      int answer = answerBytes(operation);
-      boolean stores = storedAnswers().growsWith(operation, answer);
-      return new Examined(null, operation.freesSpace(), answer, level, needsValues, stores);
+      return new Examined(null, operation.freesSpace(), answerBytes(operation), level, needsValues);
     } catch (MalformedInput malformed) {
       return new Examined(Refusal.invalid(String.valueOf(malformed.getMessage())), false, 0);
     }
-  }
-
-  private StoredAnswers storedAnswers() {
-    return new StoredAnswers(sessions, operations);
   }
 
   /** A duplicate gets the stored answer of the earlier copy, so its size counts too. */
@@ -337,7 +331,11 @@ public final class KvStateMachine implements StateMachine {
 
   @Override
   public long heapBytes() {
-    return dataBytes() + operations.historyBytes();
+    return operations.dataBytes() + sessions.heapBytes() + historyHeapBytes();
+  }
+
+  public long historyHeapBytes() {
+    return operations.historyBytes();
   }
 
   @Override
@@ -347,7 +345,7 @@ public final class KvStateMachine implements StateMachine {
 
   @Override
   public long dataBytes() {
-    return operations.dataBytes() + sessions.heapBytes();
+    return operations.dataBytes() + sessions.unbudgetedHeapBytes();
   }
 
   @Override
@@ -365,7 +363,13 @@ public final class KvStateMachine implements StateMachine {
   public long checkpointBytes() {
     History.View history = FormatLevel.of(level()).hasOnlineLimits() ? history() : null;
     long changes = history == null ? 0 : history.end - history.first;
-    return StateFormat.estimateBytes(heapBytes(), operations.store.count(), changes);
+    long bytes = operations.dataBytes() + sessions.sizeBytes() + historyHeapBytes();
+    return StateFormat.estimateBytes(bytes, operations.store.count(), changes);
+  }
+
+  @Override
+  public long maxSessionBytes() {
+    return sessions.maxSizeBytes();
   }
 
   /** The size of the present keys, values and leases, in memory and on disk. */
@@ -386,7 +390,7 @@ public final class KvStateMachine implements StateMachine {
     return history == null || !FormatLevel.of(level()).hasOnlineLimits()
         ? null
         : new LimitCommands(
-            onlineLimits(), history, liveBytes(), storedAnswers(), historyFloorBytes);
+            onlineLimits(), history, liveBytes(), sessions.sizeBytes(), historyFloorBytes);
   }
 
   @Override
@@ -610,11 +614,15 @@ public final class KvStateMachine implements StateMachine {
     }
     operations.prepare((KvCommand.Operation) command, entry, valueCache);
     Bytes answer = applyOperation((KvCommand.Operation) command, rights, index);
-    if (command instanceof RaiseLevel) {
-      // A second leader may have raised it again, with other limits. Those of the first one count.
-      sessions.limit(Check.present(operations.modelLimits(), "the state has level 2"));
+    if (command instanceof RaiseLevel || command instanceof SetLimits) {
+      limitSessions();
     }
     return answer;
+  }
+
+  /** Takes the limits from the state, because of two raises of the level only the first counts. */
+  private void limitSessions() {
+    sessions.limit(Check.present(operations.modelLimits(), "the state has level 2"), level());
   }
 
   private Rights rightsFor(KvCommand command, Bytes encoded) throws Rejection {
@@ -679,6 +687,7 @@ public final class KvStateMachine implements StateMachine {
     Check.that(roster.index() == index, "a CONFIG entry names its own index");
     Membership after = formedMembership().with(roster);
     operations.keepHeapsOf(after.allMembers());
+    limitSessions();
     return changeMembership(after);
   }
 

@@ -5,7 +5,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.ports.LimitBook;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
-import raftkv.state.image.StateFormat;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.Limit;
 import raftkv.state.model.OnlineLimits;
@@ -19,7 +18,7 @@ import raftkv.state.store.History;
  * @param liveBytes see {@link KvStateMachine#liveBytes}
  */
 record LimitCommands(
-    OnlineLimits limits, History history, long liveBytes, StoredAnswers answers, long floorBytes)
+    OnlineLimits limits, History history, long liveBytes, long sessionBytes, long floorBytes)
     implements LimitBook {
   @Override
   public long heapOf(NodeId member) {
@@ -63,14 +62,7 @@ record LimitCommands(
 
   @Override
   public long bytesWithoutHistory() {
-    return liveBytes + answers.sessions().heapBytes();
-  }
-
-  @Override
-  public long checkpointBytesWithoutHistory() {
-    Operations operations = answers.operations();
-    long heapBytes = operations.dataBytes() + answers.sessions().heapBytes();
-    return StateFormat.estimateBytes(heapBytes, operations.store.count(), 0);
+    return liveBytes + sessionBytes;
   }
 
   @Override

@@ -184,6 +184,13 @@ public final class FileDisk implements Disk {
     return Math.min(free == 0 && path.getTotalSpace() == 0 ? Long.MAX_VALUE : free, quotaLeft());
   }
 
+  @Override
+  public long volumeBytes() {
+    long total = directory.toFile().getTotalSpace();
+    return Math.min(
+        total == 0 ? Long.MAX_VALUE : total, quotaBytes == 0 ? Long.MAX_VALUE : quotaBytes);
+  }
+
   /** The quota is not enforced while the directory cannot be listed. */
   private long quotaLeft() {
     File[] files = quotaBytes == 0 ? null : directory.toFile().listFiles();

@@ -23,6 +23,7 @@ public final class FixedCluster extends KvCluster {
   /** The size of the log that is kept from before a snapshot. */
   long retainedLogBytes = 32L << 20;
 
+  KvLimits limits = KvLimits.DEFAULTS;
   long cachedLogBytes = 4L << 20;
 
   private final List<KvNode> nodes = new ArrayList<>();
@@ -56,7 +57,7 @@ public final class FixedCluster extends KvCluster {
 
   @Override
   NodeConfig configOf(NodeId self) {
-    RaftConfig of = RaftConfig.of(self, members, new EntryCodec(), KvLimits.DEFAULTS.encode());
+    RaftConfig of = RaftConfig.of(self, members, new EntryCodec(), limits.encode());
     RaftConfig raft =
         new RaftConfig(
             self,

@@ -2,14 +2,23 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Refusal;
+import raftkv.raft.Bytes;
 import raftkv.state.model.Compact;
 import raftkv.state.model.Delete;
 import raftkv.state.model.GrantLease;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Put;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
 
 /** Deletes free a full disk. */
 @Tag("long")
@@ -94,19 +103,22 @@ final class FullDiskTest extends SmallDisks {
     assertRecovers();
   }
 
-  @Test
-  void historyYieldsIfNothingElseKeepsACheckpointFromFitting() {
-    start(32);
-    for (int i = 0; i < 600; i++) {
-      writeEventually(put(0, SMALL));
+  /** The deletes take more log than the spare segments hold, and enlarge the checkpoint. */
+  @ParameterizedTest
+  @ValueSource(ints = {16, 64})
+  void batchesOfLongKeysFreeTheDisk(int disk) {
+    start(disk);
+    IntFunction<Bytes> longKey = i -> ValueCluster.key(i + "k".repeat(1_000));
+    while (write(new Put(null, longKey.apply(keys), KvValue.text(""))) == null) {
+      keys++;
     }
 
-    assertThat(node.machine.checkpointBytes()).isGreaterThan(FILE);
+    for (int i = 0; i < keys; i++) {
+      TxnStep remove = new TxnStep.Remove(KeyRange.only(longKey.apply(i)), false);
+      writeEventually(new Txn(null, new TxnBranches(List.of(), List.of(remove), List.of())));
+    }
 
-    node.disk.freeSpace(FILE / 2);
-    cluster.pass(2_000);
-
-    node.checkpoint();
+    assertRecovers();
   }
 
   @Test
@@ -122,7 +134,7 @@ final class FullDiskTest extends SmallDisks {
   @Test
   void aMemberThatIsDownDoesNotCountAsHavingSpace() {
     start(64, 16, 64);
-    cluster.await(node.transfer(node.id));
+    cluster.await(cluster.awaitLeader().transfer(node.id));
     cluster.node(3).kill();
     fill(LARGE);
 
@@ -169,11 +181,10 @@ final class FullDiskTest extends SmallDisks {
     }
     node.checkpoint();
     cluster.pass(2_000);
-    long reserve = node.directory().values().space().last().reservedBytes();
-    node.disk.capacity(node.disk.usedBytes() + reserve + 2 * FILE);
+    leaveUnreserved(2 * FILE);
     cluster.pass(3_000);
     assertThat(node.files(".snap")).hasSize(1);
-    node.disk.capacity(node.disk.usedBytes() + reserve + 5 * FILE);
+    leaveUnreserved(5 * FILE);
     cluster.pass(2_000);
 
     writeEventually(put(0, SMALL));

@@ -58,6 +58,8 @@ final class FullDiskWatchTest extends SmallDisks {
   void aWatchThatNeverReadsIsCanceledOnAFullDisk() {
     start(16);
     fill(20_000);
+    takePartOfTheReserve();
+    cluster.pass(2_000);
     Watch stuck = watch(KeyRange.ALL);
 
     deleteAllAtOnce();

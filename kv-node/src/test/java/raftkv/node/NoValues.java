@@ -64,10 +64,10 @@ public final class NoValues implements ValueStore {
   public void enable() {}
 
   @Override
-  public void reserve(long checkpointBytes, long withoutHistoryBytes) {}
+  public void reserve(long checkpointBytes, long maxSessionBytes) {}
 
   @Override
   public DiskBudget budget() {
-    return new DiskBudget(Long.MAX_VALUE, 0, 0, 0, 0);
+    return new DiskBudget(Long.MAX_VALUE, 0, 0, 0, 0, 0);
   }
 }

@@ -10,9 +10,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import raftkv.errors.Refusal;
 import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.DiskBudget;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
+import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 import raftkv.state.model.Txn;
@@ -36,6 +38,8 @@ abstract class SmallDisks {
   void start(int... disks) {
     cluster = new FixedCluster(disks.length, 5);
     cluster.network.pieceBytes = FILE;
+    // Scaled values are small answers, so this stands for the budgets of both kinds.
+    cluster.limits = KvLimits.DEFAULTS.withMaxStoredAnswerBytes(6 * FILE);
     cluster.retainedLogBytes = 2 * FILE;
     cluster.tuning = config -> config.withSnapshots(scaled(config.snapshots()));
     for (int i = 0; i < disks.length; i++) {
@@ -97,8 +101,14 @@ abstract class SmallDisks {
 
   /** As the node's own log files do when they grow. */
   void takePartOfTheReserve() {
-    long reserve = node.directory().values().space().last().reservedBytes();
-    node.disk.capacity(node.disk.usedBytes() + reserve - FILE / 2);
+    leaveUnreserved(-FILE / 2);
+  }
+
+  /** Resizes the disk. On these small disks, the margin is a quarter of that size. */
+  void leaveUnreserved(long bytes) {
+    DiskBudget budget = node.directory().values().space().last();
+    long forCheckpoints = budget.reservedBytes() - budget.marginBytes();
+    node.disk.capacity((node.disk.usedBytes() + forCheckpoints + bytes) * 4 / 3);
   }
 
   void deleteAllAtOnce() {

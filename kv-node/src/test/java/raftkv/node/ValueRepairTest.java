@@ -96,7 +96,9 @@ class ValueRepairTest extends ValueCluster {
 
     assertThat(third.read(cold)).isEqualTo(valueOf("k9"));
     assertThat(third.status().values())
-        .isEqualTo(new NodeStatus.ValueStatus(VALUE_BYTES, 0, 1, 40 * VALUE_BYTES, 1));
+        .usingRecursiveComparison()
+        .ignoringFields("reservedBytes")
+        .isEqualTo(new NodeStatus.ValueStatus(VALUE_BYTES, 0, 1, 40 * VALUE_BYTES, 1, 0));
   }
 
   @Test

@@ -6,20 +6,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Sizes are in MiB, with segments and value files of 16. */
+/** Sizes are in MiB, with segments and value files of 16, and a margin of 32. */
 final class DiskBudgetTest {
   /** The file system and the node's own log file take space that no estimate covers. */
   @Test
   void copiesLeaveAMarginBesideTheCheckpoint() {
     long file = 16 << 20;
-    DiskBudget disk = new DiskBudget(file + 60_000, 60_000, 60_000, file, file);
+    DiskBudget disk = new DiskBudget(file + 60_000, 0, 60_000, 60_000, file, file);
 
     assertThat(disk.copyBytes()).isEqualTo(15 << 20);
     assertThat(disk.maxCopyBytes()).isEqualTo(15 << 20);
   }
 
   private static DiskBudget budget(long free, long checkpoint, long stored) {
-    return new DiskBudget(free, checkpoint, stored, 16, 16);
+    return new DiskBudget(free, 32, checkpoint, stored, 16, 16);
   }
 
   @ParameterizedTest
@@ -29,54 +29,38 @@ final class DiskBudgetTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"256, 64", "1024, 256", "2896, 724", "4096, 724", "1000000, 724"})
+  void theMarginIsAtMostAQuarterOfTheVolume(long volume, long margin) {
+    assertThat(DiskBudget.margin(volume, 210, 16)).isEqualTo(margin);
+  }
+
+  @ParameterizedTest
   @CsvSource({
-    // free, tight, short, a spare segment, the last one, the last one after a start, a checkpoint
-    "196, false, false, true,  true,  true,  true",
-    "195, true,  false, true,  true,  true,  true",
-    "164, true,  false, true,  true,  true,  true",
-    "163, true,  true,  true,  true,  true,  true",
-    "148, true,  true,  true,  true,  true,  true",
-    "147, true,  true,  false, true,  true,  true",
-    "132, true,  true,  false, true,  true,  true",
-    "131, true,  true,  false, false, true,  true",
-    "116, true,  true,  false, false, true,  true",
-    "115, true,  true,  false, false, false, true",
-    "100, true,  true,  false, false, false, true",
-    " 99, true,  true,  false, false, false, false"
+    // free, tight, short, a segment, a checkpoint
+    "196, false, false, true,  true",
+    "195, true,  false, true,  true",
+    "164, true,  false, true,  true",
+    "163, true,  true,  true,  true",
+    "116, true,  true,  true,  true",
+    "115, true,  true,  false, true",
+    "100, true,  true,  false, true",
+    " 99, true,  true,  false, false"
   })
   void aFillingDiskGivesUpTheCheckpointLast(
-      long free,
-      boolean tight,
-      boolean isShort,
-      boolean spare,
-      boolean last,
-      boolean afterStart,
-      boolean checkpoint) {
+      long free, boolean tight, boolean isShort, boolean segment, boolean checkpoint) {
     DiskBudget disk = budget(free, 100, 100);
 
     assertThat(disk.isTight()).isEqualTo(tight);
     assertThat(disk.keepsOlderCheckpoint(100)).isEqualTo(!tight);
     assertThat(disk.isShort()).isEqualTo(isShort);
-    assertThat(disk.admitsSegment(true, false)).isEqualTo(spare);
-    assertThat(disk.admitsSegment(false, false)).isEqualTo(last);
-    assertThat(disk.admitsSegment(false, true)).isEqualTo(afterStart);
+    assertThat(disk.admitsSegment()).isEqualTo(segment);
     assertThat(disk.admitsCheckpoint()).isEqualTo(checkpoint);
   }
 
   @ParameterizedTest
-  @CsvSource({
-    // free, the history's part of a checkpoint of 100, history
-    "1788, 30, 4000",
-    " 797, 30, 36",
-    " 788, 30, 32",
-    " 100, 30, 32",
-    "  99, 30, 0",
-    "  70, 30, 0",
-    "  69, 30, 32",
-    "  99, 33, 32"
-  })
-  void historyGoesBelowItsFloorOnlyIfThatLetsACheckpointFit(long free, long part, long history) {
-    assertThat(budget(free, 100, 100).historyBytes(part)).isEqualTo(history);
+  @CsvSource({"1788, 4000", "797, 36", "788, 32", "0, 32"})
+  void historyShrinksToTwoSegments(long free, long history) {
+    assertThat(budget(free, 100, 100).historyBytes()).isEqualTo(history);
   }
 
   @ParameterizedTest
@@ -106,6 +90,6 @@ final class DiskBudgetTest {
 
   @Test
   void anUnlimitedDiskDoesNotOverflow() {
-    assertThat(budget(Long.MAX_VALUE, 0, 0).historyBytes(0)).isGreaterThan(1L << 50);
+    assertThat(budget(Long.MAX_VALUE, 0, 0).historyBytes()).isGreaterThan(1L << 50);
   }
 }

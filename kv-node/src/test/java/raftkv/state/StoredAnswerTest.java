@@ -7,8 +7,10 @@ import static raftkv.state.TestLog.windowed;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.raft.Bytes;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Cancel;
+import raftkv.state.model.CommandCodec;
 import raftkv.state.model.CompareAndSet;
 import raftkv.state.model.Condition;
 import raftkv.state.model.Delete;
@@ -17,9 +19,12 @@ import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
+import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.Put;
+import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.RequestOutcome;
+import raftkv.state.model.SetLimits;
 import raftkv.state.model.SizeLimit;
 
 /** Safety rule 4.3: fingerprints, stored answers, and the limit on their size. */
@@ -178,6 +183,71 @@ final class StoredAnswerTest {
   private static long heapBytesAfter(TestLog log, KvCommand command) {
     log.apply(command);
     return log.machine.heapBytes();
+  }
+
+  private static TestLog withHeap(int level, long heapBytes) {
+    TestLog log = TestLog.with(KvLimits.DEFAULTS);
+    log.apply(RaiseLevel.withDefaults(level, 1 << 20));
+    log.apply(new SetLimits(OnlineLimits.ofHeap(1, heapBytes)));
+    return log;
+  }
+
+  private static void deleteLargeValuesOneByOne(TestLog log) {
+    for (int i = 0; i < 24; i++) {
+      log.put("k" + i, "v".repeat(20_000));
+    }
+    for (int i = 0; i < 24; i++) {
+      log.apply(new Delete(simple("c" + i, 1), bytes("k" + i)));
+    }
+  }
+
+  @Test
+  void fromLevelFiveDeletesDoNotFillTheStoreAndAnswersStayWithinTheirShare() {
+    TestLog log = withHeap(5, 16 * 100_000);
+    log.put(simple("small", 1), "other");
+    long other = log.machine.dataBytes();
+
+    deleteLargeValuesOneByOne(log);
+
+    assertThat(log.machine.dataBytes()).isEqualTo(other);
+    assertThat(log.machine.storedAnswerBytes()).isBetween(80_000L, 100_000L);
+    assertThat(log.put(simple("small", 1), "other").deduplicated()).isTrue();
+    assertThat(log.apply(new Delete(simple("c23", 1), bytes("k23"))).deduplicated()).isTrue();
+    assertThat(log.apply(new Delete(simple("c0", 1), bytes("k0"))))
+        .isInstanceOf(KvAnswer.AnswerForgotten.class);
+    assertThat(log.reloaded().dataBytes()).isEqualTo(other);
+  }
+
+  @Test
+  void levelFourCountsAnswersAsDataUntilItIsRaised() {
+    TestLog log = withHeap(4, 16 * 100_000);
+    deleteLargeValuesOneByOne(log);
+    assertThat(log.machine.dataBytes()).isGreaterThan(24 * 20_000);
+
+    log.apply(RaiseLevel.withDefaults(5, 0));
+    assertThat(log.machine.dataBytes()).isZero();
+    assertThat(log.machine.storedAnswerBytes()).isBetween(80_000L, 100_000L);
+
+    log.apply(new SetLimits(OnlineLimits.ofHeap(2, 16 * 50_000)));
+    assertThat(log.machine.storedAnswerBytes()).isBetween(40_000L, 50_000L);
+  }
+
+  @Test
+  void aDeleteThatOmitsItsEntryNeedsLevelFive() {
+    Bytes delete = CommandCodec.encode(new Delete(null, bytes("k"), Delete.ANY, true));
+
+    assertThat(withHeap(4, 1 << 30).machine.examine(delete).level()).isEqualTo(5);
+  }
+
+  /** They cannot be dropped, so the heap would overflow otherwise. */
+  @Test
+  void completedRequestsBeyondTheirShareCountAsData() {
+    TestLog log = withHeap(5, 32 * 2_000);
+    for (int i = 1; i <= 100; i++) {
+      log.apply(new Cancel(simple("c", i)));
+      assertThat(log.machine.dataBytes()).isEqualTo(Math.max(0, log.machine.heapBytes() - 2_000));
+    }
+    assertThat(log.machine.dataBytes()).isPositive();
   }
 
   /** The size stays exact while answers, sessions and acks come and go. */

@@ -318,6 +318,12 @@ public final class MemoryDisk implements Disk {
     };
   }
 
+  /** Without a capacity, a size whose margin is two segments of 64 KiB, whatever is written. */
+  @Override
+  public long volumeBytes() {
+    return capacityBytes == Long.MAX_VALUE ? 512 << 10 : capacityBytes;
+  }
+
   @Override
   public long freeSpaceBytes() {
     return Math.min(freeSpaceBytes, Math.max(0, capacityBytes - usedBytes()));

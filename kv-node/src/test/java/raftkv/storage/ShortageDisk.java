@@ -97,6 +97,11 @@ public final class ShortageDisk implements Disk {
   }
 
   @Override
+  public long volumeBytes() {
+    return disk.volumeBytes();
+  }
+
+  @Override
   public long freeSpaceBytes() {
     return disk.freeSpaceBytes();
   }

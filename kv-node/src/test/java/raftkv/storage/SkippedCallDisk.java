@@ -83,6 +83,11 @@ public final class SkippedCallDisk implements Disk {
   }
 
   @Override
+  public long volumeBytes() {
+    return disk.volumeBytes();
+  }
+
+  @Override
   public long freeSpaceBytes() {
     return disk.freeSpaceBytes();
   }

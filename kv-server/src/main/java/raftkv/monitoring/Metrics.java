@@ -141,7 +141,9 @@ public record Metrics(
 
   private void addSizes(PrometheusText text, NodeFacts facts) {
     NodeStatus.StoreStatus store = facts.status().store();
-    text.gauge("raftkv_data_bytes", "Size of keys, values and sessions in memory.")
+    text.gauge(
+            "raftkv_data_bytes",
+            "Size of the keys and values in memory, which counts toward the limit of the store.")
         .value(facts.dataBytes());
     text.gauge("raftkv_max_data_bytes", "Limit on raftkv_data_bytes; above it the store is full.")
         .value(store.maxIndexBytes());

@@ -34,8 +34,8 @@ final class LogSetup {
   static final String FILE = "node.log";
 
   private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSS'Z'}{UTC} %-5level %msg%n%xEx";
-  private static final String FILE_SIZE = "16 MB";
-  private static final int FILES_KEPT = 4;
+  static final long FILE_BYTES = 16 << 20;
+  static final int FILES_KEPT = 4;
   private static final int WAITING_LINES = 4_096;
   private static final long FLUSH_MILLIS = 500;
 
@@ -156,7 +156,9 @@ final class LogSetup {
         builder
             .newComponent("Policies")
             .addComponent(
-                builder.newComponent("SizeBasedTriggeringPolicy").addAttribute("size", FILE_SIZE));
+                builder
+                    .newComponent("SizeBasedTriggeringPolicy")
+                    .addAttribute("size", Long.toString(FILE_BYTES)));
     return builder
         .newAppender("file", "RollingFile")
         .addAttribute("fileName", withoutLookups(file.toString()))

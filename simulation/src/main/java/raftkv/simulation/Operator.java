@@ -28,6 +28,8 @@ import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.RequestIdentity;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 import raftkv.storage.FileFenceStore;
 
@@ -56,6 +58,9 @@ final class Operator {
 
   /** The disk that a node needs beside its data, in segments. */
   private static final long WORKING_SEGMENTS = 12;
+
+  /** The margin of a smaller disk, under 1 GiB, may not hold the stored responses. */
+  private static final long SMALL_DISK_SEGMENTS = 64;
 
   private final SimWorld world;
   private final Load load;
@@ -259,28 +264,57 @@ final class Operator {
     IntFunction<KvCommand> delete =
         number ->
             Load.txn(new TxnStep.Remove(KeyRange.prefix(Load.key(prefixes.get(number))), false));
-    if (!load.write(prefixes.size(), 0, delete)) {
+    delete(prefixes.size(), delete);
+  }
+
+  /** Deletes every key with an operation of its own, which takes more log than a prefix. */
+  void deleteInBatches(int batchKeys) {
+    world.note("operator: deletes all keys in batches of " + batchKeys);
+    deleted = true;
+    List<TxnStep> steps =
+        dataEntries().stream()
+            .<TxnStep>map(entry -> new TxnStep.Remove(KeyRange.only(entry.key()), false))
+            .toList();
+    for (int i = 0; i < steps.size(); i += batchKeys) {
+      List<TxnStep> batch = steps.subList(i, Math.min(steps.size(), i + batchKeys));
+      delete(1, number -> new Txn(null, new TxnBranches(List.of(), batch, List.of())));
+    }
+  }
+
+  private void delete(int count, IntFunction<KvCommand> delete) {
+    if (!load.write(count, 0, delete) && !(enlargeSmallDisks() && load.write(count, 0, delete))) {
       throw RecoveryPromise.violated(world, "a delete fails with " + load.lastFailure());
     }
   }
 
   /**
-   * Runs {@code kv-cli del KEY} for that many keys. Each run has a session of its own.
-   *
-   * @param simpleSessions whether it passes {@code --client-id}. A full disk may refuse that
+   * Deletes that many keys with requests that return their values, each in a session of its own.
    */
   void deleteOneByOne(int count, boolean simpleSessions) {
     world.note("operator: deletes " + count + " keys one by one");
-    List<KvEntry> entries =
-        currentEntries().stream().filter(entry -> entry.keyText().startsWith("data/")).toList();
+    List<KvEntry> entries = dataEntries();
     for (KvEntry entry : entries.subList(0, Math.min(count, entries.size()))) {
-      if (!deleteInNewSession(entry.keyText(), simpleSessions)) {
-        if (simpleSessions) {
-          return;
-        }
-        throw RecoveryPromise.violated(world, "no node deletes " + entry.keyText());
+      String key = entry.keyText();
+      if (!deleteInNewSession(key, simpleSessions)
+          && !(enlargeSmallDisks() && deleteInNewSession(key, simpleSessions))) {
+        throw RecoveryPromise.violated(world, "no node deletes " + key);
       }
     }
+  }
+
+  private List<KvEntry> dataEntries() {
+    return currentEntries().stream().filter(entry -> entry.keyText().startsWith("data/")).toList();
+  }
+
+  /** Only stored responses may make this necessary. Returns whether there was such a disk. */
+  private boolean enlargeSmallDisks() {
+    long bytes = SMALL_DISK_SEGMENTS * world.tuning().segmentBytes();
+    List<SimNode> small =
+        world.nodes().stream()
+            .filter(node -> sessions > 0 && node.disk().capacityBytes() < bytes)
+            .toList();
+    small.forEach(node -> enlarge(node, bytes));
+    return !small.isEmpty();
   }
 
   private boolean deleteInNewSession(String key, boolean simple) {
@@ -302,7 +336,7 @@ final class Operator {
       removeDamagedFiles(node);
     }
     List<SimNode> serving = world.nodes().stream().filter(SimNode::isServing).toList();
-    if (!serving.contains(node)) {
+    if (enlargeSmallDisks() || !serving.contains(node)) {
       return;
     }
     SimNode newest =

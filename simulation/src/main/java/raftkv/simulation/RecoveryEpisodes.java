@@ -74,6 +74,8 @@ final class RecoveryEpisodes {
     // These come last, so that the recorded seeds of planted bugs keep their histories up to here.
     if (!operator.hasRestored() && oneIn(2)) {
       playIncident(oneIn(2) ? this::fillAndDeleteOneByOne : damage::damageValueInLog, true);
+    } else if (!operator.hasRestored() && oneIn(2)) {
+      playIncident(this::fillAndDeleteInBatches, true);
     }
   }
 
@@ -192,13 +194,24 @@ final class RecoveryEpisodes {
     int valueBytes = segmentBytes / 12;
     episode(EventCounts.Kind.FILLED, "fills the disks, and deletes keys one by one");
     addKeys(valueBytes, FILLED_SEGMENTS);
-    boolean simpleSessions = oneIn(3);
-    operator.deleteOneByOne(simpleSessions ? 26 : oneOf(26, 72), simpleSessions);
+    operator.deleteOneByOne(oneOf(26, 72), oneIn(3));
     if (oneIn(4)) {
       crashSomeNodes();
       world.nodes().stream().filter(node -> !node.isUp()).forEach(world::start);
     }
     operator.deleteKeys(List.of("data/"));
+    return Harm.NONE;
+  }
+
+  /** With long keys, the deletes need as much log as the puts did. */
+  private Harm fillAndDeleteInBatches() {
+    episode(EventCounts.Kind.FILLED, "fills the disks with long keys");
+    String suffix = "k".repeat(1_000);
+    load.write(
+        FILLED_SEGMENTS / 3 * segmentBytes / suffix.length(),
+        suffix.length(),
+        number -> load.put(Operator.prefix(keys) + keys++ + suffix, 0));
+    operator.deleteInBatches(oneOf(1, 8));
     return Harm.NONE;
   }
 

@@ -33,7 +33,10 @@ import raftkv.state.model.Put;
 final class RecoveryPromise {
   private static final long LIMIT_NANOS = 90 * Timeline.SECOND;
 
-  /** The fixed 1 GB of docs/sizing.md is 60 files of 16 MiB, or 8 times the log per checkpoint. */
+  /**
+   * The fixed 1 GB of docs/sizing.md besides the margin is 60 files of 16 MiB, or 8 times the log
+   * per checkpoint.
+   */
   private static final long SLACK_FILES = 60;
 
   private static final long SLACK_CHECKPOINTS = 8;

@@ -110,7 +110,7 @@ record SeedPlan(
             2L * segment,
             8L * segment,
             1_024,
-            KvLimits.DEFAULTS,
+            KvLimits.DEFAULTS.withMaxStoredAnswerBytes(6L * segment),
             false,
             false,
             pressure,

@@ -118,14 +118,13 @@ public final class SmallDisk implements AutoCloseable {
   /** Fills the disk until only the given space is free. */
   public void fillTo(int freeMegabytes) {
     Path filler = mountPoint.resolve("filler");
-    try (FileChannel file =
-        FileChannel.open(filler, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+    try {
       long bytes =
           Files.getFileStore(mountPoint).getUsableSpace() - (long) freeMegabytes * MEGABYTE;
-      for (long written = 0; written < bytes; written += MEGABYTE) {
-        file.write(ByteBuffer.allocate((int) Math.min(MEGABYTE, bytes - written)));
+      if (bytes > 0) {
+        long size = bytes + (Files.exists(filler) ? Files.size(filler) : 0);
+        run("fallocate", "--length", Long.toString(size), filler.toString());
       }
-      file.force(true);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

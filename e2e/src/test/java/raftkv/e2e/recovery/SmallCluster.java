@@ -67,6 +67,11 @@ final class SmallCluster implements AutoCloseable {
     }
   }
 
+  /** Lets another file take all but that much of each disk, which saves filling it with keys. */
+  void leaveFree(int megabytes) {
+    disks.forEach(disk -> disk.fillTo(megabytes));
+  }
+
   void start() {
     cluster.startAll();
     cluster.awaitNewestLevel();

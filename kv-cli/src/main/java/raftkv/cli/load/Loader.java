@@ -20,11 +20,11 @@ import raftkv.client.session.SessionWindow;
  * Entries with the same key are stored in the order of the file.
  *
  * <p>If the session has forgotten a sequence number, its entry is stored. Requests of this session
- * raise the floor (safety rule 4.2), to the {@code ack_seq} that they carry; a full disk raises it
- * only over puts that were applied (ADR 89). A load acknowledges a number only after the server
- * confirmed the entry, never after it gave up. All loads with the same client id have the same
- * file, so a number always means the same entry. The floor can rise during a load: delayed copies
- * of an interrupted load can carry a higher {@code ack_seq} than the requests before them.
+ * raise the floor (safety rule 4.2), to the {@code ack_seq} that they carry. A load acknowledges a
+ * number only after the server confirmed the entry, never after it gave up. All loads with the same
+ * client id have the same file, so a number always means the same entry. The floor can rise during
+ * a load: delayed copies of an interrupted load can carry a higher {@code ack_seq} than the
+ * requests before them.
  *
  * <p>Synchronized, because the thread that reads the file and the client's loop share it.
  */

@@ -211,9 +211,15 @@ public record NodeStatus(
    * @param repaired the total number of repaired values
    * @param scrubbedBytes the total size of the values that the scrub has checked
    * @param scrubs the total number of complete scrubs
+   * @param reservedBytes the free disk space that puts may not use
    */
   public record ValueStatus(
-      long fileBytes, long damaged, long repaired, long scrubbedBytes, long scrubs) {
-    public static final ValueStatus UNKNOWN = new ValueStatus(0, 0, 0, 0, 0);
+      long fileBytes,
+      long damaged,
+      long repaired,
+      long scrubbedBytes,
+      long scrubs,
+      long reservedBytes) {
+    public static final ValueStatus UNKNOWN = new ValueStatus(0, 0, 0, 0, 0, 0);
   }
 }

@@ -17,8 +17,8 @@ import raftkv.raft.Bytes;
 
 /**
  * Writes this node's own commands about limits. Every member reports its heap, and a voter drops
- * history and stored answers that its disk cannot hold; the leader also drops history by age and
- * for memory. The commands are idempotent and travel like a client's writes. Owned by the loop.
+ * history that its disk cannot hold; the leader also drops history by age and for memory. The
+ * commands are idempotent and travel like a client's writes. Owned by the loop.
  */
 public final class LimitMonitor {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
@@ -34,7 +34,6 @@ public final class LimitMonitor {
   private final BiConsumer<WriteRequest, Consumer<Outcome<Written>>> writes;
   private final StoreCapacity capacity;
   private final RevisionTimes times = new RevisionTimes();
-  private final AnswerRelease answers = new AnswerRelease();
 
   private long nextCheckNanos = Long.MIN_VALUE;
   private long lastFullNanos;
@@ -43,7 +42,7 @@ public final class LimitMonitor {
   /** The index of the last command, which must be applied before the next is decided on. */
   private long awaitedIndex;
 
-  private int inFlight;
+  private boolean inFlight;
 
   /** The revision of the last applied trim. It may have dropped nothing, and is not repeated. */
   private long trimmedTo;
@@ -82,20 +81,10 @@ public final class LimitMonitor {
     } else if (oldest > book.oldestRevision() && oldest != trimmedTo) {
       write(book.trimCommand(oldest), () -> trimmedTo = oldest);
     }
-    if (context.members().isVoter(context.self())) {
-      answers
-          .check(
-              book.answers(),
-              values.budget(),
-              context.isDiskFull(),
-              context.now(),
-              machine.appliedIndex())
-          .forEach(release -> write(release, () -> {}));
-    }
   }
 
   private boolean mayWrite() {
-    return inFlight == 0
+    return !inFlight
         && context.raft.leader() != null
         && context.mayGiveResults()
         && !context.isStopping()
@@ -108,8 +97,7 @@ public final class LimitMonitor {
       // One small replica would cut short every member's history (safety rule 13.18).
       return book.oldestRevision();
     }
-    long allowed = values.budget().historyBytes(machine.heapBytes() - machine.dataBytes());
-    long oldest = Retention.byDisk(book, allowed);
+    long oldest = Retention.byDisk(book, values.budget().historyBytes());
     if (context.raft.isLeader()) {
       long expired = times.revisionAt(context.now() - book.historyNanos());
       oldest = Math.max(oldest, Retention.byAge(book, expired));
@@ -119,11 +107,11 @@ public final class LimitMonitor {
   }
 
   private void write(Bytes command, Runnable applied) {
-    inFlight++;
+    inFlight = true;
     writes.accept(
         new WriteRequest(command, true, WriteRequest.Routing.ANY, context.now() + TIMEOUT_NANOS),
         outcome -> {
-          inFlight--;
+          inFlight = false;
           if (outcome.isDone()) {
             awaitedIndex = Math.max(awaitedIndex, outcome.get().position().index());
             applied.run();

@@ -8,10 +8,8 @@ import raftkv.errors.Shortage;
 import raftkv.node.limits.StoreCapacity;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.LimitBook;
 import raftkv.ports.LogCapacity;
 import raftkv.ports.StateMachine;
-import raftkv.raft.DiskSpace;
 
 /**
  * Decides whether the leader may propose a write. A lasting obstacle is a {@link #refusal}; one
@@ -69,31 +67,6 @@ final class WriteAdmission {
       call.load = values.get().load(call.command());
     }
     return call.load != null && call.load.isPending();
-  }
-
-  /**
-   * The disk space that the write needs on a majority. A delete may use the reserve, unless it
-   * would add to the stored answers when those have had their share of it (ADR 89).
-   *
-   * @param pendingBytes the answers of the writes that are proposed and not yet applied
-   */
-  DiskSpace spaceFor(StateMachine.Examined command, long pendingBytes) {
-    return command.freesSpace() && isAnswerReserved(command, pendingBytes)
-        ? DiskSpace.RESERVE
-        : DiskSpace.FREE;
-  }
-
-  /** Whether the write has to wait, because the pending answers may fill the disk. */
-  boolean awaitsAnswers(StateMachine.Examined command, long pendingBytes) {
-    return pendingBytes > 0
-        && !isAnswerReserved(command, pendingBytes)
-        && ports.values().budget().afterGrowth(pendingBytes).unreservedBytes() < 0;
-  }
-
-  private boolean isAnswerReserved(StateMachine.Examined command, long pendingBytes) {
-    LimitBook book = command.storesAnswer() ? ports.machine().limitBook() : null;
-    return book == null
-        || ports.values().budget().reservesForAnswer(book.answers().bytes() + pendingBytes);
   }
 
   /** Returns what this node has to work off before it proposes anything, or null. */

@@ -78,9 +78,6 @@ public final class WriteRouter {
 
   private static final String VALUE_BACKLOG = "writes waiting for values";
 
-  /** Ends when a node with a full disk has released them (ADR 89). */
-  private static final String STORED_ANSWERS = "stored responses on a full disk";
-
   private static final long RESEND_NANOS = 100_000_000;
 
   private final NodeContext context;
@@ -251,13 +248,13 @@ public final class WriteRouter {
       return;
     }
     int answer = command.answerBytes();
-    String backlog = backlog(call, command);
+    String backlog = backlog(call, answer);
     if (backlog != null) {
       hold(call, answer, backlog);
       return;
     }
-    DiskSpace wanted = admission.spaceFor(command, answers.bytes());
-    onProposed(call, command, context.raft.propose(call.command(), wanted));
+    DiskSpace wanted = command.freesSpace() ? DiskSpace.RESERVE : DiskSpace.FREE;
+    onProposed(call, answer, context.raft.propose(call.command(), wanted));
   }
 
   /** Holds a write until its values are loaded, and all later writes behind it (ADR 60). */
@@ -286,8 +283,7 @@ public final class WriteRouter {
     return call.onlyInTerm == 0 ? null : ports.machine().markOf(call.command());
   }
 
-  private void onProposed(WriteCall call, StateMachine.Examined command, ProposeResult result) {
-    int answer = command.answerBytes();
+  private void onProposed(WriteCall call, int answer, ProposeResult result) {
     if (result instanceof ProposeResult.Accepted accepted) {
       call.becomesProposed(answer);
       if (answer > 0) {
@@ -302,12 +298,7 @@ public final class WriteRouter {
     } else if (result instanceof ProposeResult.Overloaded) {
       hold(call, answer, "uncommitted proposals");
     } else if (result instanceof ProposeResult.DiskFull) {
-      // Without entries in its answer, a write would wait in the queue that the release needs.
-      if (command.freesSpace() && answer > 0) {
-        hold(call, answer, STORED_ANSWERS);
-      } else {
-        finish(call, admission.shortage());
-      }
+      finish(call, admission.shortage());
     } else {
       boolean later =
           result instanceof ProposeResult.HandingOver || result instanceof ProposeResult.NotLeader;
@@ -317,14 +308,12 @@ public final class WriteRouter {
   }
 
   /** Returns what the write has to wait for before it is proposed, or null. */
-  private @Nullable String backlog(WriteCall call, StateMachine.Examined command) {
-    int answer = command.answerBytes();
+  private @Nullable String backlog(WriteCall call, int answer) {
     WriteCall ahead = call.state() == State.HELD ? null : held.ahead(answer);
     if (ahead != null) {
       return ahead.backlog();
     }
-    return answer > 0
-            && (!answers.hasRoom(answer) || admission.awaitsAnswers(command, answers.bytes()))
+    return answer > 0 && !answers.hasRoom(answer)
         ? "entries to be answered with"
         : admission.backlog();
   }
@@ -610,8 +599,7 @@ public final class WriteRouter {
 
   private void onDeadline(WriteCall call) {
     if (call.state() == State.HELD) {
-      boolean full = call.backlog().equals(STORED_ANSWERS);
-      finish(call, full ? admission.shortage() : Refusal.overloaded(call.backlog()));
+      finish(call, Refusal.overloaded(call.backlog()));
       return;
     }
     if (call.state() != State.WAITING && call.state() != State.QUEUED) {

@@ -5,7 +5,6 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.ports.DiskBudget;
 import raftkv.ports.FormatLevel;
-import raftkv.ports.LimitBook;
 import raftkv.ports.MemoryPlan;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
@@ -53,9 +52,7 @@ final class ValueUpkeep {
       ports.values().enable();
     }
     if (isReplayed()) {
-      long bytes = ports.machine().checkpointBytes();
-      LimitBook book = ports.machine().limitBook();
-      ports.values().reserve(bytes, book == null ? bytes : book.checkpointBytesWithoutHistory());
+      ports.values().reserve(ports.machine().checkpointBytes(), ports.machine().maxSessionBytes());
     }
     for (int i = 0; i < EVICTIONS_PER_TURN; i++) {
       ValueHandle stored = ports.values().pollStored();

@@ -79,7 +79,8 @@ public final class Values implements ValueCheck {
         repair.damagedCount(),
         repair.repairedCount(),
         scrub.verifiedBytes(),
-        scrub.passes());
+        scrub.passes(),
+        ports.values().budget().reservedBytes());
   }
 
   @Override

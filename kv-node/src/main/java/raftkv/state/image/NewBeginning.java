@@ -118,7 +118,7 @@ public final class NewBeginning {
     sessions.limit(keyLimits);
     KvImage.Model model = null;
     if (modelLimits != null) {
-      sessions.limit(modelLimits);
+      sessions.limit(modelLimits, level);
       model = model(modelLimits, index);
     }
     KvImage.Parts parts = new KvImage.Parts(KvStore.bulkLoad(entries), sessions, sum, model);

@@ -131,7 +131,7 @@ final class StateBuilder {
     sessions.limit(read.limits());
     ModelHead model = read.model();
     if (model != null) {
-      sessions.limit(model.limits());
+      sessions.limit(model.limits(), model.level());
     }
     slots.forEach(sessions::admit);
     stored.forEach(sessions::admitAnswer);

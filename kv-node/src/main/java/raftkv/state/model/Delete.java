@@ -1,6 +1,7 @@
 package raftkv.state.model;
 
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 
 /**
@@ -8,18 +9,26 @@ import raftkv.raft.Bytes;
  *
  * @param expectedModIndex the key is removed only if it was last changed at this index; {@link
  *     #ANY} for no condition
+ * @param omitsEntry whether the result lacks the entry that was removed; not in the fingerprint
  */
-public record Delete(@Nullable RequestIdentity identity, Bytes key, long expectedModIndex)
+public record Delete(
+    @Nullable RequestIdentity identity, Bytes key, long expectedModIndex, boolean omitsEntry)
     implements KvCommand.OfKey {
   /** No condition. */
   public static final long ANY = -1;
 
   private static final int HAS_MOD_INDEX = 4;
+  private static final int OMITS_ENTRY = 8;
 
   /** Checks key and condition. */
   public Delete {
     MalformedInput.unless(key.length() >= 1, "key is empty");
     MalformedInput.unless(expectedModIndex >= ANY, "expected mod index is out of range");
+  }
+
+  /** Creates a delete whose result has the entry. */
+  public Delete(@Nullable RequestIdentity identity, Bytes key, long expectedModIndex) {
+    this(identity, key, expectedModIndex, false);
   }
 
   /** Creates a delete without a condition. */
@@ -29,12 +38,13 @@ public record Delete(@Nullable RequestIdentity identity, Bytes key, long expecte
 
   static Delete read(@Nullable RequestIdentity identity, int flags, ByteReader reader) {
     Bytes key = reader.sized();
+    boolean omitsEntry = (flags & OMITS_ENTRY) != 0;
     if ((flags & HAS_MOD_INDEX) == 0) {
-      return new Delete(identity, key);
+      return new Delete(identity, key, ANY, omitsEntry);
     }
     long expected = reader.eightBytes();
     MalformedInput.unless(expected >= 0, "expected mod index is out of range");
-    return new Delete(identity, key, expected);
+    return new Delete(identity, key, expected, omitsEntry);
   }
 
   private boolean isConditional() {
@@ -48,7 +58,12 @@ public record Delete(@Nullable RequestIdentity identity, Bytes key, long expecte
 
   @Override
   public int flags() {
-    return isConditional() ? HAS_MOD_INDEX : 0;
+    return (isConditional() ? HAS_MOD_INDEX : 0) | (omitsEntry ? OMITS_ENTRY : 0);
+  }
+
+  @Override
+  public int neededLevel() {
+    return omitsEntry ? FormatLevel.MARGINS.number() : kind().level();
   }
 
   @Override
@@ -81,13 +96,13 @@ public record Delete(@Nullable RequestIdentity identity, Bytes key, long expecte
 
   @Override
   public boolean answersWithEntry() {
-    return true;
+    return !omitsEntry || isConditional();
   }
 
   @Override
   public void requireValues(Entries entries) {
     KvEntry current = entries.get(key);
-    if (current != null) {
+    if (current != null && answersWithEntry()) {
       current.requireValue();
     }
   }
@@ -100,15 +115,15 @@ public record Delete(@Nullable RequestIdentity identity, Bytes key, long expecte
     if (current != null && succeeds) {
       entries.remove(current);
     }
-    return new Done(entries.index(), succeeds, current, false);
+    return new Done(entries.index(), succeeds, succeeds && omitsEntry ? null : current, false);
   }
 
   /**
    * The result.
    *
    * @param succeeded whether the key was removed
-   * @param entry the entry before the command; null if the key did not exist, or the caller may not
-   *     read it
+   * @param entry the entry before the command; null if the key did not exist, it is omitted, or the
+   *     caller may not read it
    */
   public record Done(long index, boolean succeeded, @Nullable KvEntry entry, boolean deduplicated)
       implements KvAnswer.Result {

@@ -176,44 +176,6 @@ public final class Session {
     return kind == SessionKind.WINDOWED && seqNum > floor && seqNum - floor > window;
   }
 
-  /** Whether this {@code ack_seq} would make the session forget a completed request. */
-  public boolean canRaiseFloorTo(long ackSeq) {
-    return kind == SessionKind.WINDOWED && completed.size() > 0 && completed.at(0).seqNum <= ackSeq;
-  }
-
-  /** The number before the first one above the floor that is missing, sealed or rejected. */
-  public long appliedThrough() {
-    long applied = floor;
-    for (int i = 0; i < completed.size(); i++) {
-      CompletedRequest done = completed.at(i);
-      if (done.seqNum != applied + 1 || done.isSealed() || done.isRejected()) {
-        break;
-      }
-      applied++;
-    }
-    return applied;
-  }
-
-  /** Whether a stored answer contains an entry, as that of a put never does. */
-  public boolean storesEntries() {
-    for (int i = 0; i < completed.size(); i++) {
-      if (completed.at(i).hasEntries()) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** The heap that the completed requests up to this number take, with their answers. */
-  public long bytesThrough(long seqNum) {
-    long bytes = 0;
-    for (int i = 0; i < completed.size() && completed.at(i).seqNum <= seqNum; i++) {
-      CompletedRequest done = completed.at(i);
-      bytes += CompletedRequest.HEAP_BYTES + (done.hasStoredAnswer() ? done.answerHeapBytes() : 0);
-    }
-    return bytes;
-  }
-
   void add(CompletedRequest done) {
     Check.that(done.seqNum > floor, "completed requests are above the floor", done.seqNum, floor);
     completed.add(done);

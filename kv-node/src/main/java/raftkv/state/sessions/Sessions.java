@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.Bytes;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Cancel;
@@ -27,6 +29,9 @@ import raftkv.state.store.HashSum;
 public final class Sessions {
   /** The heap of a session, its slot, its client id and its places in table and ring. */
   private static final long SESSION_HEAP_BYTES = 400;
+
+  /** The size of an encoded {@link KvAnswer.Rejected}. */
+  private static final long REJECTION_BYTES = 20;
 
   private final HashSum hash;
 
@@ -52,6 +57,12 @@ public final class Sessions {
 
   /** Null at level 1, where all answers share one budget. */
   private @Nullable ModelLimits modelLimits;
+
+  /** From level 5 on, the most heap that the answers take, apart from rejections (ADR 119). */
+  private long answerHeapBudget = Long.MAX_VALUE;
+
+  /** From level 5 on, the heap that the rest may take before it counts as data. */
+  private long sessionHeapBudget;
 
   /**
    * The number of completed requests of all sessions, including sealed ones and those without an
@@ -94,23 +105,22 @@ public final class Sessions {
     limits = agreed;
   }
 
-  /** Sets the limits of level 2. */
-  public void limit(ModelLimits agreed) {
+  /** Sets the limits from level 2 on. From level 5 on, answers above them are dropped at once. */
+  public void limit(ModelLimits agreed, int level) {
     modelLimits = agreed;
+    if (FormatLevel.of(level).budgetsSessions()) {
+      answerHeapBudget = MemoryPlan.storedAnswers(agreed.online().smallestHeap());
+      sessionHeapBudget = MemoryPlan.sessions(agreed.online().smallestHeap());
+      keepWithinBudget();
+    }
   }
 
   public int count() {
     return singleWrite.size() + others.size();
   }
 
-  /** The session of a client, or null. Callers must not change it. */
-  public @Nullable Session find(Bytes clientId) {
-    SessionSlot slot = byClient.get(clientId);
-    return slot == null ? null : slot.session;
-  }
-
-  /** All sessions, in the same order on all replicas. Callers must not change them. */
-  public List<Session> all() {
+  /** All sessions, in the same order on all replicas. */
+  private List<Session> all() {
     List<Session> all = new ArrayList<>(count());
     for (SessionRing ring : List.of(singleWrite, others)) {
       for (SessionSlot slot = ring.oldest(); slot != null; slot = slot.after) {
@@ -126,15 +136,36 @@ public final class Sessions {
 
   /** The approximate heap that sessions, completed requests and stored answers take. */
   public long heapBytes() {
-    return (long) count() * SESSION_HEAP_BYTES + completedBytes();
+    return recordBytes(count(), completed) + rejections.heapBytes() + answerHeapBytes();
   }
 
-  /** The part of {@link #heapBytes} that completed requests and stored answers take. */
-  public long completedBytes() {
-    return completed * CompletedRequest.HEAP_BYTES
-        + answers.heapBytes()
-        + largeAnswers.heapBytes()
-        + rejections.heapBytes();
+  private static long recordBytes(long sessions, long requests) {
+    return sessions * SESSION_HEAP_BYTES + requests * CompletedRequest.HEAP_BYTES;
+  }
+
+  private long answerHeapBytes() {
+    return answers.heapBytes() + largeAnswers.heapBytes();
+  }
+
+  /** The part of {@link #heapBytes} that has no budget of its own, and so counts as data. */
+  public long unbudgetedHeapBytes() {
+    return answerHeapBudget == Long.MAX_VALUE
+        ? heapBytes()
+        : Math.max(0, heapBytes() - answerHeapBytes() - sessionHeapBudget);
+  }
+
+  /** An upper bound for the size of the sessions in a snapshot. */
+  public long sizeBytes() {
+    return recordBytes(count(), completed) + rejections.bytes() + storedAnswerBytes();
+  }
+
+  /** The most that the limits let {@link #sizeBytes} become. */
+  public long maxSizeBytes() {
+    long requests = (long) limits.maxSessions() * limits.sessionWindow();
+    return recordBytes(limits.maxSessions(), requests)
+        + requests * REJECTION_BYTES
+        + limits.maxStoredAnswerBytes()
+        + (modelLimits == null ? 0 : modelLimits.maxLargeAnswerBytes());
   }
 
   /** The size of the stored answers that may be dropped. */
@@ -359,6 +390,10 @@ public final class Sessions {
   private @Nullable CompletedRequest toDrop() {
     CompletedRequest small = answers.oldest();
     CompletedRequest large = largeAnswers.oldest();
+    if (answerHeapBytes() > answerHeapBudget) {
+      // Neither kind pushes the other below half of the budget.
+      return answers.heapBytes() > largeAnswers.heapBytes() ? small : large;
+    }
     if (modelLimits != null) {
       return answers.bytes() > limits.maxStoredAnswerBytes()
           ? small

@@ -103,8 +103,8 @@ public final class FileValueStore implements ValueStore {
   }
 
   @Override
-  public void reserve(long checkpointBytes, long withoutHistoryBytes) {
-    files.space().setCheckpointBytes(checkpointBytes, withoutHistoryBytes);
+  public void reserve(long checkpointBytes, long maxSessionBytes) {
+    files.space().setCheckpointBytes(checkpointBytes, maxSessionBytes);
   }
 
   @Override

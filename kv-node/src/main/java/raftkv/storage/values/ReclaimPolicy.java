@@ -89,8 +89,7 @@ final class ReclaimPolicy {
 
   /** Aims to keep a third of the live size free. */
   private static double targetSize(DiskBudget disk, long size, long live) {
-    long free = disk.freeBytes() - disk.checkpointBytes();
-    long missingBytes = live / 3 + EXCESS_FILES * disk.fileBytes() - free;
+    long missingBytes = live / 3 + EXCESS_FILES * disk.fileBytes() - disk.unreservedBytes();
     double relaxed = SPACE_FACTOR * live + SPARE_FILES * disk.fileBytes();
     return Math.max(
         packedSize(disk, live, disk.isTight()), Math.min(relaxed, (double) size - missingBytes));

@@ -11,8 +11,9 @@ public final class SpaceMeter {
   private final Disk disk;
   private final IntSupplier fileBytes;
   private volatile long lastFreeBytes = Long.MAX_VALUE;
+  private volatile long volumeBytes;
   private volatile long checkpointBytes = UNKNOWN;
-  private volatile long withoutHistoryBytes = Long.MAX_VALUE;
+  private volatile long maxSessionBytes;
   private volatile long storedBytes;
   private volatile long segmentBytes;
   private volatile long inUseBytes;
@@ -25,6 +26,7 @@ public final class SpaceMeter {
 
   /** The budget with the present free space. Blocks. */
   public DiskBudget measure() {
+    volumeBytes = disk.volumeBytes();
     return budget(disk.freeSpaceBytes());
   }
 
@@ -44,7 +46,8 @@ public final class SpaceMeter {
 
   private DiskBudget budget(long freeBytes) {
     long next = knowsState() ? checkpointBytes : storedBytes;
-    return new DiskBudget(freeBytes, next, storedBytes, segmentBytes, fileBytes.getAsInt());
+    long margin = DiskBudget.margin(volumeBytes, maxSessionBytes, segmentBytes);
+    return new DiskBudget(freeBytes, margin, next, storedBytes, segmentBytes, fileBytes.getAsInt());
   }
 
   /** False until the log is replayed. The stored checkpoint stands in for the next meanwhile. */
@@ -52,14 +55,9 @@ public final class SpaceMeter {
     return checkpointBytes != UNKNOWN;
   }
 
-  public void setCheckpointBytes(long bytes, long withoutHistoryBytes) {
-    this.withoutHistoryBytes = withoutHistoryBytes;
+  public void setCheckpointBytes(long bytes, long maxSessionBytes) {
+    this.maxSessionBytes = maxSessionBytes;
     checkpointBytes = bytes;
-  }
-
-  /** The size of a checkpoint once all history is dropped. Unlimited until the log is replayed. */
-  public long withoutHistoryBytes() {
-    return withoutHistoryBytes;
   }
 
   public void setStoredBytes(long bytes) {

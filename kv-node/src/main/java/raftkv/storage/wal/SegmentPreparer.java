@@ -3,13 +3,11 @@ package raftkv.storage.wal;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Shortage;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskBudget;
-import raftkv.ports.LogFiles;
 import raftkv.ports.Worker;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.io.IoCause;
@@ -28,7 +26,6 @@ final class SegmentPreparer {
   private final Worker fileWorker;
   private final WalTimer timer;
   private final Consumer<String> warnings;
-  private final Supplier<LogFiles> files;
   private final LongConsumer prepared;
   private final Consumer<StorageFailure> failed;
 
@@ -41,11 +38,6 @@ final class SegmentPreparer {
    */
   private volatile @Nullable Shortage shortage;
 
-  /** Written by the disk worker: the segment that the log writes to. */
-  private volatile long current;
-
-  private long currentAtStart;
-
   /** The size of the log at start: about the most that replaying it adds to the state. */
   private long replayBytes;
 
@@ -54,7 +46,6 @@ final class SegmentPreparer {
       DataDirectory directory,
       WalConfig config,
       SegmentedWal.Dependencies dependencies,
-      Supplier<LogFiles> files,
       LongConsumer prepared,
       Consumer<StorageFailure> failed) {
     this.disk = directory.disk();
@@ -63,14 +54,12 @@ final class SegmentPreparer {
     this.fileWorker = dependencies.fileWorker();
     this.timer = dependencies.timer();
     this.warnings = dependencies.warnings();
-    this.files = files;
     this.prepared = prepared;
     this.failed = failed;
   }
 
   /** Called once, before the first request. */
-  void begin(long segment, long logBytes) {
-    currentAtStart = segment;
+  void begin(long logBytes) {
     replayBytes = logBytes;
     space.setSegmentBytes(config.segmentSizeBytes());
     fileWorker.execute(this::checkSpace);
@@ -81,10 +70,6 @@ final class SegmentPreparer {
       space.refresh();
       timer.schedule(() -> fileWorker.execute(this::checkSpace), config.retryNanos());
     }
-  }
-
-  void onEntered(long segment) {
-    current = segment;
   }
 
   /** Starts preparing the segment; returns at once. Can be called from any thread. */
@@ -111,12 +96,12 @@ final class SegmentPreparer {
       // An unfinished file of the last attempt may take the space that this one needs.
       Segments.deleteUnfinished(disk, number);
       DiskBudget budget = space.refresh();
-      if (!isAdmitted(number, budget)) {
+      if (!budget.admitsSegment()) {
         retry(number, file, Shortage.ROOM, "the disk is full");
         return;
       }
-      if (!space.knowsState() && !isAdmitted(number, budget.afterGrowth(replayBytes))) {
-        // The segment might take the reserve. That is known once the log is replayed.
+      if (!space.knowsState() && !budget.afterGrowth(replayBytes).admitsSegment()) {
+        // The segment might take the checkpoint's space. That is known once the log is replayed.
         timer.schedule(() -> request(number), config.retryNanos());
         return;
       }
@@ -140,13 +125,6 @@ final class SegmentPreparer {
     } finally {
       space.setPreparingBytes(0);
     }
-  }
-
-  private boolean isAdmitted(long number, DiskBudget budget) {
-    boolean hasSpare = number > current + 1;
-    boolean hasOlder = files.get().bytes() > config.segmentSizeBytes();
-    return budget.admitsSegment(hasSpare, number == currentAtStart + 1)
-        || (!hasSpare && budget.admitsSegmentToDropHistory(space.withoutHistoryBytes(), hasOlder));
   }
 
   private void afterError(long number, String file, IOException error) {

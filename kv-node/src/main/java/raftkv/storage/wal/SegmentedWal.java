@@ -121,7 +121,6 @@ public final class SegmentedWal implements LogStore {
             directory,
             config,
             dependencies,
-            this::files,
             number -> diskWorker.execute(() -> onPrepared(number)),
             failure -> diskWorker.execute(() -> fail(failure)));
     remover =
@@ -136,14 +135,13 @@ public final class SegmentedWal implements LogStore {
    */
   void begin(int preparedAhead) {
     preparedThrough = writer.segment() + preparedAhead;
-    preparer.begin(writer.segment(), files.bytes());
+    preparer.begin(files.bytes());
     prepareMore();
   }
 
   /** Prepares segments one after the other until the reserve is complete. */
   private void prepareMore() {
     countRoom();
-    preparer.onEntered(writer.segment());
     if (!preparing && preparedThrough < writer.segment() + RESERVED_SEGMENTS) {
       preparing = true;
       preparer.request(preparedThrough + 1);

@@ -70,7 +70,7 @@ final class NoDeadEndTest {
       long values = files.stream().mapToLong(Usage::size).sum();
       long free = capacity - values - stored - (log.size() + spares) * FILE;
       assertThat(free).as(name).isNotNegative();
-      return new DiskBudget(free, index, stored, FILE, FILE);
+      return new DiskBudget(free, DiskBudget.margin(capacity, 0, FILE), index, stored, FILE, FILE);
     }
 
     boolean put(long bytes, long largeBytes) {
@@ -110,7 +110,7 @@ final class NoDeadEndTest {
     }
 
     private void prepare() {
-      while (spares < 2 && budget().admitsSegment(spares > 0, false)) {
+      while (spares < 2 && budget().admitsSegment()) {
         spares++;
       }
     }

@@ -14,9 +14,11 @@ import raftkv.ports.DiskBudget;
 import raftkv.ports.LogStore;
 import raftkv.ports.MemoryPlan;
 import raftkv.raft.Bytes;
+import raftkv.state.KvStateMachine;
 import raftkv.state.image.StateFormat;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
+import raftkv.state.model.ModelLimits;
 import raftkv.state.store.Footprint;
 import raftkv.state.store.HashSum;
 import raftkv.state.store.History;
@@ -75,9 +77,12 @@ final class SizingTableTest {
           StateFormat.estimateBytes(indexBytes() + historyHeap(heap), keys, changes(heap));
       long wal = 2 * SnapshotPolicy.DEFAULT.checkpointFileBytes(checkpoint, LAST_RANK);
       long free = diskBytes - 2 * checkpoint - wal - valueFileBytes() - NODE_LOG_BYTES;
-      DiskBudget budget = new DiskBudget(free, checkpoint, checkpoint, FILE_BYTES, FILE_BYTES);
-      return !budget.isTight()
-          && budget.historyBytes(historyHeap(heap)) >= changes(heap) * oneUpdate().sizeBytes();
+      KvStateMachine state = new KvStateMachine();
+      long sessions = state.maxSessionBytes() + ModelLimits.withHistory(0).maxLargeAnswerBytes();
+      long margin = DiskBudget.margin(diskBytes, sessions, FILE_BYTES);
+      DiskBudget budget =
+          new DiskBudget(free, margin, checkpoint, checkpoint, FILE_BYTES, FILE_BYTES);
+      return !budget.isTight() && budget.historyBytes() >= changes(heap) * oneUpdate().sizeBytes();
     }
 
     /** The size at which the node reclaims space without waiting for the next checkpoint. */
@@ -86,7 +91,7 @@ final class SizingTableTest {
         return 0;
       }
       long live = (keys + changes(heap)) * valueBytes;
-      DiskBudget ample = new DiskBudget(Long.MAX_VALUE, 0, 0, FILE_BYTES, FILE_BYTES);
+      DiskBudget ample = new DiskBudget(Long.MAX_VALUE, 0, 0, 0, FILE_BYTES, FILE_BYTES);
       long size = live;
       while (!ReclaimPolicy.hasExcess(ample, size, live, false)) {
         size += FILE_BYTES;

@@ -13,14 +13,15 @@ public final class BackendQuota {
    * they are.
    *
    * @param liveBytes the size of keys and values, in memory and on disk
-   * @param dataBytes the size of keys, values and sessions in memory
+   * @param dataBytes the size of keys and values in memory
    */
   public static long project(
       NodeStatus status, OnlineLimits limits, long liveBytes, long dataBytes, long freeDiskBytes) {
     double livePerIndexByte = liveBytes <= dataBytes ? 1 : (double) liveBytes / dataBytes;
     double byHeap = livePerIndexByte * status.store().maxIndexBytes();
     // Space that history and garbage take in value files is reclaimed as the disk fills.
-    double byDisk = (double) Math.max(liveBytes, status.values().fileBytes()) + freeDiskBytes;
+    long usable = Math.max(0, freeDiskBytes - status.values().reservedBytes());
+    double byDisk = (double) Math.max(liveBytes, status.values().fileBytes()) + usable;
     return Math.min(limits.bound(Limit.DATA_BYTES), (long) Math.min(byHeap, byDisk));
   }
 }

@@ -61,7 +61,7 @@ final class LimitMessages {
         .setIndexBytes(machine.dataBytes())
         .setMaxIndexBytes(store.maxIndexBytes())
         .setHistoryBytes(machine.historyBytes())
-        .setHistoryHeapBytes(machine.heapBytes() - machine.dataBytes())
+        .setHistoryHeapBytes(machine.historyHeapBytes())
         .setHistoryAgeMs(TimeUnit.NANOSECONDS.toMillis(store.historyAgeNanos()))
         .setOldestIndex(history == null ? 0 : history.oldest)
         .putAllMemberHeapBytes(machine.onlineLimits().heaps())

@@ -82,6 +82,11 @@ public final class MeasuredDisk implements Disk {
   }
 
   @Override
+  public long volumeBytes() {
+    return disk.volumeBytes();
+  }
+
+  @Override
   public long freeSpaceBytes() {
     return disk.freeSpaceBytes();
   }

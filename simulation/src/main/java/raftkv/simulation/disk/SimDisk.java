@@ -398,6 +398,11 @@ public final class SimDisk implements Disk {
   }
 
   @Override
+  public long volumeBytes() {
+    return capacityBytes;
+  }
+
+  @Override
   public long freeSpaceBytes() {
     call();
     return Math.max(0, usableBytes - usedBytes());

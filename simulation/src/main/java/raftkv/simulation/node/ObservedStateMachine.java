@@ -199,6 +199,11 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
+  public long maxSessionBytes() {
+    return machine.maxSessionBytes();
+  }
+
+  @Override
   public long checkpointBytes() {
     return machine.checkpointBytes();
   }
