@@ -19,6 +19,7 @@ import raftkv.ports.PeerMessage;
 import raftkv.raft.Bytes;
 import raftkv.state.image.KvCapture;
 import raftkv.state.image.NewBeginning;
+import raftkv.state.model.ByteWriter;
 import raftkv.state.model.Compact;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
@@ -268,6 +269,66 @@ final class GapProofTest {
     assertThat(prefix("app/quiet/", from)).isEmpty();
     assertThat(key("app/rare/2", from)).isEmpty();
     assertThat(gone).allMatch(key -> key(key, from).equals(List.of(COMPACTED)));
+  }
+
+  @Test
+  void aLargeDeleteUnderTwoPrefixesLeavesThoseBetweenThemProvable() {
+    for (String folder : List.of("agents/", "workers/")) {
+      putAll(IntStream.range(0, 10_001).mapToObj(i -> folder + i).toList());
+    }
+    long from = startGap();
+    delete("");
+    dropHistory();
+
+    assertThat(prefix("config/", from)).isEmpty();
+    assertThat(key("agents/9999", from)).containsExactly(COMPACTED);
+    assertThat(key("workers/0", from)).containsExactly(COMPACTED);
+  }
+
+  @Test
+  void aLaterDeleteInsideAMergedRangeDoesNotRenewIt() {
+    long before = startGap();
+    dropHistory();
+    mergeRange("agents/", "workers/", before);
+    put("locks/a");
+    long from = startGap();
+    delete("locks/a");
+    dropHistory();
+
+    assertThat(prefix("config/", from)).isEmpty();
+    assertThat(prefix("queue/", from)).isEmpty();
+    assertThat(prefix("locks/", from)).containsExactly(COMPACTED);
+    assertThat(prefix("config/", before)).containsExactly(COMPACTED);
+    assertThat(prefix("queue/", before)).containsExactly(COMPACTED);
+  }
+
+  @Test
+  void whatIsLeftOfARangeIsNeverTakenForAnExactDelete() {
+    long before = startGap();
+    dropHistory();
+    mergeRange("a", "b", before);
+    put("a\0");
+    delete("a\0");
+    dropHistory();
+
+    assertThat(key("a", before)).containsExactly(COMPACTED);
+  }
+
+  /** Adds a range to the table, as a peer that has merged its deletes would. */
+  private void mergeRange(String from, String end, long index) {
+    Bytes table =
+        ByteWriter.encode(
+            writer -> {
+              writer
+                  .oneByte(1)
+                  .eightBytes(0)
+                  .eightBytes(0)
+                  .eightBytes(history().start)
+                  .fourBytes(1);
+              KeyRange.between(bytes(from), bytes(end)).writeTo(writer);
+              writer.eightBytes(index);
+            });
+    assertThat(history().droppedDeletes.merge(table)).isTrue();
   }
 
   /** Allocation stands for the work of the turn, which must not outlast an election timeout. */

@@ -37,8 +37,8 @@ public final class DroppedDeletes {
   /** Bounds a turn: if one trim drops more deletes before its last revision, the table restarts. */
   public static final int MAX_DELETES_AT_ONCE = 1 << 18;
 
-  /** Bounds a turn: a revision with more changes is recorded as spans of neighboring deletes. */
-  private static final int SPANS_PER_REVISION = 1 << 14;
+  /** Bounds a turn: a large revision is recorded as this many spans, each of two ranges. */
+  private static final int SPANS_PER_REVISION = 1 << 13;
 
   private static final int FORMAT = 1;
 
@@ -122,20 +122,32 @@ public final class DroppedDeletes {
     return after;
   }
 
-  /** Adds one range for all deletes among some records of one revision. */
+  /**
+   * Adds the deletes among some records of one revision. They are cut where the first prefix ends,
+   * so that no range reaches from one crowded prefix to the next.
+   */
   private void addSpan(Records.Table records, long first, long end) {
-    byte[] lowest = null;
-    byte[] highest = null;
+    List<byte[]> keys = new ArrayList<>();
     for (long number = first; number < end; number++) {
       if (records.chunkOf(number).isDelete(number)) {
-        byte[] key = records.chunkOf(number).change(number).key();
-        lowest = lowest == null || Arrays.compareUnsigned(key, lowest) < 0 ? key : lowest;
-        highest = highest == null || Arrays.compareUnsigned(key, highest) > 0 ? key : highest;
+        keys.add(records.chunkOf(number).change(number).key());
       }
     }
-    if (lowest != null && highest != null) {
-      long index = records.chunkOf(first).change(first).index();
-      add(new Deleted(rangeOf(lowest).span(rangeOf(highest)), index));
+    if (keys.isEmpty()) {
+      return;
+    }
+    keys.sort(Arrays::compareUnsigned);
+    byte[] lowest = keys.get(0);
+    byte[] highest = keys.get(keys.size() - 1);
+    int shared = Arrays.mismatch(lowest, highest);
+    int cut = 1;
+    while (cut < keys.size() && Arrays.mismatch(lowest, keys.get(cut)) > shared) {
+      cut++;
+    }
+    long index = records.chunkOf(first).change(first).index();
+    add(new Deleted(rangeOf(lowest).span(rangeOf(keys.get(cut - 1))), index));
+    if (cut < keys.size()) {
+      add(new Deleted(rangeOf(keys.get(cut)).span(rangeOf(highest)), index));
     }
   }
 
@@ -150,7 +162,7 @@ public final class DroppedDeletes {
     for (Deleted old : List.copyOf(near(deleted.keys))) {
       if (old.keys.overlaps(deleted.keys)) {
         ranges.remove(old.keys.from());
-        merged = merged.with(old);
+        merged = old.index < deleted.index ? keepOutside(old, merged) : merged.with(old);
       }
     }
     ranges.put(merged.keys.from(), merged);
@@ -159,6 +171,29 @@ public final class DroppedDeletes {
       ranges.clear();
       putAtMost(MAX_RANGES / 2, all);
     }
+  }
+
+  /**
+   * Puts back the parts of a range that a later delete leaves, so that they keep their index. A
+   * part of one key would claim an exact delete, so the returned range includes it instead.
+   */
+  private Deleted keepOutside(Deleted old, Deleted later) {
+    List<KeyRange> parts = new ArrayList<>();
+    parts.add(KeyRange.between(Bytes.wrap(old.keys.from()), Bytes.wrap(later.keys.from())));
+    byte[] from = later.keys.end();
+    byte[] end = old.keys.end();
+    if (from != null) {
+      parts.add(KeyRange.between(Bytes.wrap(from), end == null ? null : Bytes.wrap(end)));
+    }
+    Deleted rest = later;
+    for (KeyRange part : parts) {
+      if (part.isOneKey()) {
+        rest = rest.with(new Deleted(part, old.index));
+      } else if (!part.isEmpty()) {
+        ranges.put(part.from(), new Deleted(part, old.index));
+      }
+    }
+    return rest;
   }
 
   /**
