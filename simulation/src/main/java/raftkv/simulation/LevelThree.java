@@ -37,9 +37,11 @@ final class LevelThree {
     world
         .eventCounts()
         .count(
-            plan.firstLevel() == 1
-                ? EventCounts.Kind.UPGRADE_FROM_1
-                : EventCounts.Kind.UPGRADE_FROM_2);
+            switch (plan.firstLevel()) {
+              case 1 -> EventCounts.Kind.UPGRADE_FROM_1;
+              case 2 -> EventCounts.Kind.UPGRADE_FROM_2;
+              default -> EventCounts.Kind.UPGRADE_FROM_3_OR_4;
+            });
     long nanos = Xoshiro256.between(random, 5, 30) * Timeline.SECOND;
     for (SimNode node : world.nodes()) {
       nanos += Xoshiro256.between(random, 500, 3_000) * Timeline.MILLI;

@@ -11,31 +11,43 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.TransferRequest;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.check.LockChecker;
 import raftkv.simulation.client.ClientBehavior;
+import raftkv.simulation.client.DirectClient;
 import raftkv.simulation.client.LeavingClient;
 import raftkv.simulation.client.LockContender;
 import raftkv.simulation.client.LockHolder;
 import raftkv.simulation.client.LockNodes;
+import raftkv.simulation.client.RetryingClient;
 import raftkv.simulation.client.SimClient;
 import raftkv.simulation.client.WatchProbe;
 import raftkv.simulation.client.Watcher;
 import raftkv.simulation.client.WriteProbe;
+import raftkv.simulation.findings.EventCounts;
+import raftkv.simulation.node.Pressure;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.TraceEvent;
+import raftkv.state.model.Delete;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
+import raftkv.state.model.KvValue;
 import raftkv.state.model.Limit;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.OnlineLimits;
+import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
+import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.SetLimits;
 import raftkv.state.model.TrimHistory;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
 
 /**
  * What a seed of level 2 has in addition: the level is raised, clients hold locks and watch ranges.
@@ -46,6 +58,8 @@ final class LevelTwo {
   private static final int HOLDERS = 4;
   private static final int CONTENDERS = 4;
   private static final String WATCHED_KEY = "x/3";
+  private static final String QUIET_PREFIX = "quiet/";
+  private static final int MAX_LARGE_TXN = 200;
   private static final List<String> WATCHED =
       List.of("", "x/", "x/", "account/", "lock/", WATCHED_KEY);
 
@@ -69,6 +83,9 @@ final class LevelTwo {
   private final LockChecker lockChecker;
   private final WatchProbe watchProbe;
   private final LeavingClient leavingClient;
+  private final RetryingClient retryingClient;
+  private final Watcher quietWatcher;
+  private final Load load;
 
   LevelTwo(SimWorld world, SimClient.Dependencies shared, RandomGenerator random) {
     this.world = world;
@@ -97,6 +114,10 @@ final class LevelTwo {
     }
     this.watchProbe = new WatchProbe(shared, servers, world.writeBurst(), random, world.checker());
     this.leavingClient = new LeavingClient(shared, random, world.checker(), world.violations());
+    this.retryingClient = new RetryingClient(shared, random, world.checker(), world.violations());
+    KeyRange quiet = KeyRange.prefix(Load.key(QUIET_PREFIX));
+    this.quietWatcher = new Watcher(quiet, servers, random, world.checker(), world.eventCounts());
+    this.load = new Load(world, random);
   }
 
   private ClientBehavior behavior() {
@@ -140,6 +161,7 @@ final class LevelTwo {
   private void watchAndWrite() {
     if (world.hasFaults()) {
       watchProbe.send();
+      retryingClient.send(draw(0, world.machines().size() - 1));
       world.timeline().after(draw(100, 900) * Timeline.MILLI, this::watchAndWrite);
     }
   }
@@ -170,8 +192,71 @@ final class LevelTwo {
                   ? new TrimHistory(trimmed)
                   : new SetLimits(new OnlineLimits(values, heaps)))
           .begin();
+      if (level().hasLargeTxns()) {
+        probe(limitOperations(draw(128, MAX_LARGE_TXN))).begin();
+        SimNode node = world.machines().get(draw(0, world.machines().size() - 1));
+        new DirectClient(world.clientNetwork())
+            .write(node, largeTxn(draw(129, MAX_LARGE_TXN)), result -> {});
+      }
       world.timeline().after(draw(2, 8) * Timeline.SECOND, this::changeLimits);
     }
+  }
+
+  private FormatLevel level() {
+    return FormatLevel.of(world.checker().committed().reference().level());
+  }
+
+  private static SetLimits limitOperations(long operations) {
+    return new SetLimits(OnlineLimits.of(Map.of(Limit.TXN_OPERATIONS, operations)));
+  }
+
+  /** Puts or deletes each of that many keys, and then counts them. */
+  private Txn largeTxn(int operations) {
+    List<TxnStep> steps = new ArrayList<>();
+    for (int i = 1; i < operations; i++) {
+      Bytes key = Load.key("l/" + i);
+      steps.add(
+          draw(0, 2) == 0
+              ? new TxnStep.Store(key, KvValue.text(""), false, TxnStep.LeaseChange.NONE, 0, false)
+              : new TxnStep.Remove(KeyRange.only(key), false));
+    }
+    RangeQuery count =
+        new RangeQuery(
+            KeyRange.prefix(Load.key("l/")),
+            0,
+            new RangeQuery.Order(RangeQuery.By.KEY, false),
+            RangeQuery.Filter.NONE,
+            RangeQuery.Content.COUNT);
+    steps.add(new TxnStep.Read(count, 0));
+    return new Txn(null, new TxnBranches(List.of(), steps, List.of()));
+  }
+
+  /** Once the limit allows it, a large transaction is applied if it fits into a log entry. */
+  private void expectLargeTxn() {
+    if (world.tuning().pressure().commandBytes() == Pressure.NONE.commandBytes()) {
+      // Probes of the fault phase may still lower the limit.
+      for (int attempt = 0; attempt < 3; attempt++) {
+        if (load.write(limitOperations(MAX_LARGE_TXN)) && load.write(largeTxn(MAX_LARGE_TXN))) {
+          world.eventCounts().count(EventCounts.Kind.LARGE_TRANSACTION);
+          return;
+        }
+      }
+      throw LivenessFailure.violated(world, "a large transaction fails: " + load.lastFailure());
+    }
+  }
+
+  /** A watch resumes across dropped history whose only change in its range is a delete. */
+  private void hideDelete() {
+    Put put = new Put(null, Load.key(QUIET_PREFIX + "key"), KvValue.text(WriteProbe.VALUE));
+    Put other = new Put(null, Load.key("probe-0"), put.value());
+    load.write(put);
+    long heard = world.checker().committed().lastIndex();
+    load.write(other);
+    load.write(new Delete(null, put.key()));
+    load.write(other);
+    load.write(new TrimHistory(world.checker().committed().reference().newestChange()));
+    watchers.add(quietWatcher);
+    quietWatcher.resumeAt(heard + 1);
   }
 
   /** Lets the leader stand still for longer than some leases last (safety rules 10.2 and 10.3). */
@@ -194,6 +279,12 @@ final class LevelTwo {
 
   /** Checks what is left when all clients have stopped. Nothing is broken any more. */
   void finish() {
+    if (level().hasLargeTxns()) {
+      expectLargeTxn();
+    }
+    if (level().hasOnlineLimits()) {
+      hideDelete();
+    }
     watchers.forEach(Watcher::hurry);
     holders.forEach(LockHolder::stop);
     contenders.forEach(LockContender::stop);

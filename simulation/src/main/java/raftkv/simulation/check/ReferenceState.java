@@ -300,6 +300,14 @@ final class ReferenceState {
   // Transactions.
 
   private Txn.Done transact(Txn txn, KvAnswer told) throws Rejection {
+    long maxOperations =
+        modelLimits()
+            .online()
+            .values()
+            .getOrDefault(Limit.TXN_OPERATIONS, Limit.TXN_OPERATIONS.initial());
+    if (txn.branches().then().size() > maxOperations) {
+      throw new Rejection(Rejection.Reason.TOO_MANY_OPERATIONS, maxOperations);
+    }
     TreeMap<String, KvEntry> before = new TreeMap<>(entries);
     TreeMap<Long, Lease> leasesBefore = new TreeMap<>(leases);
     int changesBefore = changes.size();

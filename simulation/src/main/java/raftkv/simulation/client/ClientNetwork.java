@@ -289,10 +289,10 @@ public final class ClientNetwork {
       return new Reply.Answered(Reply.sighting(header), result, index, timeline.baseNanos());
     }
 
-    /** The simulated clients use kv-client's rules. */
+    /** The other simulated clients use kv-client's rules. */
     @Override
     public boolean tracksAttempts(RequestIdentity identity) {
-      return true;
+      return !RetryingClient.owns(identity);
     }
 
     @Override

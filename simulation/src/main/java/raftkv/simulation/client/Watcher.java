@@ -77,6 +77,12 @@ public final class Watcher {
     this.eventCounts = eventCounts;
   }
 
+  /** Begins to watch as a client that has heard of everything before the index. */
+  public void resumeAt(long index) {
+    next = index;
+    start();
+  }
+
   /** Begins to watch. */
   public void start() {
     NodeWatches node = servers.any();

@@ -82,7 +82,7 @@ final class ObservedSnapshotStore implements SnapshotStore {
 
   @Override
   public Scan scan(Consumer<StoredValue> values) {
-    Scan scan = store.scan(values);
+    Scan scan = store.scan(value -> values.accept(environment.values().foundInCheckpoint(value)));
     return hasMore -> scan.next(more -> report(() -> hasMore.accept(more)));
   }
 

@@ -10,6 +10,8 @@ import java.util.TreeSet;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.FormatLevel;
+import raftkv.ports.StateHash;
+import raftkv.ports.StoredValue;
 import raftkv.ports.ValueStore;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
@@ -26,6 +28,7 @@ import raftkv.state.model.Put;
 import raftkv.storage.values.ValueNames;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValueUnavailable;
+import raftkv.values.ValueVersion;
 
 /**
  * Checks one node's use of its disk:
@@ -51,6 +54,7 @@ public final class ValueChecker implements DiskObserver {
 
   // These belong to the running process.
   private final Set<Long> usedNumbers = new TreeSet<>();
+  private final Set<Long> staleFiles = new TreeSet<>();
   private final List<List<ValueHandle>> readers = new ArrayList<>();
   private @Nullable KvStateMachine machine;
   private @Nullable ValueStore store;
@@ -101,6 +105,7 @@ public final class ValueChecker implements DiskObserver {
     onNextFile = () -> {};
     readers.clear();
     usedNumbers.clear();
+    staleFiles.clear();
   }
 
   /** Runs a task once, when the node creates its next value file. */
@@ -245,19 +250,45 @@ public final class ValueChecker implements DiskObserver {
   @Override
   public void missing(String name) {
     long id = ValueNames.idOf(name);
-    if (id > 0 && !lostFiles.contains(id) && !files.names().containsKey(id) && !servesPeer()) {
+    if (id > 0
+        && !lostFiles.contains(id)
+        && !files.names().containsKey(id)
+        && !staleFiles.contains(id)) {
       throw violated("reads " + name + ", which it has deleted");
     }
   }
 
   /**
-   * Whether the read is for a peer's repair. It may use a location that a search found in an older
-   * checkpoint. That location is not pinned, so that a peer cannot keep a full disk from being
-   * freed; if the file is gone, the peer gets no value.
+   * Wraps a value that a search has found in a checkpoint. Its location is not pinned, so that a
+   * peer cannot keep a full disk from being freed. It may be read although its file is gone by
+   * then.
    */
-  private static boolean servesPeer() {
-    return StackWalker.getInstance()
-        .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(".ValueServer")));
+  public StoredValue foundInCheckpoint(StoredValue value) {
+    return new StoredValue() {
+      @Override
+      public ValueHandle handle() {
+        long id = DiskValues.fileOf(value.handle());
+        if (!files.names().containsKey(id)) {
+          staleFiles.add(id);
+        }
+        return value.handle();
+      }
+
+      @Override
+      public ValueVersion version() {
+        return value.version();
+      }
+
+      @Override
+      public StateHash entryHash() {
+        return value.entryHash();
+      }
+
+      @Override
+      public StateHash entryHashWith(byte[] bytes) {
+        return value.entryHashWith(bytes);
+      }
+    };
   }
 
   private void checkPublished(String checkpoint, List<ValueHandle> handles) {

@@ -29,7 +29,7 @@ public record ValuePlan(
             oneOf(random, 0, 0, 2 << 10, 16 << 10, 1 << 20),
             oneOf(random, 4 << 10, 16 << 10, 64 << 10),
             oneOf(random, 0, 2, 64),
-            oneOf(random, 1, 2, level, level, level, level, level, level));
+            oneOf(random, 1, 2, level, level, level, level, 3, Math.max(3, level - 1)));
   }
 
   private static int oneOf(RandomGenerator random, int... choices) {
