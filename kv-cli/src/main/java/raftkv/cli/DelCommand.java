@@ -91,7 +91,8 @@ final class DelCommand implements Subcommand {
     for (String key : keys) {
       deletes.send(
           () -> {
-            CompletableFuture<DeleteResult> delete = send(shared, key, options);
+            CompletableFuture<DeleteResult> delete =
+                shared.client().async().deleteOmittingEntry(key, ifIndex, options);
             return () -> end(shared, printer, key, delete);
           });
     }
@@ -165,14 +166,6 @@ final class DelCommand implements Subcommand {
     String which =
         begin.isEmpty() ? "all " + count + " keys" : count + " keys with prefix '" + begin + "'";
     return "delete " + which + "? [y/N] ";
-  }
-
-  private CompletableFuture<DeleteResult> send(
-      RootCommand shared, String key, WriteOptions options) {
-    Long index = ifIndex;
-    return index == null
-        ? shared.client().async().delete(key, options)
-        : shared.client().async().deleteIf(key, index, options);
   }
 
   private int end(

@@ -14,6 +14,7 @@ import raftkv.cli.CallFixture.Call;
 import raftkv.cli.common.ExitCode;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
+import raftkv.proto.kv.v1.DeleteRequest;
 
 /** The command del, with a working cluster. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -23,6 +24,15 @@ class DeleteCommandTest {
   @AfterEach
   void stop() {
     fixture.close();
+  }
+
+  @Test
+  void delAsksForNoValue() {
+    fixture.call("del", "a");
+
+    assertThat(fixture.cluster().node(1).received())
+        .singleElement()
+        .matches(request -> ((DeleteRequest) request).getOmitEntry());
   }
 
   @Test

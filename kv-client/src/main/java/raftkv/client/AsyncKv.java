@@ -53,6 +53,17 @@ public final class AsyncKv {
   }
 
   /**
+   * Deletes a key without fetching its value, so that the cluster need not read it or store it for
+   * a retry. Below format level 5, the result still has the entry.
+   *
+   * @param modIndex the condition, as in {@link #deleteIf}; null for none
+   */
+  public CompletableFuture<DeleteResult> deleteOmittingEntry(
+      String key, @Nullable Long modIndex, WriteOptions options) {
+    return engine.submit(Writes.deleteOmittingEntry(key, modIndex, options), style);
+  }
+
+  /**
    * Stores a value if a condition holds, see {@link KvClient#compareAndSet(String, Condition,
    * KvValue, WriteOptions)}.
    */

@@ -203,7 +203,8 @@ final class Contract {
   /**
    * Refuses new calls, ends all that is open, and lets the releases finish.
    *
-   * @param drain ends the idle streams; runs on the loop after the releases
+   * @param drain acknowledges responses and ends the idle streams; runs on the loop after the
+   *     releases
    * @param stop ends the requests, the connections and the loop; runs once, on the loop
    */
   void close(Supplier<CompletableFuture<Void>> drain, Runnable stop) {

@@ -10,7 +10,7 @@ import raftkv.proto.kv.v1.DeleteResponse;
  * @param succeeded whether the key was deleted: it existed, and the condition held if there was one
  * @param index log index of this request
  * @param entry the entry that was deleted, or that did not meet the condition; null if the key did
- *     not exist, or the user may not read it
+ *     not exist, the entry was omitted, or the user may not read it
  */
 public record DeleteResult(
     boolean found, boolean succeeded, long index, @Nullable KvEntry entry, AnsweredBy by) {

@@ -179,6 +179,7 @@ final class Engine implements AutoCloseable {
   <Q extends MessageLite, A, R> CompletableFuture<R> submit(
       Operation<Q, A, R> operation, CallStyle style, Duration timeout) {
     Reply<R> reply = replyWithin(timeout.toNanos());
+    reply.setGivenId(operation.given().requestId());
     contract.admit(() -> launch(operation, style, reply), reply);
     return reply;
   }
@@ -262,7 +263,8 @@ final class Engine implements AutoCloseable {
 
   @Override
   public void close() {
-    contract.close(this::endIdlePipelines, this::stop);
+    contract.close(
+        () -> CompletableFuture.allOf(sessions.acknowledge(), endIdlePipelines()), this::stop);
   }
 
   /** A node counts a stream that ends with its connection as a cancelled call. */

@@ -86,21 +86,23 @@ final class ErrorReader {
       return new ParsedError(other, sighting, details);
     }
 
-    /**
-     * This error for a write that an earlier call may have sent too. An outcome that was inferred
-     * from the reason covers only this copy (safety rule 3.3).
-     */
-    ParsedError ofPossibleRetry() {
-      boolean isInferred =
-          NEVER_PROPOSED.contains(failure.reason()) && find(details, "outcome").isEmpty();
-      return isInferred ? with(Outcome.UNKNOWN, failure.recovery()) : this;
-    }
-
     /** The exception of a call that is not a write. */
     KvException asException() {
       return new KvException(
           failure.reason(), Outcome.NOT_APPLIED, failure.recovery(), failure.text(), null, details);
     }
+  }
+
+  /**
+   * Whether NOT_APPLIED is certain to hold for earlier calls with the same id too (safety rule
+   * 3.3). That takes a node's word, and older nodes give it for one attempt if they did not propose
+   * it.
+   */
+  static boolean coversEarlierCalls(KvException failure) {
+    String reason = failure.reason();
+    return reason.equals(KvException.REQUEST_TOO_LARGE)
+        || reason.equals("SEQ_NUM_AHEAD")
+        || (!NEVER_PROPOSED.contains(reason) && !find(failure.details(), "outcome").isEmpty());
   }
 
   static boolean isTransportError(CopyFailure failure) {

@@ -215,9 +215,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
 
     @Override
     public void onFailure(ErrorReader.ParsedError error) {
-      boolean hasGivenId = operation.given().requestId() != null;
-      ErrorReader.ParsedError explained =
-          KeyFields.explain(hasGivenId ? error.ofPossibleRetry() : error, message);
+      ErrorReader.ParsedError explained = KeyFields.explain(error, message);
       // Never directly: a call may fail while it is being sent, in the middle of a step.
       engine.loop().executeIfOpen(() -> failed(copy, endpoint, retryingAfterLogin(explained)));
     }
@@ -242,6 +240,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     }
     if (engine.isTraced()) {
       engine.trace(engine.node(endpoint) + ": " + operation.name() + " answered");
+    }
+    if (window != null && answer instanceof MessageLite response) {
+      engine.sessions().onResponse(window, response);
     }
     boolean retried = attempts.otherCopiesMayHaveBeenApplied();
     try {

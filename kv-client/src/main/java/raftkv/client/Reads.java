@@ -129,6 +129,14 @@ final class Reads {
     return outcome(outcomeRequest(id).setCancel(true).build(), RequestKind.WRITE_WITH_GIVEN_ID);
   }
 
+  /** Acknowledges the responses up to the floor, by sealing a number that is not in use. */
+  static Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, FateResult> acknowledge(
+      RequestId unused, long floor) {
+    return outcome(
+        outcomeRequest(unused).setCancel(true).setAckSeq(floor).build(),
+        RequestKind.WRITE_WITH_GIVEN_ID);
+  }
+
   private static Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, FateResult> outcome(
       GetRequestOutcomeRequest request, RequestKind kind) {
     return new Operation<>(

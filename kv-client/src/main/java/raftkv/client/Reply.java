@@ -24,6 +24,9 @@ final class Reply<R extends @Nullable Object> extends CompletableFuture<R> {
   private volatile boolean expired;
   private volatile @Nullable RequestId id;
 
+  /** The id that the caller chose, and so may have used before. */
+  private volatile @Nullable RequestId givenId;
+
   Reply(Contract contract, long deadlineNanos) {
     this.contract = contract;
     this.deadlineNanos = deadlineNanos;
@@ -38,6 +41,23 @@ final class Reply<R extends @Nullable Object> extends CompletableFuture<R> {
 
   long deadlineNanos() {
     return deadlineNanos;
+  }
+
+  void setGivenId(@Nullable RequestId chosen) {
+    givenId = chosen;
+  }
+
+  /** Every failure passes here, whether a node, the loop or a waiting thread has found it. */
+  @Override
+  public boolean completeExceptionally(Throwable failure) {
+    RequestId chosen = givenId;
+    if (chosen != null
+        && failure instanceof KvException why
+        && why.outcome() == Outcome.NOT_APPLIED
+        && !ErrorReader.coversEarlierCalls(why)) {
+      return super.completeExceptionally(why.of(Outcome.UNKNOWN, chosen));
+    }
+    return super.completeExceptionally(failure);
   }
 
   /** Records that a write is about to be sent. Returns false if it is too late for that. */

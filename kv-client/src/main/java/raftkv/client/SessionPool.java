@@ -1,12 +1,16 @@
 package raftkv.client;
 
+import com.google.protobuf.MessageLite;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Recovery;
@@ -30,7 +34,11 @@ final class SessionPool {
 
   private static final int ID_BYTES = 16;
 
+  /** Smaller responses are not worth a write to acknowledge them. */
+  private static final int LARGE_RESPONSE_BYTES = 1 << 10;
+
   private final Engine engine;
+  private final Set<SessionWindow> withLargeResponses = new LinkedHashSet<>();
   private final Deque<PendingRequest<?, ?, ?>> waiting = new ArrayDeque<>();
   private final List<SessionWindow> windows = new ArrayList<>();
   private boolean opening;
@@ -68,10 +76,34 @@ final class SessionPool {
 
   /** Opens a session in place of one that the servers evicted, unless that was done already. */
   void replace(SessionWindow evicted, long sessionStart) {
+    withLargeResponses.remove(evicted);
     int place = windows.indexOf(evicted);
     if (place >= 0) {
       windows.set(place, open(evicted.width(), sessionStart));
     }
+  }
+
+  void onResponse(SessionWindow session, MessageLite response) {
+    if (response.getSerializedSize() >= LARGE_RESPONSE_BYTES) {
+      withLargeResponses.add(session);
+    }
+  }
+
+  /**
+   * Lets the servers forget the responses that were delivered, since no later write will (ADR 119).
+   * The future never fails.
+   */
+  CompletableFuture<Void> acknowledge() {
+    List<Reply<FateResult>> replies = new ArrayList<>();
+    for (SessionWindow session : List.copyOf(withLargeResponses)) {
+      if (session.hasRoom()) {
+        Reply<FateResult> reply = engine.replyWithin(Contract.CLOSE_NANOS / 2);
+        engine.launch(Reads.acknowledge(session.open(), session.ackSeq()), CallStyle.UNARY, reply);
+        replies.add(reply);
+      }
+    }
+    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
+        .exceptionally(failure -> null);
   }
 
   /**

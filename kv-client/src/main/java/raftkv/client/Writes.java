@@ -2,6 +2,7 @@ package raftkv.client;
 
 import java.util.Objects;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestKind;
 import raftkv.proto.kv.v1.CompareAndSetRequest;
 import raftkv.proto.kv.v1.CompareAndSetResponse;
@@ -61,6 +62,12 @@ final class Writes {
   static Operation<DeleteRequest, DeleteResponse, DeleteResult> deleteIf(
       String key, long modIndex, WriteOptions options) {
     return delete(key, DeleteRequest.newBuilder().setExpectedModIndex(modIndex), options);
+  }
+
+  static Operation<DeleteRequest, DeleteResponse, DeleteResult> deleteOmittingEntry(
+      String key, @Nullable Long modIndex, WriteOptions options) {
+    DeleteRequest.Builder plain = DeleteRequest.newBuilder().setOmitEntry(true);
+    return delete(key, modIndex == null ? plain : plain.setExpectedModIndex(modIndex), options);
   }
 
   private static Operation<DeleteRequest, DeleteResponse, DeleteResult> delete(

@@ -245,10 +245,10 @@ class LoginTest {
   void writeThatTimesOutDuringALoginWasNotApplied() {
     IntStream.rangeClosed(1, 3).forEach(id -> cluster.node(id).hang());
     ClientConfig hurried = cluster.config().withTimeout(Duration.ofMillis(100));
-    WriteOptions own = WriteOptions.DEFAULT.withId(new RequestId("me", 1), null);
+    KvClient client = connect(hurried, CallStyle.UNARY);
 
-    KvException failure =
-        failureOf(() -> connect(hurried, CallStyle.UNARY).put("k", KvValue.of("v"), own));
+    // Unlike a put, this write does not have to open a session first.
+    KvException failure = failureOf(() -> client.cancel(new RequestId("me", 1)));
 
     assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
     assertThat(failure).hasMessageContaining("timed out while logging in");

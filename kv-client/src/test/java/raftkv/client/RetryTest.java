@@ -266,6 +266,22 @@ class RetryTest {
     assertThat(given.isTransient()).isTrue();
   }
 
+  @Test
+  void writeWithTheCallersIdIsUnknownIfNoNodeWasAsked() {
+    KvClient pinned = fixture.clientForOneRound(1);
+    fixture.cluster().node(1).stop();
+    RequestId id = new RequestId("billing", 7);
+    Runnable retry = () -> pinned.put("k", KvValue.of("v"), WriteOptions.DEFAULT.withId(id, null));
+
+    KvException unreachable = fixture.failureOf(retry);
+    pinned.close();
+    KvException closed = fixture.failureOf(retry);
+
+    assertThat(List.of(unreachable, closed))
+        .allMatch(
+            failure -> failure.outcome() == Outcome.UNKNOWN && id.equals(failure.requestId()));
+  }
+
   /**
    * Safety rule 4.7: a refusal is not stored as the answer, so the client retries with the same
    * number.

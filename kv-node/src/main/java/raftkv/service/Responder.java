@@ -47,7 +47,7 @@ public interface Responder<A> extends Requester {
    * outcomes itself. It is then told NOT_APPLIED for a single attempt (safety rule 3.3).
    */
   default boolean tracksAttempts(RequestIdentity identity) {
-    return identity.isGeneratedByJavaClient();
+    return false;
   }
 
   /** The serialized size of a response. Also called on the read worker. */

@@ -38,8 +38,6 @@ import raftkv.state.model.TxnStep;
 final class RetriedWriteTest extends MemberCluster implements Credentials {
   private static final RequestIdentity FIRST = RequestIdentity.of("shop", 1);
   private static final RequestIdentity OTHER = RequestIdentity.of("office", 1);
-  private static final RequestIdentity OF_JAVA_CLIENT =
-      RequestIdentity.of("0123456789abcdef".repeat(2), 1).withAckSeq(0);
 
   /** Node 1 leads. */
   @ParameterizedTest
@@ -66,7 +64,6 @@ final class RetriedWriteTest extends MemberCluster implements Credentials {
     assertThat(again.index()).isEqualTo(index);
     assertThat(again.deduplicated()).isTrue();
     refusalOf(send(node, txn(OTHER)), obstacle, Fate.UNKNOWN);
-    refusalOf(send(node, txn(OF_JAVA_CLIENT)), obstacle, Fate.NOT_APPLIED);
     refusalOf(send(node, txn(null)), obstacle, Fate.NOT_APPLIED);
   }
 

@@ -18,6 +18,7 @@ import raftkv.ports.Worker;
 import raftkv.service.Allowance;
 import raftkv.service.Responder;
 import raftkv.service.auth.Credentials;
+import raftkv.state.model.RequestIdentity;
 
 /**
  * The responder of a client's request, on a unary call or a pipeline. It reports refusals and
@@ -142,6 +143,11 @@ public abstract class Call<T> implements Responder<T> {
       this.requestBytes = requestBytes;
       this.observer = observer;
       this.size = size;
+    }
+
+    @Override
+    public boolean tracksAttempts(RequestIdentity identity) {
+      return guarded.isOwnSessionOfJavaClient(identity);
     }
 
     @Override

@@ -21,6 +21,7 @@ import raftkv.raft.Check;
 import raftkv.service.Allowance;
 import raftkv.service.OutboundBudget;
 import raftkv.service.auth.Credentials;
+import raftkv.state.model.RequestIdentity;
 
 /**
  * One incoming call, as all guards and its handler share it. It has the caller's credentials and
@@ -31,6 +32,8 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   static final Attributes.Key<Connection> CONNECTION = Attributes.Key.create("raftkv.outbound");
 
   private static final Context.Key<GuardedCall<?, ?>> CURRENT = Context.key("raftkv.call");
+  private static final Metadata.Key<String> USER_AGENT =
+      Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
   private static final Logger LOG = LogManager.getLogger(GuardedCall.class);
 
   /** The worker serializes about a megabyte in this time. */
@@ -61,6 +64,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   private @Nullable Allowance allowance;
   private Runnable onEnd = () -> {};
   private boolean ended;
+  private boolean isFromJava;
 
   /** While the worker serializes the response, the loop must not touch the call. */
   private boolean onWorker;
@@ -100,6 +104,14 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
     return credentials;
   }
 
+  /**
+   * Whether a write on this call is in a session that kv-client has opened for itself. Its releases
+   * do not name themselves, and other languages often make ids of the same form.
+   */
+  public boolean isOwnSessionOfJavaClient(RequestIdentity identity) {
+    return isFromJava && identity.isGeneratedByJavaClient();
+  }
+
   void setCredentials(Credentials credentials) {
     this.credentials = credentials;
   }
@@ -118,6 +130,8 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
    */
   @Override
   public void start(ServerCallHandler<Q, A> next, Metadata headers) {
+    String agent = headers.get(USER_AGENT);
+    isFromJava = agent != null && agent.startsWith("grpc-java");
     try {
       context.run(() -> super.start(next, headers));
     } catch (RuntimeException failure) {

@@ -60,6 +60,10 @@ class FailureReporterTest {
     Call put =
         fixture.callAt(1, "put", "k", "v", "--timeout", "20s", "--client-id", "me", "--seq", "1");
 
+    if (exit == ExitCode.UNAVAILABLE) {
+      assertThat(put.code()).as("it may be a retry").isEqualTo(ExitCode.UNKNOWN);
+      put = fixture.callAt(1, "put", "k", "v", "--timeout", "20s");
+    }
     assertThat(put.code()).isEqualTo(exit);
     assertThat(put.err()).contains(reason).contains("put 'k'");
   }

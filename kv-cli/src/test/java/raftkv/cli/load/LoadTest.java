@@ -129,7 +129,7 @@ class LoadTest {
         .allMatch(p -> p.getAckSeq() < 101);
     Call second = fixture.call("load", file.toString(), "--client-id", clientIdIn(first));
 
-    assertThat(first.code()).isEqualTo(ExitCode.UNAVAILABLE);
+    assertThat(first.code()).isEqualTo(ExitCode.UNKNOWN);
     assertThat(first.out()).isEqualTo(done + " of 300 entries stored\n");
     assertThat(first.err()).contains("line 101 of").contains("to resume, repeat");
     assertThat(second.code()).isZero();

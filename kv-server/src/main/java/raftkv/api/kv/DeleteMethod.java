@@ -29,11 +29,12 @@ final class DeleteMethod extends WriteMethod<DeleteRequest, Delete.Done, DeleteR
             request.getSeqNum(),
             request.hasAckSeq() ? request.getAckSeq() : null,
             request.hasSessionStart() ? request.getSessionStart() : null);
-    if (!request.hasExpectedModIndex()) {
-      return new Delete(identity, key);
-    }
     InvalidRequest.unlessNumber(request.getExpectedModIndex(), "expected_mod_index");
-    return new Delete(identity, key, request.getExpectedModIndex());
+    return new Delete(
+        identity,
+        key,
+        request.hasExpectedModIndex() ? request.getExpectedModIndex() : Delete.ANY,
+        request.getOmitEntry() && fields.level().budgetsSessions());
   }
 
   @Override

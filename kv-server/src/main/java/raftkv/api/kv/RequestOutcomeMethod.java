@@ -54,7 +54,7 @@ final class RequestOutcomeMethod
         RequestFields.identity(
             request.getClientId(),
             request.getSeqNum(),
-            null,
+            request.hasAckSeq() ? request.getAckSeq() : null,
             request.hasSessionStart() ? request.getSessionStart() : null);
     if (identity == null) {
       throw new InvalidRequest("CLIENT_ID_MISSING", "client_id", "client_id is missing");
