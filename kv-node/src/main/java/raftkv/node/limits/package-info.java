@@ -1,7 +1,6 @@
 /**
  * Keeps the state within the members' memory and disks: reports this node's heap, decides when the
- * store is full, and proposes to drop history and stored answers (ADR 62, 63, 89). Must not know
- * how the state is stored.
+ * store is full, and proposes to drop history (ADR 62, 63). Must not know how the state is stored.
  */
 @NullMarked
 package raftkv.node.limits;
