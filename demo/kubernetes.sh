@@ -2,10 +2,11 @@
 # Runs a real Kubernetes control plane on three nodes with default settings: stores ConfigMaps, restarts
 # kube-apiserver, kills the leader, scales a Deployment, and reverts the deletion of all ConfigMaps.
 #
-#   demo/kubernetes.sh [--megabytes N] [--keep]
+#   demo/kubernetes.sh [--megabytes N] [--heap SIZE] [--keep]
 #
 #   --megabytes  total size of the ConfigMaps of 100 KB (default 275). ConfigMaps of 1 MiB, the most that
 #                Kubernetes allows, are added: two, and one more per 50 MB
+#   --heap       the nodes' heap, such as 512m, with half as much direct memory. That fits a container of twice the size
 #   --keep       keep the directory with logs and data
 #
 # Uses kube-apiserver, kube-controller-manager, kube-scheduler and kubectl from the PATH. If one is missing,
@@ -20,6 +21,7 @@ set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 megabytes=275
+heap=
 replicas=20
 keep=no
 
@@ -32,6 +34,7 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 while [ $# -gt 0 ]; do
   case $1 in
     --megabytes) megabytes=${2:-}; shift $(($# > 1)) ;;
+    --heap) heap=${2:-}; shift $(($# > 1)) ;;
     --keep) keep=yes ;;
     -h | --help) usage; exit 0 ;;
     *) die 2 "unknown option '$1'; see --help" ;;
@@ -39,6 +42,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 require_count --megabytes "$megabytes"
+[[ $heap =~ ^([1-9][0-9]*m)?$ ]] || die 2 "--heap needs megabytes, such as 512m"
 small_maps=$((megabytes * 10))
 large_maps=$((2 + megabytes / 50))
 config_maps=$((small_maps + large_maps))
@@ -50,6 +54,7 @@ find_etcd
 create_work_directory
 # On a busy machine, a cold kv-cli needs seconds for its first request.
 export KV_TIMEOUT=30s
+if [ -n "$heap" ]; then export KV_HEAP=$heap KV_DIRECT=$((${heap%m} / 2))m; fi
 
 # --- the workload
 

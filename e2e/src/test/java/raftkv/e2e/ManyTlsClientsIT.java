@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -18,11 +19,11 @@ import raftkv.e2e.cluster.ClientCrowd;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.RunsAlone;
+import raftkv.e2e.cluster.Waiting;
+import raftkv.e2e.cluster.WatchingCrowd;
+import raftkv.proto.kv.v1.StatusResponse;
 
-/**
- * Many clients exchange keys with the remaining nodes at once, when their leader ends. A thousand
- * take two minutes on two cores: {@code -Dtest.clients=1000}.
- */
+/** Crowds of clients with mutual TLS, on nodes with the default election timeouts. */
 @RunsAlone
 @Tag("release")
 class ManyTlsClientsIT {
@@ -32,6 +33,52 @@ class ManyTlsClientsIT {
   Path directory;
 
   @Test
+  void causeNoElectionOnTheClientPort() throws IOException {
+    crowdTheLeader(Integer.getInteger("test.crowd", 10_000), NodeProcess::useClientPort);
+  }
+
+  @Test
+  void causeNoElectionOnTheMembersPort() throws IOException {
+    crowdTheLeader(Integer.getInteger("test.crowd", 4_000), node -> {});
+  }
+
+  private void crowdTheLeader(int clients, Consumer<NodeProcess> setUp) throws IOException {
+    Certificates certificates = Certificates.in(directory);
+    try (Cluster cluster = Cluster.of(3, directory)) {
+      cluster.nodes().forEach(setUp.andThen(certificates::install));
+      cluster.useTls(certificates.client("client-web"));
+      cluster.nodes().forEach(node -> node.startWithHeap("1g"));
+      cluster.awaitNewestLevel();
+      NodeProcess leader = cluster.awaitLeader();
+      long term = cluster.awaitValue("the term", () -> cluster.status(leader)).getTerm();
+
+      Process crowd =
+          start(
+              WatchingCrowd.class,
+              clients,
+              certificates.of("client-web"),
+              List.of(leader.endpoint()));
+      try (BufferedReader answers = crowd.inputReader(StandardCharsets.UTF_8)) {
+        assertThat(answers.readLine()).isEqualTo(clients + " clients were served");
+      } finally {
+        crowd.destroyForcibly();
+      }
+
+      StatusResponse after =
+          Waiting.eventually("the crowd has left")
+              .until(
+                  () -> cluster.status(leader),
+                  status -> status != null && status.getClientConnections() < 10);
+      assertThat(after.getTerm()).isEqualTo(term);
+      assertThat(after.getLeaderId()).isEqualTo(leader.id());
+    }
+  }
+
+  /**
+   * They exchange keys with the remaining nodes at once, when their leader ends. A thousand take
+   * two minutes on two cores: {@code -Dtest.clients=1000}.
+   */
+  @Test
   void causeNoSecondElection() throws IOException {
     Certificates certificates = Certificates.in(directory);
     try (Cluster cluster = Cluster.of(3, directory)) {
@@ -39,7 +86,8 @@ class ManyTlsClientsIT {
       cluster.useTls(certificates.client("client-web"));
       cluster.nodes().forEach(node -> node.startWithHeap("192m"));
       cluster.awaitHealthy();
-      Process crowd = connect(cluster, certificates.of("client-web"));
+      Process crowd =
+          start(ClientCrowd.class, CLIENTS, certificates.of("client-web"), cluster.endpoints());
       try (BufferedReader answers = crowd.inputReader(StandardCharsets.UTF_8);
           Writer words = crowd.outputWriter(StandardCharsets.UTF_8)) {
         assertThat(answers.readLine()).isEqualTo("connected");
@@ -59,12 +107,13 @@ class ManyTlsClientsIT {
   }
 
   /** Clients have machines of their own elsewhere; here they get what the nodes leave. */
-  private static Process connect(Cluster cluster, Path own) throws IOException {
+  private static Process start(Class<?> main, int clients, Path own, List<String> endpoints)
+      throws IOException {
     List<String> command = new ArrayList<>(List.of("nice", "-n", "19"));
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:+UseSerialGC", "-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of(ClientCrowd.class.getName(), "" + CLIENTS, own.toString()));
-    command.addAll(cluster.endpoints());
+    command.addAll(List.of(main.getName(), "" + clients, own.toString()));
+    command.addAll(endpoints);
     return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
   }
 

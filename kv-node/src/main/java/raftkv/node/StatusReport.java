@@ -114,9 +114,7 @@ final class StatusReport {
       return new Condition(Kind.WAITING_FOR_VALUE);
     }
     if (snapshots.missingBytes() > 0 && !context.isShort()) {
-      String missing = TextFormat.bytes(snapshots.missingBytes());
-      return new Condition(
-          Kind.RECOVERING, "no disk space for a snapshot, " + missing + " missing");
+      return Condition.noSpaceForSnapshot(TextFormat.bytes(snapshots.missingBytes()));
     }
     if (ports.machine().appliedIndex() < context.replayTarget()) {
       return new Condition(Kind.RECOVERING);

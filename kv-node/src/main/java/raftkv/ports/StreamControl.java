@@ -2,6 +2,7 @@ package raftkv.ports;
 
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import raftkv.raft.Bytes;
 
 /** What gRPC does not expose of the stream of one call. Called on the loop. */
 public interface StreamControl {
@@ -23,6 +24,14 @@ public interface StreamControl {
 
   /** Starts to send what has been serialized so far. gRPC would wait for the end of the message. */
   void flush();
+
+  /**
+   * Sends bytes of a message that the caller frames itself, after the call's headers. gRPC would
+   * take a message only as a whole. Not for JSON.
+   *
+   * @param written runs in a later task, once they have left; never if the call ends first
+   */
+  void write(Bytes part, Runnable written);
 
   /** Cancels the stream and frees its unsent data at once. Closing a call would queue behind it. */
   void reset();

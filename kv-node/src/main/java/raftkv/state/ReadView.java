@@ -92,6 +92,11 @@ public final class ReadView {
     }
   }
 
+  /** The oldest index that every node can read. */
+  public long oldestIndex() {
+    return history().oldest;
+  }
+
   /** The entries after an index. A caller that scans them has to {@link #spend} first. */
   public KvView entriesAt(long index) throws Rejection {
     return entriesAt(index, KeyRange.ALL);

@@ -8,6 +8,7 @@ import io.grpc.StatusRuntimeException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
@@ -35,14 +36,16 @@ final class AccessGuard implements GuardedMethods.Guard {
   /** How the API of each service words a refusal. */
   private final Map<String, Function<Refusal, StatusRuntimeException>> wordings = new HashMap<>();
 
-  private volatile boolean auditing;
+  private final BooleanSupplier isAuditing;
 
   AccessGuard(
       ApiServer.Node node,
       ApiServer.Shared shared,
       List<ApiServer.Api> apis,
       Authenticator authenticator,
-      RefusalLog log) {
+      RefusalLog log,
+      BooleanSupplier isAuditing) {
+    this.isAuditing = isAuditing;
     this.node = node;
     this.machine = node.machine();
     this.shared = shared;
@@ -52,11 +55,6 @@ final class AccessGuard implements GuardedMethods.Guard {
       api.services()
           .forEach(each -> wordings.put(each.getServiceDescriptor().getName(), api.refusals()));
     }
-  }
-
-  /** Called after the warm-up, whose own anonymous calls do not belong in the audit log. */
-  void startAuditing() {
-    auditing = true;
   }
 
   @Override
@@ -94,11 +92,7 @@ final class AccessGuard implements GuardedMethods.Guard {
       this.method = call.getMethodDescriptor();
       this.rule = AccessRules.of(method);
       this.ends = call.getAttributes();
-      this.caller =
-          node.callers()
-              .callerOf(
-                  ends.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
-                  ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+      this.caller = call.caller(node.callers());
       Authenticator.Call presented = CredentialsReader.read(call, headers, caller);
       this.hasToken = !presented.token().isEmpty();
       this.isInternal = CallMetrics.isInternal(headers);
@@ -177,7 +171,7 @@ final class AccessGuard implements GuardedMethods.Guard {
         return shared.errors().notPermitted(sentence);
       }
       Refusal denial = denial();
-      if (denial != null && auditing) {
+      if (denial != null && isAuditing.getAsBoolean()) {
         credentials.audit(denial);
       }
       return denial == null ? null : worded(denial);

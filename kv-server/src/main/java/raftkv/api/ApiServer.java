@@ -10,6 +10,7 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -28,17 +29,27 @@ import raftkv.service.lock.LockService;
 import raftkv.service.watch.WatchRegistry;
 import raftkv.state.KvStateMachine;
 
-/** The gRPC server of a node. It serves all services on one port. */
+/**
+ * The gRPC server of {@code --port}, which has all services, and the methods of the client port.
+ */
 public final class ApiServer {
   private static final long SHUTDOWN_WAIT_MILLIS = 200;
 
   private final Server server;
   private final EventLoop loop;
   private final HealthReporter health;
-  private final Shared shared;
-  private final List<Api> apis;
-  private final AccessGuard access;
+  private final RefusalLog log;
+  private final Services services;
+  private final List<ApiFactory> factories;
+  private final OpenCalls open = new OpenCalls();
+
+  /** Those of both ports. */
+  private final List<Api> apis = new CopyOnWriteArrayList<>();
+
   private final GuardedMethods methods;
+
+  /** Set after the warm-up, whose own anonymous calls do not belong in the audit log. */
+  private volatile boolean auditing;
 
   /**
    * What the services need from the node.
@@ -55,6 +66,7 @@ public final class ApiServer {
    * @param diagnostics for an engineer after an incident
    * @param certificateEndMillis when this node's certificate ends; 0 without TLS
    * @param health the health of the whole cluster
+   * @param shedsWithoutLeader whether this port closes while the node is cut off
    */
   public record Node(
       Requests requests,
@@ -68,15 +80,25 @@ public final class ApiServer {
       TimeMarks timeMarks,
       Diagnostics diagnostics,
       LongSupplier certificateEndMillis,
-      HealthMonitor health) {}
+      HealthMonitor health,
+      boolean shedsWithoutLeader) {}
 
-  /** What all APIs of a node have in common. */
+  /** What all APIs of a port have in common. */
   public record Shared(
       KvService service,
       Errors errors,
       WatchRegistry watches,
       LockService locks,
-      UserService users) {}
+      UserService users,
+      OpenCalls open) {}
+
+  /** Counts for the limits that the handlers of both ports share. Owned by the loop. */
+  public static final class OpenCalls {
+    public int logStreams;
+
+    /** The renewals of all keep-alive streams, which together must not fill the node's inbox. */
+    public int renewals;
+  }
 
   /**
    * What serves the requests of all APIs.
@@ -119,24 +141,40 @@ public final class ApiServer {
       Node node,
       Services services,
       List<ApiFactory> factories) {
-    RefusalLog log = new RefusalLog(node.loop());
-    Errors errors = new Errors(node.endpoints(), node.electionNanos(), log);
     this.loop = node.loop();
+    this.log = new RefusalLog(node.loop());
     this.health = new HealthReporter(node.loop(), node.requests());
-    this.shared =
-        new Shared(services.data(), errors, services.watches(), services.locks(), services.users());
-    this.apis = factories.stream().map(factory -> factory.create(node, shared)).toList();
-    this.access = new AccessGuard(node, shared, apis, services.authenticator(), log);
-    List<ServerServiceDefinition> all = new ArrayList<>();
-    all.add(peers.get());
+    this.services = services;
+    this.factories = factories;
+    this.methods = methods(node, List.of(peers.get()));
+    this.server = methods.serve(builder.get());
+  }
+
+  /**
+   * Creates the public APIs once more, without the service for members. They share the request
+   * layer and its limits, but name the addresses of that node's {@link Endpoints}.
+   */
+  public GuardedMethods methodsForClients(Node node) {
+    return methods(node, List.of());
+  }
+
+  private GuardedMethods methods(Node node, List<ServerServiceDefinition> forMembers) {
+    Errors errors = new Errors(node.endpoints(), node.electionNanos(), log);
+    Shared shared =
+        new Shared(
+            services.data(), errors, services.watches(), services.locks(), services.users(), open);
+    List<Api> created = factories.stream().map(factory -> factory.create(node, shared)).toList();
+    apis.addAll(created);
+    List<ServerServiceDefinition> all = new ArrayList<>(forMembers);
     all.add(health.service().bindService());
     all.add(ProtoReflectionServiceV1.newInstance().bindService());
     all.add(OldReflection.service().bindService());
-    apis.forEach(api -> all.addAll(api.services()));
+    created.forEach(api -> all.addAll(api.services()));
     List<GuardedMethods.Guard> guards =
-        List.of(new ConnectionGuard(node.connections(), errors), access);
-    this.methods = new GuardedMethods(node, shared, log, guards, all);
-    this.server = methods.serve(builder.get());
+        List.of(
+            new ConnectionGuard(node.connections(), errors),
+            new AccessGuard(node, shared, created, services.authenticator(), log, () -> auditing));
+    return new GuardedMethods(node, shared, log, guards, all);
   }
 
   /** The methods of all services, for HTTP/1.1. */
@@ -146,8 +184,7 @@ public final class ApiServer {
 
   /** The methods of all gRPC services. */
   Stream<MethodDescriptor<?, ?>> descriptors() {
-    return server.getServices().stream()
-        .flatMap(service -> service.getServiceDescriptor().getMethods().stream());
+    return methods.descriptors();
   }
 
   /**
@@ -159,14 +196,14 @@ public final class ApiServer {
   public void start(Supplier<ManagedChannel> self) throws IOException {
     server.start();
     new WarmUp(self.get()).run();
-    access.startAuditing();
-    loop.execute(shared.service().activity()::start);
+    auditing = true;
+    loop.execute(services.data().activity()::start);
     health.start();
   }
 
   /** The number of open watches, of both APIs. Called on the loop. */
   public int watchCount() {
-    return shared.watches().count();
+    return services.watches().count();
   }
 
   /**
@@ -181,12 +218,16 @@ public final class ApiServer {
 
   private void endStreams() {
     apis.forEach(api -> loop.execute(api.stop()));
-    loop.execute(shared.watches()::stop);
+    loop.execute(services.watches()::stop);
   }
 
   /** Stops the server. Calls that are still open after a short wait are cancelled. */
   public void stop() {
     endStreams();
+    stop(server);
+  }
+
+  static void stop(Server server) {
     server.shutdown();
     try {
       if (!server.awaitTermination(SHUTDOWN_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {

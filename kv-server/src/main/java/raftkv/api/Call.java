@@ -107,7 +107,11 @@ public abstract class Call<T> implements Responder<T> {
 
   @Override
   public final void fail(RuntimeException failure) {
-    sendError(errors.ofFailure(failure));
+    if (failure instanceof ContinuationException continuation) {
+      run(continuation.next);
+    } else {
+      sendError(errors.ofFailure(failure));
+    }
   }
 
   @Override
@@ -123,6 +127,19 @@ public abstract class Call<T> implements Responder<T> {
 
   /** Responds with an error. Must not throw. */
   protected abstract void sendError(StatusRuntimeException error);
+
+  /** Ends a step of the request layer without a response, because the call goes on another way. */
+  public static final class ContinuationException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final transient Runnable next;
+
+    /** Creates the signal, on any thread. {@code next} runs on the loop. */
+    public ContinuationException(Runnable next) {
+      super(null, null, false, false);
+      this.next = next;
+    }
+  }
 
   private static final class Unary<T> extends Call<T> {
     private final GuardedCall<?, ?> guarded;

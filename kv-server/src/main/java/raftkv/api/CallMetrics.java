@@ -79,7 +79,11 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
   /** The metrics of the call whose handler is running; null if it is not counted. */
   public static @Nullable CallMetrics current() {
-    return CURRENT.get();
+    return of(Context.current());
+  }
+
+  static @Nullable CallMetrics of(Context call) {
+    return CURRENT.get(call);
   }
 
   /** Lets the server of this builder count its calls. */

@@ -68,7 +68,7 @@ final class ConnectionGuard implements GuardedMethods.Guard {
     return exceeded == null;
   }
 
-  private static CallKind kindOf(MethodDescriptor<?, ?> method) {
+  static CallKind kindOf(MethodDescriptor<?, ?> method) {
     CallKind exception = KINDS.get(method.getFullMethodName());
     if (exception != null) {
       return exception;

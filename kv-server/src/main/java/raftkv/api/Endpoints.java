@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus.MemberStatus;
@@ -18,15 +19,30 @@ import raftkv.raft.NodeId;
  * @param startupAddresses from this node's options, its own included. They apply until the first
  *     membership change; from then on the replicated configuration has the addresses
  * @param advertised finds a member's {@code --advertise}; null if none is known
+ * @param clientPorts finds the port to name in place of the address's own; 0 for none
  * @param requireTls whether clients must connect with TLS
  */
 public record Endpoints(
     SortedMap<NodeId, String> startupAddresses,
     Function<NodeId, @Nullable String> advertised,
+    ToIntFunction<NodeId> clientPorts,
     boolean requireTls) {
   /** Copies the addresses. */
   public Endpoints {
     startupAddresses = Collections.unmodifiableSortedMap(new TreeMap<>(startupAddresses));
+  }
+
+  /** For {@code --port}, which names the same port of the other members. */
+  public Endpoints(
+      SortedMap<NodeId, String> startupAddresses,
+      Function<NodeId, @Nullable String> advertised,
+      boolean requireTls) {
+    this(startupAddresses, advertised, member -> 0, requireTls);
+  }
+
+  /** For the client port, which names the client port of each member that is known to have one. */
+  public Endpoints withClientPorts(ToIntFunction<NodeId> ports) {
+    return new Endpoints(startupAddresses, advertised, ports, requireTls);
   }
 
   /** Returns the leader's address for clients, or an empty string if it is unknown. */
@@ -46,7 +62,11 @@ public record Endpoints(
   }
 
   private String forClients(NodeId member, String listed) {
-    return Objects.requireNonNullElse(advertised.apply(member), listed);
+    String address = Objects.requireNonNullElse(advertised.apply(member), listed);
+    int port = clientPorts.applyAsInt(member);
+    return port == 0 || address.isEmpty()
+        ? address
+        : address.substring(0, address.lastIndexOf(':') + 1) + port;
   }
 
   /**

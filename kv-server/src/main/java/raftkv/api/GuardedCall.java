@@ -12,11 +12,13 @@ import java.util.function.Consumer;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.identity.CallerIdentity;
 import raftkv.identity.Client;
 import raftkv.net.inbound.AbortableCall;
 import raftkv.ports.EventLoop;
 import raftkv.ports.StreamControl;
 import raftkv.ports.Worker;
+import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.service.Allowance;
 import raftkv.service.OutboundBudget;
@@ -42,8 +44,15 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   /**
    * A connection, and its shares of the outbound budget. Streams have their own, so that they never
    * block its calls.
+   *
+   * @param caller set on the client port, where the connection may have ended, and another one have
+   *     taken its addresses, by the time the loop sees a call; else null
    */
-  record Connection(Client client, OutboundBudget.Share calls, OutboundBudget.Share streams) {}
+  record Connection(
+      Client client,
+      @Nullable CallerIdentity caller,
+      OutboundBudget.Share calls,
+      OutboundBudget.Share streams) {}
 
   /** Decides about a caller who cannot be checked when the call starts. */
   interface Gate {
@@ -97,6 +106,12 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
 
   Client client() {
     return connection().client();
+  }
+
+  /** Who has opened the call's connection. */
+  CallerIdentity caller(CallerIdentity.Lookup connections) {
+    CallerIdentity known = connection().caller();
+    return known == null ? GuardedMethods.callerOf(getAttributes(), connections) : known;
   }
 
   /** Who has made the call. */
@@ -201,6 +216,23 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
     if (control != null) {
       control.onOversizedRequest(action);
     }
+  }
+
+  /** Whether the transport supports {@link #sendPart}. */
+  public boolean canSendParts() {
+    return control != null && !isJson();
+  }
+
+  /**
+   * Sends a part of a response that the handler frames itself. See {@link StreamControl#write}. The
+   * method must be one of {@link GuardedMethods#PACED}.
+   */
+  public void sendPart(Bytes part, Runnable written) {
+    CallMetrics metrics = CallMetrics.of(context);
+    if (metrics != null) {
+      metrics.traffic.sent(part.length());
+    }
+    Check.present(control, "the transport sends parts").write(part, written);
   }
 
   /** Cancels the call and discards what the client has not read. */

@@ -16,9 +16,15 @@ import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import raftkv.identity.CallerIdentity;
 import raftkv.identity.Client;
 import raftkv.net.inbound.AbortableCall;
+import raftkv.net.inbound.Relay;
+import raftkv.proto.etcd.KVGrpc;
 import raftkv.service.OutboundBudget;
 
 /**
@@ -27,6 +33,12 @@ import raftkv.service.OutboundBudget;
  * {@link MessageGuard} with each later event.
  */
 public final class GuardedMethods extends HandlerRegistry {
+  /**
+   * The unary methods whose response may bypass gRPC's framing. gRPC would then miss the response,
+   * so it is told that they stream, which is the same on the wire.
+   */
+  static final Set<String> PACED = Set.of(KVGrpc.getRangeMethod().getFullMethodName());
+
   /** Marks the calls that do not come from gRPC's transport. */
   static final Attributes.Key<Boolean> HTTP1 = Attributes.Key.create("raftkv.http1");
 
@@ -57,6 +69,9 @@ public final class GuardedMethods extends HandlerRegistry {
   private final List<ServerServiceDefinition> services;
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
 
+  /** The methods as their services define them. */
+  private final Map<String, MethodDescriptor<?, ?>> defined = new HashMap<>();
+
   /** Guards the methods of these services. The guards run in the given order. */
   GuardedMethods(
       ApiServer.Node node,
@@ -76,21 +91,60 @@ public final class GuardedMethods extends HandlerRegistry {
         methods.put(method.getMethodDescriptor().getFullMethodName(), method);
       }
     }
+    services.stream()
+        .flatMap(service -> service.getServiceDescriptor().getMethods().stream())
+        .forEach(method -> defined.put(method.getFullMethodName(), method));
+  }
+
+  Stream<MethodDescriptor<?, ?>> descriptors() {
+    return defined.values().stream();
   }
 
   /** Builds a gRPC server of these methods. */
   Server serve(ServerBuilder<?> grpc) {
+    return build(grpc.fallbackHandlerRegistry(this).addServices(services), transport -> null);
+  }
+
+  /** Builds a gRPC server that runs on the I/O threads, and relays its calls to these methods. */
+  Server serve(ServerBuilder<?> grpc, Relay relay) {
+    services.forEach(
+        service ->
+            grpc.addService(ServiceMethods.changed(service, method -> relayed(method, relay))));
+    HandlerRegistry unknown =
+        new HandlerRegistry() {
+          @Override
+          public ServerMethodDefinition<?, ?> lookupMethod(
+              String name, @Nullable String authority) {
+            return relayed(guarded(unknown(name)), relay);
+          }
+        };
+    return build(
+        grpc.fallbackHandlerRegistry(unknown), transport -> callerOf(transport, node.callers()));
+  }
+
+  private ServerMethodDefinition<?, ?> relayed(ServerMethodDefinition<?, ?> method, Relay relay) {
+    MethodDescriptor<?, ?> served = method.getMethodDescriptor();
+    MethodDescriptor<?, ?> own = defined.getOrDefault(served.getFullMethodName(), served);
+    return relay.of(method, ConnectionGuard.kindOf(own), own.getType().serverSendsOneMessage());
+  }
+
+  static CallerIdentity callerOf(Attributes transport, CallerIdentity.Lookup connections) {
+    return connections.callerOf(
+        transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
+        transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+  }
+
+  private Server build(
+      ServerBuilder<?> grpc, Function<Attributes, @Nullable CallerIdentity> caller) {
     ServerTransportFilter connections =
         new ServerTransportFilter() {
           @Override
           public Attributes transportReady(Attributes transport) {
-            return connected(transport);
+            return connected(transport, caller.apply(transport));
           }
         };
     return grpc.addTransportFilter(connections)
         .addStreamTracerFactory(TransportFault.FACTORY)
-        .fallbackHandlerRegistry(this)
-        .addServices(services)
         .build();
   }
 
@@ -120,12 +174,14 @@ public final class GuardedMethods extends HandlerRegistry {
             .set(Grpc.TRANSPORT_ATTR_LOCAL_ADDR, local)
             .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, remote)
             .set(HTTP1, true)
-            .build());
+            .build(),
+        null);
   }
 
-  private Attributes connected(Attributes transport) {
+  /** Also called on I/O threads. A new share is an empty object, which only the loop uses. */
+  private Attributes connected(Attributes transport, @Nullable CallerIdentity caller) {
     Client client = clientAt(transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-    var connection = new GuardedCall.Connection(client, budget.connect(), budget.connect());
+    var connection = new GuardedCall.Connection(client, caller, budget.connect(), budget.connect());
     return transport.toBuilder().set(GuardedCall.CONNECTION, connection).build();
   }
 
@@ -137,8 +193,12 @@ public final class GuardedMethods extends HandlerRegistry {
 
   private <Q, A> ServerMethodDefinition<?, A> guarded(ServerMethodDefinition<Q, A> method) {
     MethodDescriptor<Q, A> descriptor = method.getMethodDescriptor();
+    MethodDescriptor<Q, A> served =
+        PACED.contains(descriptor.getFullMethodName())
+            ? descriptor.toBuilder().setType(MethodDescriptor.MethodType.SERVER_STREAMING).build()
+            : descriptor;
     return ServerMethodDefinition.create(
-        MessageGuard.reportingFaults(descriptor),
+        MessageGuard.reportingFaults(served),
         (transport, headers) -> {
           node.loop().checkThread();
           GuardedCall<Q, A> call =

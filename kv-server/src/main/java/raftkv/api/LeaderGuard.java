@@ -81,12 +81,14 @@ public final class LeaderGuard implements ServerInterceptor {
 
   /** Creates a guard that follows the node's leader and membership. */
   public static LeaderGuard of(ApiServer.Node node, Wording wording) {
+    // Go's client resumes a watch whose connection closes, so shedding has to come first.
+    long timeoutNanos =
+        node.shedsWithoutLeader()
+            ? 2 * Math.max(node.electionNanos(), MIN_TIMEOUT_NANOS)
+            : node.electionNanos();
     LeaderGuard guard =
         new LeaderGuard(
-            node.loop(),
-            node.electionNanos(),
-            () -> node.requests().header().leader() != null,
-            wording);
+            node.loop(), timeoutNanos, () -> node.requests().header().leader() != null, wording);
     node.requests().onSuspension(refusal -> guard.setSuspended(refusal != null));
     return guard;
   }

@@ -1,6 +1,7 @@
 package raftkv.monitoring;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import raftkv.api.CallMetrics;
@@ -32,7 +33,8 @@ public record Metrics(
     DurationHistogram forces,
     LongSupplier freeDiskBytes,
     Supplier<ClusterHealth> health,
-    DurationHistogram checkpointForces) {
+    DurationHistogram checkpointForces,
+    BooleanSupplier isClientPortClosed) {
   private static final double NANOS = 1e9;
 
   /** The text for Prometheus. */
@@ -63,6 +65,10 @@ public record Metrics(
     text.gauge("etcd_server_version", "Always 1; the label is the version of etcd's API.")
         .value(1, "server_version", etcdVersion.server());
     HealthMetrics.addTo(text, health.get());
+    text.gauge(
+            "raftkv_client_port_closed",
+            "1 while --client-port accepts no connections: before the node is first ready, and while it sheds its clients. 0 without that option.")
+        .value(isClientPortClosed.getAsBoolean());
     text.histogram(
             "raftkv_disk_force_seconds",
             "Latency of all fsyncs of files, most of which are the WAL's.")

@@ -3,22 +3,26 @@ package raftkv.net;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
+import io.grpc.netty.shaded.io.netty.util.AttributeKey;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.net.SocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import raftkv.identity.CallerIdentity;
 import raftkv.net.inbound.InboundControl;
+import raftkv.net.inbound.OnThread;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.StreamControl;
 import raftkv.raft.NodeId;
@@ -34,8 +38,10 @@ import raftkv.raft.NodeId;
  *                                         closed after a second, or if newer ones need the place
  * </pre>
  *
- * <p>Sees each connection before the server does. Owned by the network thread.
+ * <p>Sees each connection of both ports before the server does, so the limit is the node's. Owned
+ * by the node's thread, except for {@link #callerOf}.
  */
+@ChannelHandler.Sharable
 final class Connections extends ChannelInboundHandlerAdapter
     implements ConnectionLimit, CallerIdentity.Lookup {
   /** The most connections on trial at a time; above that the oldest one is closed. */
@@ -45,7 +51,10 @@ final class Connections extends ChannelInboundHandlerAdapter
 
   private static final int MAX_DEPARTED = 1_024;
 
-  private final Map<Ends, Connection> open = new HashMap<>();
+  /** Marks the listener of the client port. */
+  static final AttributeKey<Boolean> CLIENT_PORT = AttributeKey.valueOf("raftkv.client-port");
+
+  private final Map<Ends, Connection> open = new ConcurrentHashMap<>();
 
   /** The certificates of clients that have left since {@link #takeClientCertificates}. */
   private final Set<X509Certificate> departed = new HashSet<>();
@@ -81,12 +90,16 @@ final class Connections extends ChannelInboundHandlerAdapter
 
   private static final class Connection {
     final Channel channel;
+    final boolean isOnClientPort;
     Role role = Role.CLIENT;
-    private @Nullable CallerIdentity caller;
-    private @Nullable X509Certificate certificate;
 
-    Connection(Channel channel) {
+    // Set by the connection's thread.
+    private volatile @Nullable CallerIdentity caller;
+    private volatile @Nullable X509Certificate certificate;
+
+    Connection(Channel channel, boolean isOnClientPort) {
       this.channel = channel;
+      this.isOnClientPort = isOnClientPort;
     }
 
     boolean isMember() {
@@ -110,9 +123,26 @@ final class Connections extends ChannelInboundHandlerAdapter
     }
   }
 
-  /** Closes a connection at once. gRPC's own close would let its open streams continue. */
+  /** Closes a connection, from any thread. gRPC's own close would let its open streams continue. */
   static void cutOff(Channel channel) {
-    channel.unsafe().close(channel.voidPromise());
+    if (channel.eventLoop().inEventLoop()) {
+      channel.unsafe().close(channel.voidPromise());
+    } else {
+      cutOffLater(channel);
+    }
+  }
+
+  /** The connection may have moved to another thread by then. */
+  static void cutOffLater(Channel channel) {
+    new OnThread(channel.eventLoop()).later(() -> cutOff(channel));
+  }
+
+  void cutOffClientPort() {
+    for (Connection connection : open.values()) {
+      if (connection.isOnClientPort) {
+        cutOffLater(connection.channel);
+      }
+    }
   }
 
   void limitClients(int max) {
@@ -122,13 +152,15 @@ final class Connections extends ChannelInboundHandlerAdapter
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     Channel channel = (Channel) accepted;
-    Connection connection = new Connection(channel);
+    Connection connection = new Connection(channel, context.channel().hasAttr(CLIENT_PORT));
     if (tls != null) {
-      tls.secure(channel);
+      tls.secure(channel, connection.isOnClientPort);
     }
     Ends ends = new Ends(channel.localAddress(), channel.remoteAddress());
     open.put(ends, connection);
-    var unused = channel.closeFuture().addListener(closed -> forget(ends, connection));
+    Executor owner = new OnThread(context.executor());
+    var unused =
+        channel.closeFuture().addListener(closed -> owner.execute(() -> forget(ends, connection)));
     if (clients < maxClients) {
       clients++;
     } else {
@@ -215,6 +247,7 @@ final class Connections extends ChannelInboundHandlerAdapter
     Connection connection = find(transport);
     if (connection != null) {
       freePlaceOf(connection);
+      ClientLane.prioritize(connection.channel);
     }
   }
 
@@ -222,7 +255,7 @@ final class Connections extends ChannelInboundHandlerAdapter
     Connection connection = find(transport);
     if (connection != null) {
       connection.caller = connection.caller(tls).withProvenId(id);
-      freePlaceOf(connection);
+      markAsMember(transport);
     }
   }
 

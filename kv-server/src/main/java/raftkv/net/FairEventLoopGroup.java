@@ -1,5 +1,7 @@
 package raftkv.net;
 
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFuture;
 import io.grpc.netty.shaded.io.netty.channel.IoEventLoop;
 import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -19,6 +21,13 @@ final class FairEventLoopGroup extends MultiThreadIoEventLoopGroup {
 
   FairEventLoopGroup(ThreadFactory threads, IoHandlerFactory handlers) {
     super(1, threads, handlers);
+  }
+
+  /** gRPC registers each accepted connection again. It stays where the detector has put it. */
+  @Override
+  public ChannelFuture register(Channel channel) {
+    boolean wasAccepted = channel.parent() != null;
+    return wasAccepted ? channel.eventLoop().register(channel) : super.register(channel);
   }
 
   @Override

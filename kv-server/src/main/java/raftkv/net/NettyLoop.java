@@ -7,7 +7,10 @@ import io.grpc.ServerBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFactory;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.EventLoop;
+import io.grpc.netty.shaded.io.netty.channel.IoEventLoop;
 import io.grpc.netty.shaded.io.netty.channel.IoHandlerFactory;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
@@ -20,7 +23,6 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
-import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -40,7 +42,9 @@ import raftkv.net.http.HttpLimits;
 import raftkv.net.http.HttpServer;
 import raftkv.net.inbound.InboundControl;
 import raftkv.net.inbound.InboundLimits;
+import raftkv.net.inbound.Relay;
 import raftkv.ports.ConnectionLimit;
+import raftkv.raft.Check;
 import raftkv.raft.NodeId;
 import raftkv.tls.CallerRules;
 import raftkv.tls.NodeCertificate;
@@ -48,10 +52,13 @@ import raftkv.tls.NodeCertificate;
 /**
  * The network thread of the process, and the factory of the server and the channels that use it.
  * The node's event loop runs on it too. Calls are handled directly on this thread, which must never
- * block; handing them to a pool would cost more than it gains.
+ * block. Only the client port has I/O threads of its own (ADR 116).
  */
 public final class NettyLoop implements AutoCloseable {
   private static final int METADATA_BYTES = 8 << 10;
+
+  /** The node's thread cannot keep more of them busy. */
+  private static final int MAX_IO_THREADS = 8;
 
   /** The kind of sockets: epoll on Linux if available, else Java's NIO. */
   private enum Sockets {
@@ -97,11 +104,13 @@ public final class NettyLoop implements AutoCloseable {
 
   private final Sockets sockets = Epoll.isAvailable() ? Sockets.EPOLL : Sockets.NIO;
   private final MultiThreadIoEventLoopGroup group;
-  private final EventExecutor thread;
+  private final IoEventLoop thread;
+  private final ClientLane lane;
   private final Connections connections;
   private final InboundControl inbound;
   private final List<ClientInterceptor> interceptors = new CopyOnWriteArrayList<>();
   private volatile @Nullable HttpServer http;
+  private volatile @Nullable MultiThreadIoEventLoopGroup ioGroup;
   private final @Nullable NodeTls tls;
   private final InboundLimits inboundLimits;
 
@@ -139,6 +148,7 @@ public final class NettyLoop implements AutoCloseable {
     this.group =
         new FairEventLoopGroup(new DefaultThreadFactory(threadName, false), sockets.handler());
     this.thread = group.next();
+    this.lane = new ClientLane(thread);
     RateLimitedLog warnings = new RateLimitedLog(thread.ticker()::nanoTime);
     this.tls = security == null ? null : new NodeTls(security, threadName + "-tls", warnings);
     this.inbound =
@@ -163,7 +173,43 @@ public final class NettyLoop implements AutoCloseable {
    * @param address the address to listen on
    */
   public Supplier<ServerBuilder<?>> server(InetSocketAddress address) {
-    return () -> builder(address);
+    return () -> builder(address, () -> listener(http, lane::newLoop));
+  }
+
+  /** The number of the client port's I/O threads. The other cores are for the loop and workers. */
+  static int ioThreads() {
+    return Math.max(1, Math.min(Runtime.getRuntime().availableProcessors() / 2, MAX_IO_THREADS));
+  }
+
+  /** Creates the client port's I/O threads, which are named with this prefix. Called once. */
+  public Relay startIoThreads(String name) {
+    var threads =
+        new MultiThreadIoEventLoopGroup(
+            ioThreads(), new DefaultThreadFactory(name, true), sockets.handler());
+    ioGroup = threads;
+    return new Relay(inbound, thread, lane, threads);
+  }
+
+  /**
+   * As {@link #server}, for the client port. Its methods have to pass through the {@link Relay}.
+   * Call {@link #serveHttp} and {@link #startIoThreads} first.
+   */
+  public Supplier<ServerBuilder<?>> clientServer(InetSocketAddress address, HttpHandler handler) {
+    HttpServer ownHttp = Check.present(http, "--port serves HTTP").forAnotherPort(handler);
+    MultiThreadIoEventLoopGroup threads = Check.present(ioGroup, "the I/O threads exist");
+    return () ->
+        builder(
+            address,
+            () -> {
+              ServerChannel listener = listener(ownHttp, threads::next);
+              listener.attr(Connections.CLIENT_PORT).set(true);
+              return listener;
+            });
+  }
+
+  /** Closes the connections of the client port, whatever calls they have. Thread-safe. */
+  public void cutOffClientPort() {
+    connections.cutOffClientPort();
   }
 
   /** Serves HTTP/1.1 on the server's port too. Call it before the server starts. */
@@ -181,11 +227,12 @@ public final class NettyLoop implements AutoCloseable {
     return inbound;
   }
 
-  private ServerBuilder<?> builder(InetSocketAddress address) {
+  private ServerBuilder<?> builder(
+      InetSocketAddress address, ChannelFactory<ServerChannel> listeners) {
     return NettyServerBuilder.forAddress(address)
         .bossEventLoopGroup(group)
         .workerEventLoopGroup(group)
-        .channelFactory(this::listener)
+        .channelFactory(listeners)
         // A restarted node must get its port although old connections are in TIME_WAIT.
         .withOption(ChannelOption.SO_REUSEADDR, true)
         .withChildOption(ChannelOption.TCP_NODELAY, true)
@@ -201,9 +248,11 @@ public final class NettyLoop implements AutoCloseable {
   }
 
   /** Creates the channel that accepts connections. */
-  private ServerChannel listener() {
+  private ServerChannel listener(@Nullable HttpServer httpServer, Supplier<EventLoop> loops) {
     ServerChannel listener = sockets.listener();
-    listener.pipeline().addLast(connections, new ProtocolDetector(inbound, http));
+    listener
+        .pipeline()
+        .addLast(connections, new ProtocolDetector(inbound, httpServer, loops, lane::newLoop));
     return listener;
   }
 
@@ -336,12 +385,17 @@ public final class NettyLoop implements AutoCloseable {
         .maxInboundMetadataSize(METADATA_BYTES);
   }
 
-  /** Ends the thread, without Netty's quiet period. */
+  /** Ends the threads, without Netty's quiet period. */
   @Override
   public void close() {
     if (tls != null) {
       tls.close();
     }
     group.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS).awaitUninterruptibly(500);
+    // Last, because they free the responses that the loop has handed them.
+    MultiThreadIoEventLoopGroup threads = ioGroup;
+    if (threads != null) {
+      threads.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS).awaitUninterruptibly(500);
+    }
   }
 }

@@ -14,8 +14,10 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultEventExecutor;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultEventExecutorGroup;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutorGroup;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -34,7 +36,8 @@ import raftkv.tls.NodeCertificate;
 /**
  * TLS for incoming connections, and for those to other members. Keys are exchanged on a thread of
  * its own: a thousand clients that reconnect at once would keep the network thread busy for longer
- * than an election timeout.
+ * than an election timeout. The client port has further such threads, so its clients delay neither
+ * the members' handshakes nor the clients that are connected.
  *
  * <p>Uses Java's own implementation. The other one that is available has to unpack a library of 3
  * MB into a directory from which programs may be run, which hardened machines do not have.
@@ -57,6 +60,8 @@ final class NodeTls implements AutoCloseable {
 
   private final EventExecutor handshakeThread;
   private final HandshakeQueue handshakes;
+  private final EventExecutorGroup clientHandshakeThreads;
+  private final HandshakeQueue clientHandshakes;
   private final RateLimitedLog warnings;
   private final TrustMonitor monitor;
 
@@ -67,6 +72,11 @@ final class NodeTls implements AutoCloseable {
     this.protocols = protocols(security.prefersHttp1());
     this.handshakeThread = new DefaultEventExecutor(new DefaultThreadFactory(threadName, true));
     this.handshakes = new HandshakeQueue(handshakeThread);
+    // These start with their first task.
+    this.clientHandshakeThreads =
+        new DefaultEventExecutorGroup(
+            NettyLoop.ioThreads(), new DefaultThreadFactory(threadName + "-clients", true));
+    this.clientHandshakes = new HandshakeQueue(clientHandshakeThreads);
     this.warnings = warnings;
     this.monitor = new TrustMonitor(warnings);
     this.used = used(security.own());
@@ -152,15 +162,17 @@ final class NodeTls implements AutoCloseable {
   }
 
   /** Puts TLS in front of everything that reads the new connection. */
-  void secure(Channel accepted) {
+  void secure(Channel accepted, boolean isOnClientPort) {
+    HandshakeQueue queue = isOnClientPort ? clientHandshakes : handshakes;
     monitor.add(accepted);
     accepted
         .pipeline()
-        .addLast(isOptional ? new FirstByte(() -> handler(accepted)) : handler(accepted));
+        .addLast(
+            isOptional ? new FirstByte(() -> handler(accepted, queue)) : handler(accepted, queue));
   }
 
-  private SslHandler handler(Channel accepted) {
-    SslHandler handler = used.incoming().newHandler(accepted.alloc(), handshakes.of(accepted));
+  private SslHandler handler(Channel accepted, HandshakeQueue queue) {
+    SslHandler handler = used.incoming().newHandler(accepted.alloc(), queue.of(accepted));
     handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
     var unused =
         handler
@@ -239,6 +251,8 @@ final class NodeTls implements AutoCloseable {
 
   @Override
   public void close() {
-    var unused = handshakeThread.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS);
+    for (EventExecutorGroup threads : List.of(handshakeThread, clientHandshakeThreads)) {
+      var unused = threads.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS);
+    }
   }
 }

@@ -7,21 +7,29 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.EventLoop;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Ticker;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.net.http.HttpLimits;
 import raftkv.net.http.HttpServer;
 import raftkv.net.inbound.InboundControl;
+import raftkv.net.inbound.OnThread;
 
 /**
  * Sorts accepted connections by their first bytes, after TLS (ADR 66). It sits in the listener's
  * pipeline, before gRPC's acceptor, and passes on only the connections that speak HTTP/2.
+ *
+ * <p>It also chooses each connection's thread. One that speaks HTTP/1.1 ends up on the listener's,
+ * which is the node's, because its responses are printed from the node's state as they are sent.
  */
 final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
@@ -37,8 +45,22 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
   private final InboundControl inbound;
   private final @Nullable HttpServer http;
 
-  /** Creates the detector; without {@code http}, gRPC gets all connections. */
-  ProtocolDetector(InboundControl inbound, @Nullable HttpServer http) {
+  private final Supplier<EventLoop> firstLoop;
+  private final Supplier<EventLoop> httpLoop;
+
+  /**
+   * Creates the detector; without {@code http}, gRPC gets all connections.
+   *
+   * @param firstLoop for a new connection
+   * @param httpLoop on the listener's thread, for an HTTP/1.1 connection that began on another
+   */
+  ProtocolDetector(
+      InboundControl inbound,
+      @Nullable HttpServer http,
+      Supplier<EventLoop> firstLoop,
+      Supplier<EventLoop> httpLoop) {
+    this.firstLoop = firstLoop;
+    this.httpLoop = httpLoop;
     this.inbound = inbound;
     this.http = http;
   }
@@ -50,7 +72,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     Ticker clock = listener.executor().ticker();
     connection.config().setRecvByteBufAllocator(new TimedReads(clock::nanoTime));
     connection.pipeline().addLast(new FirstBytes(listener));
-    var unused = listener.channel().eventLoop().register(connection);
+    var unused = firstLoop.get().register(connection);
   }
 
   /** gRPC closes the listener when the node begins to stop. */
@@ -76,6 +98,11 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private final ChannelHandlerContext listener;
     private @Nullable Future<?> timeout;
     private boolean handingOver;
+
+    /** What gets the connection once it has moved to the listener's thread; null for gRPC. */
+    private @Nullable HttpServer destination;
+
+    private boolean inputEnded;
 
     FirstBytes(ChannelHandlerContext listener) {
       this.listener = listener;
@@ -111,22 +138,53 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
                 .writeAndFlush(Unpooled.copiedBuffer(NOT_TLS, StandardCharsets.US_ASCII))
                 .addListener(ChannelFutureListener.CLOSE);
       } else if (http == null || in.getInt(in.readerIndex()) == HTTP2_PREFACE) {
-        handingOver = true;
-        // gRPC's acceptor registers the connection itself.
-        var unused = connection.deregister().addListener(done -> handOver(connection));
+        deregister(connection);
+      } else if (listener.executor().inEventLoop()) {
+        serveHttp(http, context);
       } else {
-        enableKeepAlive(connection);
-        http.serve(connection);
-        context.pipeline().remove(this);
+        destination = http;
+        connection.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+        deregister(connection);
+      }
+    }
+
+    private void deregister(Channel connection) {
+      handingOver = true;
+      Executor listenerThread = new OnThread(listener.executor());
+      var unused =
+          connection
+              .deregister()
+              .addListener(done -> listenerThread.execute(() -> handOver(connection)));
+    }
+
+    private void serveHttp(HttpServer server, ChannelHandlerContext context) {
+      enableKeepAlive(context.channel());
+      server.serve(context.channel());
+      context.pipeline().remove(this);
+      if (inputEnded) {
+        context.fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+      }
+    }
+
+    /** A client may close its half while its connection moves. The request is still served. */
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) throws Exception {
+      if (event instanceof ChannelInputShutdownEvent) {
+        inputEnded = true;
+      } else {
+        super.userEventTriggered(context, event);
       }
     }
 
     private void handOver(Channel connection) {
-      if (listener.channel().isActive() && connection.isActive()) {
+      if (!listener.channel().isActive() || !connection.isActive()) {
+        Connections.cutOff(connection);
+      } else if (destination != null) {
+        var unused = httpLoop.get().register(connection);
+      } else {
+        // gRPC's acceptor registers the connection itself.
         connection.pipeline().addLast(inbound.newHandler());
         listener.fireChannelRead(connection);
-      } else {
-        Connections.cutOff(connection);
       }
     }
 
@@ -134,7 +192,9 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRegistered(ChannelHandlerContext context) {
       context.fireChannelRegistered();
-      if (handingOver && !context.isRemoved()) {
+      if (destination != null) {
+        serveHttp(destination, context);
+      } else if (handingOver && !context.isRemoved()) {
         context.pipeline().remove(this);
       }
     }

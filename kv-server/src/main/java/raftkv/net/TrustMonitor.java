@@ -63,7 +63,7 @@ final class TrustMonitor {
                     + holder
                     + " ended: it has expired, or its CA was removed: "
                     + Causes.rootMessage(untrusted));
-            connections.forEach(each -> each.eventLoop().execute(() -> Connections.cutOff(each)));
+            connections.forEach(Connections::cutOffLater);
           }
         });
   }

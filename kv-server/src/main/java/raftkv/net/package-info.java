@@ -1,5 +1,5 @@
 /**
- * Sockets: the network thread, the port that clients and members share, its connection limit, TLS,
+ * Sockets: the network threads, the port for everybody and the one for clients, their limit, TLS,
  * and protocol detection. This package does not know the node, its APIs or the messages between
  * members.
  */

@@ -7,17 +7,18 @@ import raftkv.address.NodeAddress;
 import raftkv.raft.NodeId;
 
 /**
- * Each member's {@code --advertise}, from the latest Hello on this node's link to it (ADR 99). It
- * outlasts the link, so that a member that is down keeps its address for clients. Changed on the
- * loop, read by any thread.
+ * Each member's {@code --advertise} and {@code --client-port}, from the latest Hello on this node's
+ * link to it (ADR 99). They outlast the link, so that a member that is down keeps its address for
+ * clients. Changed on the loop, read by any thread.
  */
 final class AdvertisedAddresses {
-  private record Entry(String advertised, @Nullable NodeAddress dialled) {}
+  private record Entry(
+      @Nullable String advertised, int clientPort, @Nullable NodeAddress dialled) {}
 
   private final Map<NodeId, Entry> entries = new ConcurrentHashMap<>();
 
   AdvertisedAddresses(PeerSettings settings) {
-    set(settings.self(), settings.advertised(), null);
+    set(settings.self(), settings.advertised(), settings.clientPort(), null);
   }
 
   /** Null if the node has no {@code --advertise}, or this process has not reached it yet. */
@@ -26,8 +27,14 @@ final class AdvertisedAddresses {
     return entry == null ? null : entry.advertised();
   }
 
+  /** 0 if the node has no {@code --client-port}, or this process has not reached it yet. */
+  int clientPortOf(NodeId node) {
+    Entry entry = entries.get(node);
+    return entry == null ? 0 : entry.clientPort();
+  }
+
   void reached(Remote peer) {
-    set(peer.node(), peer.advertised(), peer.address());
+    set(peer.node(), peer.advertised(), peer.clientPort(), peer.address());
   }
 
   /** Forgets a node that is down, if the membership now has its id at another address. */
@@ -38,11 +45,16 @@ final class AdvertisedAddresses {
     }
   }
 
-  private void set(NodeId node, @Nullable NodeAddress advertised, @Nullable NodeAddress dialled) {
-    if (advertised == null) {
+  private void set(
+      NodeId node,
+      @Nullable NodeAddress advertised,
+      int clientPort,
+      @Nullable NodeAddress dialled) {
+    if (advertised == null && clientPort == 0) {
       entries.remove(node);
     } else {
-      entries.put(node, new Entry(advertised.toString(), dialled));
+      entries.put(
+          node, new Entry(advertised == null ? null : advertised.toString(), clientPort, dialled));
     }
   }
 }

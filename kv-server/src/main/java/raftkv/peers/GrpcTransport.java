@@ -294,6 +294,11 @@ public final class GrpcTransport implements Transport, AutoCloseable {
     return context.advertised().of(member);
   }
 
+  /** A member's {@code --client-port}; 0 if it has none, or was not reached since the start. */
+  public int clientPortOf(NodeId member) {
+    return context.advertised().clientPortOf(member);
+  }
+
   /** Closes all links in both directions. Called on the loop. */
   @Override
   public void close() {

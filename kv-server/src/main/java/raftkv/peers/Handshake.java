@@ -94,6 +94,7 @@ final class Handshake {
         .setConfigurationIndex(members.configurationIndex())
         .setRequiresAuthentication(requiresAuthentication.getAsBoolean())
         .setAcceptsTables(true)
+        .setClientPort(settings.clientPort())
         .build();
   }
 

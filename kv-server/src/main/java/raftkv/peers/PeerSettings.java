@@ -19,6 +19,7 @@ import raftkv.raft.NodeId;
  * @param addresses the addresses in {@code --peers}, and this node's own apart from {@code
  *     --advertise}
  * @param advertised this node's {@code --advertise}, or null
+ * @param clientPort its {@code --client-port}, or 0
  * @param contacts the addresses in {@code --join}
  * @param founders the nodes to link with until the log has a membership; empty for a joiner
  * @param run a random number that identifies this process
@@ -34,6 +35,7 @@ public record PeerSettings(
     NodeId self,
     SortedMap<NodeId, NodeAddress> addresses,
     @Nullable NodeAddress advertised,
+    int clientPort,
     List<NodeAddress> contacts,
     List<NodeId> founders,
     long run,

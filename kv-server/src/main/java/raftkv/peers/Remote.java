@@ -18,13 +18,15 @@ import raftkv.raft.NodeId;
  * @param run identifies the process
  * @param addresses the one at which it was dialled, or those at which it says it may be found
  * @param advertised its {@code --advertise}; null if it has none, or does not say
+ * @param clientPort its {@code --client-port}, or 0
  */
 record Remote(
     NodeId node,
     long run,
     Incarnation incarnation,
     List<NodeAddress> addresses,
-    @Nullable NodeAddress advertised) {
+    @Nullable NodeAddress advertised,
+    int clientPort) {
   /** How strong a process's claim to its id is, weakest first. */
   private enum Claim {
     OTHER,
@@ -48,7 +50,15 @@ record Remote(
         hello.getRun(),
         WireBytes.incarnation(hello.getIncarnation()),
         addresses.limit(AddressBook.MAX_HINTS).toList(),
-        hello.getAddressIsAdvertised() ? main : null);
+        hello.getAddressIsAdvertised() ? main : null,
+        port(hello.getClientPort()));
+  }
+
+  private static int port(int number) {
+    if (number < 0 || number > NodeAddress.MAX_PORT) {
+      throw new BadPeerMessage("client_port is out of range");
+    }
+    return number;
   }
 
   /** Parses an optional address in a Hello. */
@@ -107,13 +117,13 @@ record Remote(
   }
 
   Remote at(NodeAddress dialled) {
-    return new Remote(node, run, incarnation, List.of(dialled), advertised);
+    return new Remote(node, run, incarnation, List.of(dialled), advertised, clientPort);
   }
 
   /** Applies the incarnation in a Ping or Pong, which older versions leave empty. */
   Remote withIncarnation(ByteString reported) {
     return reported.isEmpty()
         ? this
-        : new Remote(node, run, WireBytes.incarnation(reported), addresses, advertised);
+        : new Remote(node, run, WireBytes.incarnation(reported), addresses, advertised, clientPort);
   }
 }

@@ -53,7 +53,7 @@ public final class EmbeddedNode {
    * @param hasNewestLevel whether the cluster has switched to the newest format, as a new one does
    *     soon after its first election
    */
-  public record State(NodeStatus status, boolean hasNewestLevel) {}
+  public record State(NodeStatus status, boolean hasNewestLevel, boolean isClientPortClosed) {}
 
   private EmbeddedNode(Server server) {
     this.server = server;
@@ -120,8 +120,18 @@ public final class EmbeddedNode {
         .status(
             status ->
                 state.complete(
-                    new State(status, server.machine().level() == server.machine().newestLevel())));
+                    new State(
+                        status,
+                        server.machine().level() == server.machine().newestLevel(),
+                        server.isClientPortClosed())));
     return state;
+  }
+
+  /** For the tests that look for leaks. */
+  CompletableFuture<Boolean> holdsNothingForClients() {
+    CompletableFuture<Boolean> result = new CompletableFuture<>();
+    requests().status(status -> result.complete(server.holdsNothingForClients()));
+    return result;
   }
 
   /** Passes requests to the node, bypassing its APIs. */

@@ -49,6 +49,7 @@ final class Monitoring implements AutoCloseable {
     LocalFacts local =
         new LocalFacts(
             url(config), disk::freeSpaceBytes, MachineClock::nanos, MachineClock::wallMillis);
+    local.setClientPortClosed(config.clientPort() != null);
     this.health = new HealthMonitor(config.self(), local, HealthMonitor.STALL, healthWorker::wake);
     DurationHistogram forces = new DurationHistogram();
     DurationHistogram checkpointForces = new DurationHistogram();
@@ -60,7 +61,8 @@ final class Monitoring implements AutoCloseable {
             forces,
             disk::freeSpaceBytes,
             health,
-            checkpointForces);
+            checkpointForces,
+            local::isClientPortClosed);
     LocalNode node =
         new LocalNode(config.self(), version, MachineClock::nanos, MachineClock::wallMillis);
     this.pages = new MonitoringPages(node, metrics);

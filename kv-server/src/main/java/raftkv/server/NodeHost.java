@@ -1,6 +1,7 @@
 package raftkv.server;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.api.ApiServer;
 import raftkv.api.CallMetrics;
+import raftkv.api.ClientPort;
+import raftkv.api.Endpoints;
+import raftkv.api.GuardedMethods;
 import raftkv.api.etcd.EtcdServices;
 import raftkv.api.json.Gateway;
 import raftkv.api.kv.KvServices;
@@ -27,6 +31,7 @@ import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.monitoring.health.Observation;
 import raftkv.net.NettyLoop;
+import raftkv.net.inbound.Relay;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.ports.EventLoop;
@@ -72,6 +77,8 @@ final class NodeHost implements Platform.Host {
   private final ThreadPool fetchers;
   private @Nullable Node node;
   private @Nullable ApiServer api;
+  private @Nullable ClientPort clientPort;
+  private @Nullable ThreadWorker portWorker;
   private boolean listens;
   private boolean isClosed;
 
@@ -200,21 +207,68 @@ final class NodeHost implements Platform.Host {
             List.of(
                 KvServices::of,
                 (server, shared) -> EtcdServices.of(server, shared, config.etcdVersion())));
-    netty.serveHttp(
-        startup.dependencies().wallMillis(),
-        new Gateway(
-            new Gateway.Node(
-                created.methods(),
-                requests,
-                netty.inbound(),
-                worker(Job.READ),
-                monitoring.calls,
-                monitoring.clientPortPages,
-                config.etcdVersion())));
+    netty.serveHttp(startup.dependencies().wallMillis(), gateway(created.methods(), requests));
     return created;
   }
 
+  private Gateway gateway(GuardedMethods methods, Requests requests) {
+    Monitoring monitoring = startup.monitoring();
+    return new Gateway(
+        new Gateway.Node(
+            methods,
+            requests,
+            netty.inbound(),
+            worker(Job.READ),
+            monitoring.calls,
+            monitoring.clientPortPages,
+            config.etcdVersion()));
+  }
+
+  /** Lets the client port, if there is one, open as soon as the node is ready. */
+  void startClientPort() {
+    ServerConfig.ClientPort options = config.clientPort();
+    if (options == null) {
+      return;
+    }
+    Requests requests = node().requests();
+    ApiServer.Node forClients =
+        apiNode(
+            requests,
+            endpoints().withClientPorts(transport::clientPortOf),
+            options.shedsWithoutLeader());
+    GuardedMethods methods = api().methodsForClients(forClients);
+    Relay relay = netty.startIoThreads("kv-" + config.self() + "-io");
+    var address =
+        new InetSocketAddress(NodeSettings.listenAddress(config).getAddress(), options.number());
+    var builder =
+        startup
+            .monitoring()
+            .calls
+            .counting(netty.clientServer(address, gateway(methods, requests)));
+    var sockets = new ClientPort.Sockets(builder, relay, netty::cutOffClientPort);
+    portWorker = startup.dependencies().startWorker(config, "port");
+    clientPort = new ClientPort(forClients, methods, sockets, statusPoller(requests), portWorker);
+    clientPort.start();
+  }
+
+  /** Sends the clients of both ports away. */
+  void announceStop() {
+    if (clientPort != null) {
+      clientPort.announceStop();
+    }
+    api().announceStop();
+  }
+
+  private Endpoints endpoints() {
+    return NodeSettings.endpoints(config, transport::advertisedBy);
+  }
+
   private ApiServer.Node apiNode(Requests requests) {
+    return apiNode(requests, endpoints(), false);
+  }
+
+  private ApiServer.Node apiNode(
+      Requests requests, Endpoints endpoints, boolean shedsWithoutLeader) {
     String version = startup.dependencies().version();
     Monitoring monitoring = startup.monitoring();
     return new ApiServer.Node(
@@ -223,13 +277,14 @@ final class NodeHost implements Platform.Host {
         loop,
         netty.connections(),
         netty.callers(),
-        NodeSettings.endpoints(config, transport::advertisedBy),
+        endpoints,
         maxElectionTimeoutNanos(),
         version,
         startup.timeMarks(),
         new DiagnosticTexts(config, startup.dependencies(), monitoring.pages::metricsText),
         netty::certificateEndMillis,
-        monitoring.health);
+        monitoring.health,
+        shedsWithoutLeader);
   }
 
   private long maxElectionTimeoutNanos() {
@@ -303,6 +358,10 @@ final class NodeHost implements Platform.Host {
     if (listens) {
       loop.execute(transport::close);
       api().stop();
+    }
+    if (clientPort != null && portWorker != null) {
+      clientPort.stop();
+      portWorker.close();
     }
     loop.close();
     thread(Job.SNAPSHOT).close();

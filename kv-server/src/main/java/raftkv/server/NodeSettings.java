@@ -1,6 +1,8 @@
 package raftkv.server;
 
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -9,6 +11,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.api.Endpoints;
+import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.net.NettyLoop;
 import raftkv.node.turn.JoinSettings;
@@ -98,6 +101,7 @@ final class NodeSettings {
         config.self(),
         addresses,
         config.joining().advertised(),
+        config.clientPort() == null ? 0 : config.clientPort().number(),
         config.joining().contacts(),
         List.copyOf(config.founders()),
         run,
@@ -122,6 +126,27 @@ final class NodeSettings {
           ExitCode.UNAVAILABLE, "--listen " + config.listen() + ": unknown host");
     }
     return address;
+  }
+
+  /**
+   * Checks that the client port can be opened later, without accepting a connection on it now.
+   *
+   * @throws StartFailure if it cannot be used
+   */
+  static void checkClientPort(ServerConfig config) {
+    ServerConfig.ClientPort port = config.clientPort();
+    if (port == null) {
+      return;
+    }
+    try (Socket probe = new Socket()) {
+      probe.setReuseAddress(true);
+      probe.bind(new InetSocketAddress(listenAddress(config).getAddress(), port.number()));
+    } catch (IOException e) {
+      String address = port.number() + " on " + config.listen();
+      throw new StartFailure(
+          ExitCode.UNAVAILABLE,
+          "--client-port " + address + " cannot be used: " + Causes.message(e));
+    }
   }
 
   /**

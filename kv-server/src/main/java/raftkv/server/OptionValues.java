@@ -23,6 +23,7 @@ final class OptionValues {
     return new ServerConfig(
         members.peers().self(),
         port,
+        clientPort(options),
         members.peers().peers(),
         members.joining(),
         members.listen(),
@@ -43,6 +44,16 @@ final class OptionValues {
         SecurityOptions.secret(options),
         tokenTtl(options.tokenTtl),
         etcdVersion(options.etcdVersion));
+  }
+
+  private static ServerConfig.@Nullable ClientPort clientPort(Options options) {
+    boolean sheds = isYes("--shed-without-leader", options.shedWithoutLeader);
+    if (sheds && options.clientPort == null) {
+      throw new UsageError("--shed-without-leader needs --client-port");
+    }
+    return options.clientPort == null
+        ? null
+        : new ServerConfig.ClientPort(options.clientPort, sheds);
   }
 
   private static EtcdVersion etcdVersion(String text) {

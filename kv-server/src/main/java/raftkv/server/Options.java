@@ -75,6 +75,24 @@ final class Options {
   @Nullable Integer port;
 
   @Option(
+      names = "--client-port",
+      paramLabel = "PORT",
+      description =
+          "A further port for clients only. It has its own I/O threads, and is closed while the"
+              + " node cannot serve. Default: none.")
+  @Nullable Integer clientPort;
+
+  @Option(
+      names = "--shed-without-leader",
+      arity = "0..1",
+      fallbackValue = "yes",
+      paramLabel = "yes|no",
+      description =
+          "Also close --client-port while the node is cut off from its leader. Without a quorum,"
+              + " all nodes then close it. Default: no.")
+  String shedWithoutLeader = "no";
+
+  @Option(
       names = "--peers",
       paramLabel = "LIST",
       split = ",",

@@ -136,6 +136,7 @@ public final class Server {
     health.notServing("starting");
     Server server;
     try {
+      NodeSettings.checkClientPort(config);
       TimeMarks marks = openTimeMarks(config, directory, healthWorker);
       Startup startup =
           new Startup(
@@ -208,6 +209,15 @@ public final class Server {
     return host.machine;
   }
 
+  boolean isClientPortClosed() {
+    return monitoring.health.local().isClientPortClosed();
+  }
+
+  /** Whether no client's call is open, and none holds memory. Called on the loop. */
+  boolean holdsNothingForClients() {
+    return host.netty.inbound().isIdle() && node.layer().service().budget().usedBytes() == 0;
+  }
+
   /** The requests to this node. */
   Requests requests() {
     return node.requests();
@@ -216,6 +226,7 @@ public final class Server {
   private void serve() {
     host.listen();
     node.start();
+    host.startClientPort();
     health.follow(host.loop, node.requests());
     timeMarks.follow(host.loop, node.requests());
     monitoring.health.follow(host.statusPoller(node.requests()));
@@ -242,7 +253,7 @@ public final class Server {
     host.loop.execute(health::stop);
     try {
       var unused = handedOver.await(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
-      host.api().announceStop();
+      host.announceStop();
       if (!drained.await(DRAIN_MILLIS, TimeUnit.MILLISECONDS)) {
         LOG.warn("stopping with requests still in flight");
       }

@@ -20,6 +20,7 @@ import raftkv.tls.TlsFiles;
  *
  * @param self this node
  * @param port for clients and peers
+ * @param clientPort the port for clients only; null if there is none
  * @param peers the other founders and their addresses; empty for a cluster of one
  * @param joining how this node becomes a member
  * @param listen the address to listen on
@@ -43,6 +44,7 @@ import raftkv.tls.TlsFiles;
 public record ServerConfig(
     NodeId self,
     int port,
+    @Nullable ClientPort clientPort,
     SortedMap<NodeId, NodeAddress> peers,
     Joining joining,
     String listen,
@@ -71,6 +73,12 @@ public record ServerConfig(
     }
     if (slowRequestMs < 0) {
       throw new UsageError("--slow-request-ms " + slowRequestMs + " is negative");
+    }
+    if (clientPort != null && clientPort.number() == port) {
+      throw new UsageError("--client-port and --port must differ");
+    }
+    if (clientPort != null && http != null && clientPort.number() == http.port()) {
+      throw new UsageError("--client-port and --http-port must differ");
     }
     if (http != null && http.isSecured() && tls == null) {
       throw new UsageError("--http-tls yes needs --tls-cert, --tls-key and --tls-ca");
@@ -115,6 +123,14 @@ public record ServerConfig(
     /** Whether the node was started with {@code --join}. */
     boolean isRequested() {
       return !contacts.isEmpty();
+    }
+  }
+
+  /** The port for clients only. */
+  public record ClientPort(int number, boolean shedsWithoutLeader) {
+    /** Checks the number. */
+    public ClientPort {
+      Addresses.checkPort(number);
     }
   }
 

@@ -25,6 +25,7 @@ final class StartupLog {
         + config.listen()
         + ":"
         + config.port()
+        + (config.clientPort() == null ? "" : " client-port=" + config.clientPort().number())
         + " advertise="
         + config.advertise()
         + " peers="

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.net.NettyLoop;
 import raftkv.ports.StreamControl;
+import raftkv.raft.Bytes;
 import raftkv.server.runtime.ExecutorEventLoop;
 
 /** A response that a worker serializes, over a real socket. A message is that many zeros. */
@@ -120,6 +121,11 @@ class SendOnWorkerTest {
     public void flush() {
       flushes.incrementAndGet();
       stream.flush();
+    }
+
+    @Override
+    public void write(Bytes part, Runnable written) {
+      stream.write(part, written);
     }
 
     @Override

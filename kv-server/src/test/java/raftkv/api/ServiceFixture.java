@@ -119,7 +119,9 @@ final class ServiceFixture implements AutoCloseable {
     watches = layer.watches();
     node = node(endpoints);
     UserService users = new UserService(service, machine, authenticator, () -> null);
-    shared = new ApiServer.Shared(service, errors, watches, layer.locks(), users);
+    shared =
+        new ApiServer.Shared(
+            service, errors, watches, layer.locks(), users, new ApiServer.OpenCalls());
     api = KvServices.of(node, shared);
     List<ServerServiceDefinition> services = new ArrayList<>(api.services());
     services.addAll(EtcdServices.of(node, shared, new EtcdVersion(EtcdVersion.DEFAULT)).services());
@@ -131,7 +133,8 @@ final class ServiceFixture implements AutoCloseable {
 
   /** Serves a test's own handlers behind the {@link AccessGuard}, which the others run without. */
   ManagedChannel serveWithAccessGuard(ServerServiceDefinition service) {
-    AccessGuard guard = new AccessGuard(node, shared, List.of(api), authenticator, log);
+    AccessGuard guard =
+        new AccessGuard(node, shared, List.of(api), authenticator, log, () -> false);
     return serve(List.of(guard), List.of(service));
   }
 
@@ -169,7 +172,8 @@ final class ServiceFixture implements AutoCloseable {
         timeMarks,
         answer -> answer.accept(Map.of()),
         () -> 0,
-        new HealthMonitor(new NodeId(1), local, HealthMonitor.STALL, () -> {}));
+        new HealthMonitor(new NodeId(1), local, HealthMonitor.STALL, () -> {}),
+        false);
   }
 
   /** Applies every write at the same index with this result. */

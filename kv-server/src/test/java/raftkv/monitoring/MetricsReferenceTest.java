@@ -146,10 +146,14 @@ class MetricsReferenceTest {
             certificateEndMillis,
             0,
             0);
+    return metrics(calls, health).text(facts);
+  }
+
+  private static Metrics metrics(CallMetrics calls, ClusterHealth health) {
     DurationHistogram forces = new DurationHistogram();
     EtcdVersion version = new EtcdVersion(EtcdVersion.DEFAULT);
     NodeId self = new NodeId(1);
-    return new Metrics(self, version, calls, forces, () -> 0, () -> health, forces).text(facts);
+    return new Metrics(self, version, calls, forces, () -> 0, () -> health, forces, () -> false);
   }
 
   private static List<MatchResult> matches(String regex, String text) {

@@ -106,7 +106,8 @@ final class StatusFixture {
         forces,
         () -> freeDiskBytes,
         () -> ClusterHealth.STARTING,
-        new DurationHistogram());
+        new DurationHistogram(),
+        () -> false);
   }
 
   private NodeView view() {

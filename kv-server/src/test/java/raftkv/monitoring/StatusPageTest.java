@@ -150,6 +150,7 @@ class StatusPageTest {
             new NodeReport.Capacity(0, 0, 0, 0, 1 << 10, 3 << 10, 0),
             certificateEndMillis,
             BackupStatus.NONE,
+            false,
             false);
     return new MemberHealth(
         new NodeId(id), "kv" + id + ":9001", VOTER, id == 2, CONNECTED, report, 7L);

@@ -57,7 +57,9 @@ class ProtocolDetectorTest {
         new ServerBootstrap()
             .group(thread)
             .channel(NioServerSocketChannel.class)
-            .handler(initializer(connections, new ProtocolDetector(inbound, http)))
+            .handler(
+                initializer(
+                    connections, new ProtocolDetector(inbound, http, thread::next, thread::next)))
             .childHandler(initializer(new Echo()))
             .bind(InetAddress.getLoopbackAddress(), 0)
             .syncUninterruptibly()

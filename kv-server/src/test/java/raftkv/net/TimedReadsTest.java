@@ -40,7 +40,10 @@ class TimedReadsTest {
   void aConnectionHasItBeforeItsFirstByte() {
     InboundControl inbound =
         new InboundControl(InboundLimits.of(768 << 20, 768 << 20, 1 << 20), why -> {});
-    EmbeddedChannel listener = new EmbeddedChannel(new ProtocolDetector(inbound, null));
+    EmbeddedChannel listener = new EmbeddedChannel();
+    listener
+        .pipeline()
+        .addLast(new ProtocolDetector(inbound, null, listener::eventLoop, listener::eventLoop));
     EmbeddedChannel accepted = new EmbeddedChannel(false, false);
 
     listener.writeInbound(accepted);

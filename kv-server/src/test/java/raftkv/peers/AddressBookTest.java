@@ -89,6 +89,7 @@ final class AddressBookTest {
         one,
         new TreeMap<>(addresses),
         advertised,
+        0,
         List.of(),
         List.of(),
         1,

@@ -128,6 +128,7 @@ final class Hosts {
           self,
           addresses,
           advertised,
+          0,
           contacts,
           founders,
           ++runs,

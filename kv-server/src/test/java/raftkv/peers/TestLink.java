@@ -133,6 +133,7 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
         new NodeId(self),
         peers,
         null,
+        0,
         List.of(),
         List.copyOf(peers.keySet()),
         run,

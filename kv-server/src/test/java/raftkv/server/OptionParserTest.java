@@ -155,6 +155,10 @@ class OptionParserTest {
           --id 1                                             | --port is required
           --id 1 --port 99999                                | port 99999 is out of range
           --id 1 --port 0                                    | port 0 is out of range
+          --id 1 --port 9001 --client-port 70000             | port 70000 is out of range
+          --id 1 --port 9001 --client-port 9001              | --client-port and --port must differ
+          --id 1 --port 9001 --client-port 1 --http-port 1   | --client-port and --http-port must differ
+          --id 1 --port 9001 --shed-without-leader           | needs --client-port
           --id 0 --port 9001                                 | '0' is not a node id
           --id 256 --port 9001                               | '256' is not a node id
           --id x --port 9001                                 | 'x' is not an int

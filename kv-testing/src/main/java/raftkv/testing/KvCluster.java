@@ -67,6 +67,7 @@ public final class KvCluster implements AutoCloseable {
     private int nodes = 1;
     private long memoryBytes = 128L << 20;
     private List<String> options = List.of();
+
     private Function<ClientConfig, KvClient> connector = KvClient::connect;
     private @Nullable Path directory;
 
@@ -74,6 +75,7 @@ public final class KvCluster implements AutoCloseable {
     LongSupplier wallMillis = System::currentTimeMillis;
     Supplier<ReservedPort> ports = ReservedPort::any;
     boolean listsPeers = true;
+    boolean usesClientPorts;
     Duration timeout = Duration.ofSeconds(60);
 
     private Builder() {}
@@ -83,6 +85,7 @@ public final class KvCluster implements AutoCloseable {
       copy.nodes = nodes;
       copy.memoryBytes = memoryBytes;
       copy.options = options;
+      copy.usesClientPorts = usesClientPorts;
       copy.connector = connector;
       copy.directory = directory;
       copy.wallMillis = wallMillis;
@@ -170,7 +173,7 @@ public final class KvCluster implements AutoCloseable {
   private KvCluster(Builder settings) {
     this.settings = settings;
     try {
-      for (int i = 0; i < settings.nodes; i++) {
+      for (int i = 0; i < (settings.usesClientPorts ? 2 : 1) * settings.nodes; i++) {
         ports.add(settings.ports.get());
       }
       // This checks the versions of gRPC and protobuf, which the nodes need too.
@@ -202,7 +205,7 @@ public final class KvCluster implements AutoCloseable {
 
   /** The number of nodes, whether they run or not. */
   public int size() {
-    return ports.size();
+    return settings.nodes;
   }
 
   /** The port of a node. It stays the same across restarts. */
@@ -282,12 +285,18 @@ public final class KvCluster implements AutoCloseable {
   }
 
   EmbeddedNode.Settings nodeSettings(int id, String... options) {
+    List<Integer> ofMembers =
+        ports.stream().skip(ports.size() - size()).map(port -> port.number).toList();
+    Stream<String> clientPort =
+        settings.usesClientPorts ? Stream.of("--client-port", "" + port(id)) : Stream.empty();
     return new EmbeddedNode.Settings(
         id,
-        port(id),
-        settings.listsPeers ? ports.stream().map(port -> port.number).toList() : List.of(),
+        ofMembers.get(checked(id) - 1),
+        settings.listsPeers ? ofMembers : List.of(),
         directory(id),
-        Stream.concat(settings.options.stream(), Stream.of(options)).toList(),
+        Stream.of(clientPort, settings.options.stream(), Stream.of(options))
+            .flatMap(words -> words)
+            .toList(),
         settings.memoryBytes,
         settings.wallMillis);
   }
@@ -351,7 +360,7 @@ public final class KvCluster implements AutoCloseable {
   }
 
   private static boolean isReady(EmbeddedNode.State state) {
-    return state.status().isServing() && state.hasNewestLevel();
+    return state.status().isServing() && state.hasNewestLevel() && !state.isClientPortClosed();
   }
 
   /** Polls the states of all running nodes until the function finds a node's id in them. */

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.proto.etcd.AuthGrpc;
 import raftkv.proto.etcd.AuthStatusRequest;
@@ -268,6 +269,10 @@ class EtcdApiTest {
   }
 
   @Test
+  @DisabledIfSystemProperty(
+      named = "test.clientPort",
+      matches = "true",
+      disabledReason = "the port never opens")
   void nodeWithoutALeaderRefusesOnlyCallsThatRequireOne(@TempDir Path other) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");

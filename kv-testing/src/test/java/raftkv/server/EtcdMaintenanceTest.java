@@ -24,11 +24,13 @@ import raftkv.proto.etcd.AlarmRequest.AlarmAction;
 import raftkv.proto.etcd.AlarmResponse;
 import raftkv.proto.etcd.AlarmType;
 import raftkv.proto.etcd.CompactionRequest;
+import raftkv.proto.etcd.HashKVRequest;
 import raftkv.proto.etcd.HashRequest;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.MaintenanceGrpc;
 import raftkv.proto.etcd.PutRequest;
 import raftkv.proto.etcd.RangeRequest;
+import raftkv.proto.etcd.SnapshotRequest;
 import raftkv.proto.etcd.StatusRequest;
 import raftkv.proto.etcd.StatusResponse;
 import raftkv.testing.Internals;
@@ -64,7 +66,11 @@ class EtcdMaintenanceTest {
   void theConfiguredVersionIsReportedEverywhere() throws IOException {
     assertThat(emptyStatus.getVersion()).isEqualTo("3.9.2");
     assertThat(emptyStatus.getStorageVersion()).isEqualTo("3.9.0");
-    assertThat(page("/version")).isEqualTo("{\"etcdserver\":\"3.9.2\",\"etcdcluster\":\"3.9.0\"}");
+    MaintenanceGrpc.newBlockingStub(channel)
+        .snapshot(SnapshotRequest.getDefaultInstance())
+        .forEachRemaining(part -> assertThat(part.getVersion()).isEqualTo("3.9.0"));
+    assertThat(page("/version"))
+        .isEqualTo("{\"etcdserver\":\"3.9.2\",\"etcdcluster\":\"3.9.0\",\"storage\":\"3.9.0\"}");
     assertThat(page("/metrics")).contains("etcd_server_version{server_version=\"3.9.2\"} 1");
   }
 
@@ -118,6 +124,23 @@ class EtcdMaintenanceTest {
     assertThat(kv.range(past).getKvs(0).getVersion()).isEqualTo(1);
     assertThatThrownBy(() -> kv.compact(CompactionRequest.getDefaultInstance()))
         .hasMessageEndingWith("required revision has been compacted");
+
+    kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    HashKVRequest newest = HashKVRequest.getDefaultInstance();
+    assertThat(MaintenanceGrpc.newBlockingStub(channel).hashKV(newest).getCompactRevision())
+        .isEqualTo(revision);
+  }
+
+  @Test
+  void historyDoesNotCountAgainstTheQuota() {
+    var maintenance = MaintenanceGrpc.newBlockingStub(channel);
+    put("rewritten");
+    long before = maintenance.status(StatusRequest.getDefaultInstance()).getDbSize();
+
+    put("rewritten");
+
+    assertThat(maintenance.status(StatusRequest.getDefaultInstance()).getDbSize())
+        .isEqualTo(before);
   }
 
   /** etcdctl 3.6 divides by the size. */

@@ -73,6 +73,7 @@ class HttpTlsTest {
     options.add("--tls-ca=" + own.resolve("ca.crt"));
     cluster = Internals.clusterIn(directory, 1).build();
     cluster.startNode(1, options.toArray(new String[0]));
+    cluster.awaitReady();
   }
 
   private int plainStatus() throws IOException {

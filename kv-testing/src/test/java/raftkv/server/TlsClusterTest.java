@@ -31,6 +31,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.api.AccessTable;
 import raftkv.client.ClientConfig;
@@ -176,6 +177,10 @@ class TlsClusterTest {
   }
 
   @Test
+  @DisabledIfSystemProperty(
+      named = "test.clientPort",
+      matches = "true",
+      disabledReason = "no peer service")
   void onlyMembersMaySpeakAsMembers() {
     FetchLogRequest ofTwo = FetchLogRequest.newBuilder().setSender(2).setReceiver(1).build();
 
@@ -200,6 +205,9 @@ class TlsClusterTest {
       CallerIdentity caller = new CallerIdentity(true, holder.getValue());
       ManagedChannel channel = channel(1, holder.getKey());
       for (MethodDescriptor<?, ?> method : AccessTable.methods()) {
+        if (!Internals.serves(method.getFullMethodName())) {
+          continue;
+        }
         if (AccessTable.refuses(method, caller)) {
           refused.add(FirstResponse.of(channel, method, Duration.ofSeconds(60)));
         } else {

@@ -17,7 +17,15 @@ public final class Internals {
   /** The time of tokens and the audit log. It stands still, so no key rotates during a test. */
   public static final long WALL_MILLIS = 1_800_000_000_000L;
 
+  /** Set by {@code e2e/client-port}. */
+  private static final boolean USES_CLIENT_PORTS = Boolean.getBoolean("test.clientPort");
+
   private Internals() {}
+
+  /** Whether the ports of a cluster from {@link #clusterIn} have this method. */
+  public static boolean serves(String fullMethodName) {
+    return !USES_CLIENT_PORTS || !fullMethodName.startsWith("raft.");
+  }
 
   /** A cluster whose files outlive it, with room for tests of large and numerous requests. */
   public static KvCluster.Builder clusterIn(Path directory, int nodes) {
@@ -29,7 +37,18 @@ public final class Internals {
     KvCluster.Builder builder =
         KvCluster.builder().directory(directory).nodes(nodes).memoryPerNode(768L << 20);
     builder.wallMillis = wallMillis;
+    builder.usesClientPorts = USES_CLIENT_PORTS;
     return builder;
+  }
+
+  /** A cluster whose ports and channels are those of {@code --client-port}. */
+  public static KvCluster.Builder withClientPorts(KvCluster.Builder builder) {
+    builder.usesClientPorts = true;
+    return builder;
+  }
+
+  public static EmbeddedNode node(KvCluster cluster, int id) {
+    return cluster.running().get(id).embedded();
   }
 
   /** Stopped nodes without {@code --peers}, for clusters that grow by {@code --join}. */

@@ -57,7 +57,7 @@ public final class Cluster implements AutoCloseable {
       created.add(new NodeProcess(id, port, directory.resolve("node" + id), peers, moreOptions));
     }
     nodes = List.copyOf(created);
-    observer = connect();
+    observer = connect(config(nodes.stream().map(NodeProcess::memberEndpoint).toList()));
   }
 
   /** Creates a cluster under the directory without starting its nodes. */
@@ -111,7 +111,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Starts a new node with {@code --join}, and expects it to become a member. */
   public void join(NodeProcess node, String... options) {
-    node.join(endpoints(), options);
+    node.join(nodes.stream().map(NodeProcess::memberEndpoint).toList(), options);
     nodes =
         Stream.concat(nodes.stream(), Stream.of(node))
             .sorted(Comparator.comparingInt(NodeProcess::id))
@@ -182,7 +182,8 @@ public final class Cluster implements AutoCloseable {
 
   private void reconnect() {
     observer.close();
-    observer = builder(config(created.stream().map(NodeProcess::endpoint).toList())).connect();
+    observer =
+        builder(config(created.stream().map(NodeProcess::memberEndpoint).toList())).connect();
   }
 
   /** Creates a client that talks to one node only. The caller closes it. */
@@ -298,7 +299,10 @@ public final class Cluster implements AutoCloseable {
   }
 
   private static boolean follows(@Nullable StatusResponse status, long index) {
-    return status != null && status.getLeaderId() != 0 && status.getAppliedIndex() >= index;
+    return status != null
+        && status.getLeaderId() != 0
+        && status.getAppliedIndex() >= index
+        && !status.getClientPortClosed();
   }
 
   /** Repeats a question until its answer is not null, and returns the answer. */

@@ -30,6 +30,9 @@ public final class NodeProcess {
   private static final String HEAP = "192m";
   private static final String QUICK_COMPILER = "-XX:TieredStopAtLevel=1";
 
+  /** Whether all nodes get a client port, which is then their {@link #endpoint}. */
+  private static final boolean USES_CLIENT_PORT = Boolean.getBoolean("test.clientPort");
+
   private final int id;
   private final int port;
   private final String name;
@@ -40,6 +43,7 @@ public final class NodeProcess {
   private @Nullable Path otherHome;
   private List<String> programOptions = List.of();
   private String heap = System.getenv().getOrDefault("KV_HEAP", HEAP);
+  private int clientPort;
   private int openFiles;
   private int runs;
 
@@ -57,6 +61,16 @@ public final class NodeProcess {
     String ports = String.join(",", peers.stream().map(String::valueOf).toList());
     this.clusterOptions = peers.isEmpty() ? List.of() : List.of("--peers", ports);
     this.moreOptions = moreOptions;
+    if (USES_CLIENT_PORT) {
+      useClientPort();
+    }
+  }
+
+  /** Gives the node a client port from the next start on, and makes that its {@link #endpoint}. */
+  public void useClientPort() {
+    if (clientPort == 0) {
+      clientPort = Installation.freePorts(1).get(0);
+    }
   }
 
   /** The node's id. */
@@ -71,7 +85,12 @@ public final class NodeProcess {
 
   /** The node's address for clients. */
   public String endpoint() {
-    return "localhost:" + port();
+    return clientPort == 0 ? memberEndpoint() : "localhost:" + clientPort;
+  }
+
+  /** The address of its {@code --port}, which responds whatever the node's condition. */
+  public String memberEndpoint() {
+    return "localhost:" + port;
   }
 
   /** The node's data directory. */
@@ -121,6 +140,7 @@ public final class NodeProcess {
     Path program =
         otherHome == null ? Installation.launcher("kv-server") : otherHome.resolve("bin/kv-server");
     return Launcher.node(program, id, port, dataDirectory())
+        .with(clientPort == 0 ? List.of() : List.of("--client-port", "" + clientPort))
         .with(clusterOptions)
         .with(moreOptions)
         .with(programOptions);

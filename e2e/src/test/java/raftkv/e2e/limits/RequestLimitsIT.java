@@ -160,7 +160,7 @@ class RequestLimitsIT {
     }
   }
 
-  /** Responses that fit the budget take turns. One that never fits is rejected, not shortened. */
+  /** Responses that fit the budget take turns. One that never fits is sent while it is read. */
   @Test
   void responseSizeWithinAndBeyondTheBudget() {
     Connection node = CLUSTER.connect(Api.ETCD);
@@ -170,7 +170,7 @@ class RequestLimitsIT {
     List<Integer> listed = Bulk.send(4, 4, i -> CLUSTER.connect(Api.ETCD).list(fitting));
 
     assertThat(listed).containsOnly(450);
-    assertRejected(Code.RESOURCE_EXHAUSTED, node.list(DATA));
+    assertThat(node.list(DATA).join()).isEqualTo(600);
     assertThat(CLUSTER.connect(Api.KV).list(DATA).join()).as("in pages").isEqualTo(600);
   }
 

@@ -13,6 +13,7 @@ public record Condition(Kind kind, String detail) {
   public static final Condition HEALTHY = new Condition(Kind.HEALTHY);
 
   private static final String SEPARATOR = ": ";
+  private static final String NO_SPACE = "no disk space for a snapshot, ";
 
   /**
    * The kinds of conditions. Their texts are released and must not change. A new kind needs a row
@@ -80,6 +81,11 @@ public record Condition(Kind kind, String detail) {
         });
   }
 
+  /** The condition of a node that cannot receive the snapshot that it needs. */
+  public static Condition noSpaceForSnapshot(String missingBytes) {
+    return new Condition(Kind.RECOVERING, NO_SPACE + missingBytes + " missing");
+  }
+
   /** The inverse of {@link #text}, for the status of a peer or the detail of a refusal. */
   public static Condition parse(String text) {
     for (Kind kind : Kind.values()) {
@@ -118,6 +124,11 @@ public record Condition(Kind kind, String detail) {
   /** Whether a {@link Shortage} keeps the node from appending to its log. */
   public boolean isShortage() {
     return kind == Kind.DISK_FULL || kind == Kind.OUT_OF_DESCRIPTORS || kind == Kind.OUT_OF_MEMORY;
+  }
+
+  /** Whether the node would catch up if its disk had more space. */
+  public boolean lacksSpaceForSnapshot() {
+    return kind == Kind.RECOVERING && detail.startsWith(NO_SPACE);
   }
 
   /** On a leader: whether it has lost contact with its quorum. */

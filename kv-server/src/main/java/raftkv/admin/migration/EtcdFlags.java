@@ -28,7 +28,7 @@ public final class EtcdFlags {
           new Row("--config-file", "use --config, a file of name = value lines"),
           new Row(
               "--listen-client-urls --listen-client-http-urls --listen-peer-urls",
-              "use --listen and --port; clients and peers share one port"),
+              "use --listen, with --client-port for clients and --port for peers"),
           new Row("--advertise-client-urls --initial-advertise-peer-urls", "use --advertise"),
           new Row("--initial-cluster", "use --peers 1=host:port,2=host:port,..."),
           new Row(

@@ -8,8 +8,8 @@ import raftkv.address.NodeAddress;
 import raftkv.admin.etcd.EtcdMember;
 
 /**
- * Translates members and addresses. Each node takes over its member's host and client port, so that
- * clients keep their endpoints.
+ * Translates members and addresses. Each node takes over its member's host and ports, so that
+ * clients keep their endpoints, and firewalls their rules.
  *
  * <p>The members come from the snapshot, because {@code --initial-cluster} is outdated after any
  * membership change. They are numbered by name, voters first, so the checks of all members agree.
@@ -31,6 +31,9 @@ final class Network {
   private final NodeAddress advertised;
   private final int port;
 
+  /** Whether the node gets etcd's peer port as {@code --port}, and a {@code --client-port}. */
+  private final boolean hasTwoPorts;
+
   Network(EtcdConfig etcd, List<EtcdMember> all, Plan plan) {
     this.etcd = etcd;
     this.plan = plan;
@@ -49,8 +52,21 @@ final class Network {
     List<Integer> ports = clientUrls.stream().map(url -> url.address().port()).toList();
     this.port =
         ports.isEmpty() || ports.contains(advertised.port()) ? advertised.port() : ports.get(0);
+    this.hasTwoPorts = canKeepBothPorts();
     etcd.skip("advertise-client-urls", "initial-advertise-peer-urls", "initial-cluster");
     etcd.skip("initial-cluster-state", "initial-cluster-token");
+  }
+
+  /**
+   * A client port cannot be advertised under another number, as a port mapping needs. A single
+   * member's peer port is usually closed to other machines, and would now serve their clients.
+   */
+  private boolean canKeepBothPorts() {
+    int peerPort = best(self, self.peerUrls()).port();
+    return hasPeers()
+        && port == advertised.port()
+        && port != peerPort
+        && peerUrls.stream().anyMatch(url -> url.address().port() == peerPort);
   }
 
   private EtcdMember findSelf(String name) {
@@ -95,6 +111,9 @@ final class Network {
 
   /** Behind a port mapping, the others' ports are unknown, and are taken to be like this one's. */
   private NodeAddress peerAddress(EtcdMember member) {
+    if (hasTwoPorts) {
+      return best(member, member.peerUrls());
+    }
     int its = port == advertised.port() ? clientAddress(member).port() : port;
     return new NodeAddress(best(member, member.peerUrls()).host(), its);
   }
@@ -134,10 +153,15 @@ final class Network {
 
   void translate() {
     plan.set("id", id());
-    plan.set("port", port);
+    int ownPort = hasTwoPorts ? peerAddress(self).port() : port;
+    plan.set("port", ownPort);
+    if (hasTwoPorts) {
+      plan.set("client-port", port);
+    }
     plan.set("listen", listenHost());
-    if (!hasPeers() || self.isLearner() || !advertised.equals(peerAddress(self))) {
-      plan.set("advertise", self.isLearner() ? peerAddress(self) : advertised);
+    NodeAddress forClients = hasTwoPorts ? new NodeAddress(advertised.host(), ownPort) : advertised;
+    if (!hasPeers() || self.isLearner() || !forClients.equals(peerAddress(self))) {
+      plan.set("advertise", self.isLearner() ? peerAddress(self) : forClients);
     }
     if (hasPeers()) {
       translateMembers();
@@ -172,21 +196,36 @@ final class Network {
           "etcd advertises port %d but listens on %d. Check that the nodes reach each other on %d."
               .formatted(advertised.port(), port, port));
     }
-    plan.change("Peers connect to the client port, so firewalls must allow that between members.");
+    plan.change(
+        hasTwoPorts
+            ? ("Port %d also serves clients, under the same rules as port %d. "
+                    + "Ask it for the status of a node that has closed its client port.")
+                .formatted(peerAddress(self).port(), port)
+            : "Peers connect to the client port, so firewalls must allow that between members.");
   }
 
   private void checkListeners() {
     for (Url url : clientUrls) {
       if (url.address().port() != port) {
-        plan.block("A node has one port. Move the clients of " + url + " to port " + port + ".");
+        plan.block(
+            "A node has one port for clients. Move the clients of "
+                + url
+                + " to port "
+                + port
+                + ".");
       }
     }
     if (Url.isWider(listenHost(), clientUrls)) {
       plan.risk(
           CLIENT_URLS,
           ("etcd accepts clients only at %s. A node has one address for clients and peers, so it"
-                  + " would listen on %s. Restrict port %d with a firewall.")
-              .formatted(clientUrls, listenHost(), port));
+                  + " would listen on %s. Restrict %s with a firewall.")
+              .formatted(
+                  clientUrls,
+                  listenHost(),
+                  hasTwoPorts
+                      ? "ports " + port + " and " + peerAddress(self).port()
+                      : "port " + port));
     }
   }
 

@@ -29,12 +29,14 @@ final class EtcdNode {
   final KvStateMachine machine;
   final KvService service;
   final Errors errors;
+  final ApiServer.OpenCalls open;
 
   EtcdNode(ApiServer.Node node, ApiServer.Shared shared) {
     this.requests = node.requests();
     this.machine = node.machine();
     this.service = shared.service();
     this.errors = shared.errors();
+    this.open = shared.open();
   }
 
   /** Creates the unary call whose handler is running, and whose request is small. */

@@ -32,12 +32,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /** A response, including the transport's objects for it, which outweigh its 50 bytes. */
   private static final int RESPONSE_BYTES = 256;
 
-  /** All keep-alive streams of a node. */
+  /** All keep-alive streams of a port. */
   static final class Registry {
     private final Set<KeepAliveStream> open = new LinkedHashSet<>();
-
-    /** The renewals of all streams, which together must not fill the node's inbox. */
-    private int inFlight;
 
     /**
      * Ends the open streams, so that clients renew elsewhere before their next keep-alive is due.
@@ -82,7 +79,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
     Renewal renewal = new Renewal(request.getID());
     window.add(renewal);
-    registry.inFlight++;
+    node.open.renewals++;
     long deadline = node.requests.nowNanos() + RequestDeadline.DEFAULT_NANOS;
     node.service.lease(
         new LeaseRequest(request.getID(), true, deadline),
@@ -107,7 +104,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     if (ended) {
       return;
     }
-    boolean hasSpace = window.size() < (registry.inFlight < NODE_WINDOW ? WINDOW : 1);
+    boolean hasSpace = window.size() < (node.open.renewals < NODE_WINDOW ? WINDOW : 1);
     if (halfClosed && window.isEmpty()) {
       end();
       responses.onCompleted();
@@ -186,7 +183,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private void settle() {
       if (!settled) {
         settled = true;
-        registry.inFlight--;
+        node.open.renewals--;
       }
     }
   }

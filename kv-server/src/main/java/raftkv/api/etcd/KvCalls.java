@@ -13,6 +13,7 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import raftkv.api.Call;
+import raftkv.api.GuardedCall;
 import raftkv.api.ServiceMethods;
 import raftkv.proto.etcd.CompactionRequest;
 import raftkv.proto.etcd.CompactionResponse;
@@ -36,9 +37,11 @@ import raftkv.state.model.TxnStep;
 /** etcd's service KV. */
 final class KvCalls implements KVGrpc.AsyncService, BindableService {
   private final EtcdNode node;
+  private final long maxResponseBytes;
 
   KvCalls(EtcdNode node) {
     this.node = node;
+    this.maxResponseBytes = node.service.budget().limits().maxResponseBytes();
   }
 
   @Override
@@ -64,6 +67,7 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
 
   private void read(RangeRequest request, StreamObserver<WireMessage> observer) {
     Call<WireMessage> call = node.call(request, observer);
+    GuardedCall<?, ?> guarded = GuardedCall.current();
     refusing(
         call,
         () -> {
@@ -78,8 +82,16 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
               (view, header) -> {
                 view.requireReached(revision);
                 RangeResult range = view.range(query, revision);
-                return RangeResponses.range(range, keysOnly, header)
-                    .reading(keysOnly ? List.of() : range.entries());
+                WireMessage response = RangeResponses.range(range, keysOnly, header);
+                if (response.size() > maxResponseBytes
+                    && query.isSequential()
+                    && guarded.canSendParts()) {
+                  PacedRange.Plan plan =
+                      PacedRange.Plan.of(request, query, range, header, response.size());
+                  throw new Call.ContinuationException(
+                      () -> new PacedRange(node, call, guarded, plan).start());
+                }
+                return response.reading(keysOnly ? List.of() : range.entries());
               });
         });
   }

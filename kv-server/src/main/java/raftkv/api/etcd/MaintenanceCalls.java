@@ -61,7 +61,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
         node.requests,
         loop,
         observer,
-        new SnapshotMessages(node::header),
+        new SnapshotMessages(node::header, version),
         EtcdErrors::of,
         local.backups()::backupCompleted);
   }
@@ -73,7 +73,8 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
 
   private StatusResponse status(NodeStatus status) {
     NodeView raft = status.raft();
-    long bytes = Math.max(MIN_DB_SIZE, node.machine.liveBytes() + node.machine.historyBytes());
+    // Without the history, which the quota does not count either.
+    long bytes = Math.max(MIN_DB_SIZE, node.machine.liveBytes());
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(node.header())
@@ -198,6 +199,7 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
               HashKVResponse.newBuilder()
                   .setHeader(header)
                   .setHash(hash(view, revision))
+                  .setCompactRevision(view.oldestIndex())
                   .setHashRevision(revision)
                   .build());
         });

@@ -30,8 +30,8 @@ import raftkv.state.model.Rejection;
  * stream, as in etcd. Owned by the loop.
  */
 final class RangeStream implements Responder<RangeStream.Page> {
-  private static final int PAGE_KEYS = 1_000;
-  private static final int PAGE_BYTES = 512 << 10;
+  static final int PAGE_KEYS = 1_000;
+  static final int PAGE_BYTES = 512 << 10;
 
   /**
    * A message, and where the next one starts.

@@ -20,13 +20,15 @@ final class SnapshotMessages implements BackupStream.Messages<SnapshotResponse> 
   private static final int DIGEST_BYTES = 32;
 
   private final Supplier<ResponseHeader> header;
+  private final EtcdVersion version;
   private final MessageDigest digest = Sha256.digest();
   private ResponseHeader answeredBy = ResponseHeader.getDefaultInstance();
   private int padding;
   private long remaining;
 
-  SnapshotMessages(Supplier<ResponseHeader> header) {
+  SnapshotMessages(Supplier<ResponseHeader> header, EtcdVersion version) {
     this.header = header;
+    this.version = version;
   }
 
   @Override
@@ -57,6 +59,7 @@ final class SnapshotMessages implements BackupStream.Messages<SnapshotResponse> 
         .setHeader(answeredBy)
         .setRemainingBytes(remaining)
         .setBlob(blob)
+        .setVersion(version.cluster())
         .build();
   }
 }

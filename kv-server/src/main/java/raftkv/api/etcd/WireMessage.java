@@ -13,9 +13,11 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.raft.Bytes;
 import raftkv.service.Draft;
 import raftkv.state.model.KvEntry;
 
@@ -71,6 +73,17 @@ record WireMessage(long size, Writer writer) {
   /** This message as a response that reads the values of these entries when it is serialized. */
   Draft<WireMessage> reading(List<KvEntry> entries) {
     return new Draft<>(entries, size, () -> this);
+  }
+
+  /** Serializes a message that is known to be small. */
+  Bytes toBytes() {
+    byte[] bytes = new byte[Math.toIntExact(size)];
+    try {
+      writer.writeTo(CodedOutputStream.newInstance(bytes));
+    } catch (IOException wrongSize) {
+      throw new UncheckedIOException(wrongSize);
+    }
+    return Bytes.wrap(bytes);
   }
 
   /** The message that has this one as its only field. */

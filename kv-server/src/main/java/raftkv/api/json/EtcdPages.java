@@ -19,6 +19,7 @@ final class EtcdPages {
     JsonObject version = new JsonObject();
     version.addProperty("etcdserver", reported.server());
     version.addProperty("etcdcluster", reported.cluster());
+    version.addProperty("storage", reported.cluster());
     exchange.respond(new Head(200, JsonError.JSON), Content.of(version.toString()));
   }
 

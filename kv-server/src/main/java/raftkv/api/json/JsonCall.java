@@ -2,7 +2,6 @@ package raftkv.api.json;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
-import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -10,7 +9,6 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
-import java.io.ByteArrayInputStream;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +19,7 @@ import raftkv.net.http.Exchange;
 import raftkv.net.http.RequestBody;
 import raftkv.net.inbound.Http1Call;
 import raftkv.net.inbound.Http1Reservation;
+import raftkv.net.inbound.WireRequest;
 
 /**
  * An HTTP request as a gRPC call. It keeps gRPC's contract with the handler: callbacks never nest,
@@ -108,7 +107,8 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
       byte[] wire = requests.remove();
       demand--;
       tracer.inboundMessageRead(delivered++, wire.length, wire.length);
-      callHandler(() -> handler.onMessage(getMethodDescriptor().parseRequest(new Wire(wire))));
+      callHandler(
+          () -> handler.onMessage(getMethodDescriptor().parseRequest(new WireRequest(wire))));
     }
     deliveryDue = false;
     if (status == null && requests.isEmpty() && !halfClosed) {
@@ -231,13 +231,6 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
   @Override
   public MethodDescriptor<Q, A> getMethodDescriptor() {
     return endpoint.method().getMethodDescriptor();
-  }
-
-  /** For a stream of unknown length, protobuf would allocate 4 KiB per request. */
-  private static final class Wire extends ByteArrayInputStream implements KnownLength {
-    Wire(byte[] bytes) {
-      super(bytes);
-    }
   }
 
   /** The call as the metrics see it. */

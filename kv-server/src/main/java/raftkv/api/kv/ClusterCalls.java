@@ -85,11 +85,11 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   private final StatusMessages statuses;
   private final HealthMonitor health;
 
-  ClusterCalls(ApiServer.Node node, DataRequests data) {
+  ClusterCalls(ApiServer.Node node, DataRequests data, ApiServer.OpenCalls open) {
     this.data = data;
     this.requests = node.requests();
     this.members = new MemberCalls(node.requests(), data, new MemberMessages(node.endpoints()));
-    this.logs = new LogStreams(node, data);
+    this.logs = new LogStreams(node, data, open);
     this.activity = new ActivityCalls(data);
     this.machine = node.machine();
     this.endpoints = node.endpoints();

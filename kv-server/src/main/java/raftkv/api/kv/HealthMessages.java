@@ -41,7 +41,8 @@ final class HealthMessages {
         status.hasDiskFreeBytes() ? capacity(status) : null,
         status.getCertificateEndMs(),
         backups(status),
-        status.getAuthEnabled() && !status.getTlsRequired());
+        status.getAuthEnabled() && !status.getTlsRequired(),
+        status.getClientPortClosed());
   }
 
   private static BackupStatus backups(StatusResponse status) {

@@ -57,12 +57,13 @@ final class LogStreams {
   private final DataRequests data;
   private final LongSupplier wallMillis;
   private final TimeMarks pastTimes;
-  private int open;
+  private final ApiServer.OpenCalls open;
 
   /** The time is 0 if the node could not confirm that it is current. */
   private record Mark(long index, @Nullable StateHash hash, long timeMillis) {}
 
-  LogStreams(ApiServer.Node node, DataRequests data) {
+  LogStreams(ApiServer.Node node, DataRequests data, ApiServer.OpenCalls open) {
+    this.open = open;
     this.requests = node.requests();
     this.machine = node.machine();
     this.loop = node.loop();
@@ -73,7 +74,7 @@ final class LogStreams {
 
   /** Starts a stream, inside the call's handler. */
   void open(FollowLogRequest request, ServerCallStreamObserver<FollowLogResponse> client) {
-    open++;
+    open.logStreams++;
     Stream stream = new Stream(request.getAfterIndex(), client);
     client.setOnCancelHandler(stream::close);
     client.setOnCloseHandler(stream::close);
@@ -81,7 +82,7 @@ final class LogStreams {
     stream.run(
         () -> {
           InvalidRequest.unlessNumber(request.getAfterIndex(), "after_index");
-          if (open > MAX_STREAMS) {
+          if (open.logStreams > MAX_STREAMS) {
             stream.refuse(Refusal.overloaded("concurrent log streams"));
           } else {
             stream.check();
@@ -254,7 +255,7 @@ final class LogStreams {
     void close() {
       if (!closed) {
         closed = true;
-        open--;
+        open.logStreams--;
       }
     }
   }

@@ -80,6 +80,7 @@ record StatusMessages(ApiServer.Node node) {
         .setCertificateEndMs(node.certificateEndMillis().getAsLong())
         .setTlsRequired(node.endpoints().requireTls())
         .setMonitoringUrl(local.monitoringUrl())
+        .setClientPortClosed(local.isClientPortClosed())
         .setDiskFreeBytes(local.freeDiskBytes())
         .setLastBackupMs(backups.lastBackupMillis())
         .setBackups(HealthMessages.message(backups));

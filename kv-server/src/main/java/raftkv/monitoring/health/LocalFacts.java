@@ -10,6 +10,7 @@ public final class LocalFacts {
   private final LongSupplier wallMillis;
   private final BackupTracker backups;
   private volatile long freeDiskBytes;
+  private volatile boolean isClientPortClosed;
 
   /**
    * Measures the disk for the first time.
@@ -34,6 +35,15 @@ public final class LocalFacts {
   /** The free space at the last check, so that the event loop never waits for the disk. */
   public long freeDiskBytes() {
     return freeDiskBytes;
+  }
+
+  /** Whether the node has a client port that accepts no connections at present. */
+  public boolean isClientPortClosed() {
+    return isClientPortClosed;
+  }
+
+  public void setClientPortClosed(boolean isClosed) {
+    isClientPortClosed = isClosed;
   }
 
   public BackupTracker backups() {

@@ -11,6 +11,7 @@ import raftkv.node.contract.Condition;
  * @param certificateEndMillis when its certificate expires, in Unix time; 0 if none is known
  * @param backups what it knows about the cluster's backups
  * @param acceptsPlaintextPasswords whether authentication is on, but clients need not use TLS
+ * @param isClientPortClosed false if it has no client port
  */
 public record NodeReport(
     String version,
@@ -21,7 +22,12 @@ public record NodeReport(
     @Nullable Capacity capacity,
     long certificateEndMillis,
     BackupStatus backups,
-    boolean acceptsPlaintextPasswords) {
+    boolean acceptsPlaintextPasswords,
+    boolean isClientPortClosed) {
+  /** Whether clients that leave another node would be served here. */
+  public boolean takesClients() {
+    return condition.isServing() && !isClientPortClosed;
+  }
 
   /** Whether it serves and can append to its log, so that it can stand in for a failed voter. */
   boolean isWorking() {

@@ -155,7 +155,7 @@ final class HttpConnection extends ChannelDuplexHandler {
     } else {
       int maxBytes = length < 0 ? limits.bodyBytes() : (int) length;
       incoming = new Incoming(request, new RequestBody(budget, maxBytes));
-      pauseUntilGranted(incoming.body().reserveIfLarge(length));
+      pauseUntilGranted(incoming.body().reserveIfLarge(length, channel.eventLoop()));
       keepAlive &=
           head.protocolVersion().equals(HttpVersion.HTTP_1_1) && HttpUtil.isKeepAlive(head);
       if (HttpUtil.is100ContinueExpected(head)) {
@@ -172,7 +172,7 @@ final class HttpConnection extends ChannelDuplexHandler {
     } else if (part instanceof LastHttpContent) {
       handle(request.head(), beginResponse(request.body()));
     } else {
-      pauseUntilGranted(request.body().reserveIfLarge(request.body().size()));
+      pauseUntilGranted(request.body().reserveIfLarge(request.body().size(), channel.eventLoop()));
     }
   }
 

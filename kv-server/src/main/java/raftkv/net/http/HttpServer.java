@@ -19,6 +19,7 @@ public final class HttpServer {
   private final HttpLimits limits;
   private final HttpHandler handler;
   private final RequestBody.Budget budget;
+  private final ScheduledExecutorService thread;
   private final LongSupplier wallMillis;
   private final Map<Channel, HttpConnection> connections = new HashMap<>();
 
@@ -38,13 +39,33 @@ public final class HttpServer {
       ScheduledExecutorService thread,
       LongSupplier wallMillis,
       @Nullable InboundControl inbound) {
+    this(
+        limits,
+        new RequestBody.Budget(limits.bufferedBytes(), inbound),
+        handler,
+        thread,
+        wallMillis);
+  }
+
+  private HttpServer(
+      HttpLimits limits,
+      RequestBody.Budget budget,
+      HttpHandler handler,
+      ScheduledExecutorService thread,
+      LongSupplier wallMillis) {
     this.limits = limits;
+    this.thread = thread;
     this.handler = handler;
     this.wallMillis = wallMillis;
-    this.budget = new RequestBody.Budget(limits.bufferedBytes(), inbound);
+    this.budget = budget;
     var unused =
         thread.scheduleWithFixedDelay(
             this::checkTimeouts, CHECK_SECONDS, CHECK_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Returns a server on the same thread that shares this one's memory for requests. */
+  public HttpServer forAnotherPort(HttpHandler other) {
+    return new HttpServer(limits, budget, other, thread, wallMillis);
   }
 
   /** Serves HTTP on a connection, after the handlers that it already has. */

@@ -1,6 +1,7 @@
 package raftkv.net.http;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -40,11 +41,11 @@ public final class RequestBody {
    *
    * @return the new reservation, or null if none is needed now
    */
-  @Nullable Http1Reservation reserveIfLarge(long knownBytes) {
+  @Nullable Http1Reservation reserveIfLarge(long knownBytes, EventExecutor thread) {
     if (budget.node == null || reservation != null || knownBytes <= Http1Reservation.EXEMPT_BYTES) {
       return null;
     }
-    reservation = new Http1Reservation(budget.node, maxBytes);
+    reservation = new Http1Reservation(budget.node, maxBytes, thread);
     return reservation;
   }
 

@@ -19,6 +19,11 @@ final class CallCounts {
     }
   }
 
+  /** The calls of members are not counted. */
+  boolean isEmpty() {
+    return streams == 0 && shortCalls == 0;
+  }
+
   int streams() {
     return streams;
   }

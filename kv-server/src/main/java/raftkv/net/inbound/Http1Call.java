@@ -3,12 +3,14 @@ package raftkv.net.inbound;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.raft.Bytes;
 
 /** The only call of an HTTP/1.1 connection, as the node's limits see it. */
 public final class Http1Call implements StartingCall {
 
   private final InboundControl node;
   private final Runnable reset;
+  private final CallCounts counts = new CallCounts();
   private Runnable onProgress = () -> {};
   private @Nullable CallKind counted;
 
@@ -20,21 +22,15 @@ public final class Http1Call implements StartingCall {
 
   /** Runs the guards, which find this call through {@link raftkv.ports.ConnectionLimit}. */
   public void start(Runnable guards) {
-    node.starting = this;
-    try {
-      guards.run();
-    } finally {
-      node.starting = null;
-    }
+    node.whileStarting(this, guards);
   }
 
   /** The request has arrived completely, so it is never dropped with {@code reject}. */
   @Override
   public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
-    String exceeded = new CallCounts().exceededBy(kind, node.calls, node.limits);
+    String exceeded = node.tryCount(kind, counts);
     if (exceeded == null) {
       counted = kind;
-      node.calls.add(kind, 1);
     }
     return exceeded;
   }
@@ -63,6 +59,11 @@ public final class Http1Call implements StartingCall {
   public void flush() {}
 
   @Override
+  public void write(Bytes part, Runnable written) {
+    throw new UnsupportedOperationException("JSON is printed from a whole message");
+  }
+
+  @Override
   public void reset() {
     reset.run();
   }
@@ -70,7 +71,7 @@ public final class Http1Call implements StartingCall {
   /** Stops counting the call. Idempotent. */
   public void end() {
     if (counted != null) {
-      node.calls.add(counted, -1);
+      node.uncount(counted, counts);
       counted = null;
     }
   }

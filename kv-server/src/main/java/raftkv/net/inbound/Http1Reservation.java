@@ -1,5 +1,7 @@
 package raftkv.net.inbound;
 
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+
 /**
  * The memory for one large HTTP/1.1 request. It comes from the same budget as that of large gRPC
  * requests, so that both protocols take turns and together never overflow the node's queues.
@@ -10,13 +12,14 @@ public final class Http1Reservation {
   public static final int EXEMPT_BYTES = 32 << 10;
 
   private final InboundBudget budget;
-  private final Claim claim = new Claim();
+  private final Claim claim;
   private Runnable onGranted = () -> {};
   private boolean granted;
 
-  /** Requests the memory, which may be granted immediately. */
-  public Http1Reservation(InboundControl node, int bytes) {
+  /** Requests the memory for a connection on that thread. It may be granted immediately. */
+  public Http1Reservation(InboundControl node, int bytes, EventExecutor thread) {
     this.budget = node.budget;
+    this.claim = new Claim(new InboundBudget.Account(thread));
     budget.reserve(claim, bytes);
   }
 
@@ -36,8 +39,12 @@ public final class Http1Reservation {
   }
 
   private final class Claim implements InboundBudget.Holder {
-    private final InboundBudget.Account account = new InboundBudget.Account();
+    private final InboundBudget.Account account;
     private boolean checkedBefore;
+
+    Claim(InboundBudget.Account account) {
+      this.account = account;
+    }
 
     @Override
     public InboundBudget.Account account() {

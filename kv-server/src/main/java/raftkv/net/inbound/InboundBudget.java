@@ -1,5 +1,6 @@
 package raftkv.net.inbound;
 
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -7,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * before its client may send all of it; connections take turns. The <em>backlog</em> is what
  * clients have sent unasked and no handler has read yet. It cannot be prevented, so above its limit
  * the heaviest connection loses calls.
+ *
+ * <p>Thread-safe. A holder calls it on its connection's thread, and is called back only there: at
+ * once, with the lock held, or else later. So no callback may block.
  */
 final class InboundBudget {
   /** A call that uses the budget. */
@@ -39,6 +44,11 @@ final class InboundBudget {
     private final Map<Holder, Integer> backlog = new LinkedHashMap<>();
     private long reservedBytes;
     private long backlogBytes;
+    private final Executor thread;
+
+    Account(EventExecutor thread) {
+      this.thread = new OnThread(thread);
+    }
 
     private Map.Entry<Holder, Integer> firstWaiting() {
       return waiting.entrySet().iterator().next();
@@ -57,14 +67,14 @@ final class InboundBudget {
   }
 
   /** Requests a reservation for a holder that has none. It may be granted immediately. */
-  void reserve(Holder holder, int bytes) {
+  synchronized void reserve(Holder holder, int bytes) {
     holder.account().waiting.put(holder, bytes);
     turns.add(holder.account());
     grant();
   }
 
   /** Releases the holder's reservation, or withdraws its request for one. */
-  void release(Holder holder) {
+  synchronized void release(Holder holder) {
     Account account = holder.account();
     Integer bytes = reservations.remove(holder);
     if (bytes != null) {
@@ -94,8 +104,31 @@ final class InboundBudget {
       reservations.put(holder, bytes);
       reservedBytes += bytes;
       account.reservedBytes += bytes;
-      holder.granted();
+      whileReserved(holder, holder::granted);
     }
+  }
+
+  /** Runs the action on the holder's thread, unless it has released its reservation by then. */
+  private void whileReserved(Holder holder, Runnable action) {
+    onThreadOf(
+        holder,
+        () -> {
+          if (reservations.containsKey(holder)) {
+            action.run();
+          }
+        });
+  }
+
+  private void onThreadOf(Holder holder, Runnable action) {
+    holder
+        .account()
+        .thread
+        .execute(
+            () -> {
+              synchronized (this) {
+                action.run();
+              }
+            });
   }
 
   private @Nullable Account nextInTurn() {
@@ -114,7 +147,7 @@ final class InboundBudget {
   }
 
   /** Records that data has arrived for the holder. May drop calls, including this one. */
-  void received(Holder holder) {
+  synchronized void received(Holder holder) {
     setBacklog(holder, holder.backlogBytes());
     while (backlogBytes > limits.backlogBytes()) {
       Account heaviest =
@@ -122,17 +155,28 @@ final class InboundBudget {
       Map.Entry<Holder, Integer> largest =
           Collections.max(heaviest.backlog.entrySet(), Map.Entry.comparingByValue());
       Holder victim = largest.getKey();
-      if (victim.backlogBytes() < largest.getValue()) {
-        setBacklog(victim, victim.backlogBytes());
-      } else {
-        remove(victim);
-        victim.drop("unread requests exceed " + limits.backlogBytes() + " bytes (KV_DIRECT)");
-      }
+      int counted = largest.getValue();
+      // Until its own thread has looked, the victim is assumed to be dropped.
+      setBacklog(victim, 0);
+      onThreadOf(victim, () -> dropUnlessRead(victim, counted));
     }
   }
 
+  private void dropUnlessRead(Holder victim, int countedBytes) {
+    if (victim.backlogBytes() < countedBytes) {
+      setBacklog(victim, victim.backlogBytes());
+    } else {
+      remove(victim);
+      victim.drop("unread requests exceed " + limits.backlogBytes() + " bytes (KV_DIRECT)");
+    }
+  }
+
+  synchronized boolean isEmpty() {
+    return reservedBytes == 0 && backlogBytes == 0 && turns.isEmpty();
+  }
+
   /** Frees everything that the holder uses. */
-  void remove(Holder holder) {
+  synchronized void remove(Holder holder) {
     setBacklog(holder, 0);
     release(holder);
   }
@@ -152,12 +196,14 @@ final class InboundBudget {
   }
 
   /** Recounts the backlog, and reclaims stalled reservations if others are waiting. */
-  void check() {
+  synchronized void check() {
     for (Account account : List.copyOf(withBacklog)) {
-      List.copyOf(account.backlog.keySet()).forEach(each -> setBacklog(each, each.backlogBytes()));
+      for (Holder each : List.copyOf(account.backlog.keySet())) {
+        onThreadOf(each, () -> setBacklog(each, each.backlogBytes()));
+      }
     }
     if (!turns.isEmpty()) {
-      List.copyOf(reservations.keySet()).forEach(Holder::checkProgress);
+      List.copyOf(reservations.keySet()).forEach(each -> whileReserved(each, each::checkProgress));
     }
   }
 }

@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 
 /**
@@ -45,7 +46,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   }
 
   private final InboundControl node;
-  private final InboundConnection connection;
+  final InboundConnection connection;
   private final Http2Stream stream;
 
   /** Null once the call is rejected or has ended. No limit applies before {@link #admit}. */
@@ -66,6 +67,9 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   private int windowBytes = InboundLimits.WINDOW_BYTES;
   private long receivedBytes;
   private long bytesDueAtNextCheck;
+
+  /** The part of the backlog that has left the stream, but that no handler has asked for. */
+  private int heldBytes;
 
   /** Whether the budget knows this call. Most calls are too small to involve it. */
   private boolean budgeted;
@@ -197,8 +201,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     if (busy
         && windowBytes < WIDE_WINDOW_BYTES
         && reservation == Reservation.NONE
-        && node.wideWindows > 0) {
-      node.wideWindows--;
+        && node.tryTakeWideWindow()) {
       windowBytes = WIDE_WINDOW_BYTES;
       connection.setWindow(stream, windowBytes, true);
     }
@@ -218,6 +221,10 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
 
   @Override
   public void granted() {
+    // The message may have arrived while the grant was on its way from another thread.
+    if (reservation != Reservation.WAITING) {
+      return;
+    }
     reservation = Reservation.RECEIVING;
     bytesDueAtNextCheck = 0;
     Check.present(partial, "a waiting message has begun").capacity(reservedBytes + FRAME_BYTES);
@@ -233,7 +240,18 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   @Override
   public int backlogBytes() {
     int covered = reservation == Reservation.RECEIVING ? reservedBytes : 0;
-    return Math.max(0, connection.unreadBytes(stream) - covered);
+    return hasEnded() ? 0 : heldBytes + Math.max(0, connection.unreadBytes(stream) - covered);
+  }
+
+  /** Sets the size of the messages that were read ahead of the handler. */
+  void hold(int bytes) {
+    boolean hasGrown = bytes > heldBytes;
+    heldBytes = bytes;
+    if (hasGrown && !hasEnded()) {
+      budgeted = true;
+      // gRPC is delivering a message, and the budget may drop the call.
+      connection.thread().execute(() -> node.budget.received(this));
+    }
   }
 
   @Override
@@ -262,6 +280,11 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   @Override
   public void flush() {
     connection.flushResponses();
+  }
+
+  @Override
+  public void write(Bytes part, Runnable written) {
+    connection.write(stream, part, written);
   }
 
   @Override
@@ -301,7 +324,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     if (kind == null) {
       return;
     }
-    connection.count(kind, -1);
+    connection.uncount(kind);
     kind = null;
     reservation = Reservation.NONE;
     if (partial != null) {
@@ -309,7 +332,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
       partial = null;
     }
     if (windowBytes == WIDE_WINDOW_BYTES) {
-      node.wideWindows++;
+      node.returnWideWindow();
     }
     if (budgeted) {
       node.budget.remove(this);

@@ -13,15 +13,17 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameListenerDecor
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Settings;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.raft.Bytes;
 
 /** Intercepts the HTTP/2 frames of one connection on their way to gRPC. */
 final class InboundConnection extends Http2FrameListenerDecorator {
   /** For members' streams, and for the connection itself, whose window gRPC refills on arrival. */
   static final int FULL_WINDOW_BYTES = 8 << 20;
 
-  final InboundBudget.Account account = new InboundBudget.Account();
+  final InboundBudget.Account account;
   private final CallCounts calls = new CallCounts();
   private final InboundControl node;
   private final ChannelHandlerContext context;
@@ -38,6 +40,7 @@ final class InboundConnection extends Http2FrameListenerDecorator {
     super(handler.decoder().frameListener());
     this.node = node;
     this.context = context;
+    this.account = new InboundBudget.Account(context.executor());
     this.handler = handler;
     this.http2 = handler.connection();
     this.callKey = http2.newKey();
@@ -66,13 +69,14 @@ final class InboundConnection extends Http2FrameListenerDecorator {
       throws Http2Exception {
     Http2Stream stream = http2.stream(id);
     if (stream.getProperty(callKey) == null) {
-      node.starting = new InboundCall(node, this, stream);
-      stream.setProperty(callKey, node.starting);
+      InboundCall call = new InboundCall(node, this, stream);
+      stream.setProperty(callKey, call);
+      InboundControl.STARTING.set(call);
     }
     try {
       super.onHeadersRead(source, id, headers, dependency, weight, exclusive, padding, last);
     } finally {
-      node.starting = null;
+      InboundControl.STARTING.set(null);
     }
   }
 
@@ -107,17 +111,16 @@ final class InboundConnection extends Http2FrameListenerDecorator {
 
   /** Counts a new call, or describes the limit that it exceeds. */
   @Nullable String admit(CallKind kind) {
-    String exceeded = calls.exceededBy(kind, node.calls, node.limits);
+    String exceeded = node.tryCount(kind, calls);
     if (exceeded == null) {
-      count(kind, 1);
+
       keepCapacityForShortCalls();
     }
     return exceeded;
   }
 
-  void count(CallKind kind, int change) {
-    calls.add(kind, change);
-    node.calls.add(kind, change);
+  void uncount(CallKind kind) {
+    node.uncount(kind, calls);
   }
 
   /**
@@ -174,6 +177,28 @@ final class InboundConnection extends Http2FrameListenerDecorator {
     flushLater();
   }
 
+  /** Sends bytes on a stream, bypassing gRPC, and runs {@code written} unless it ends first. */
+  void write(Http2Stream stream, Bytes part, Runnable written) {
+    if (!stream.state().localSideOpen() || stream.isResetSent()) {
+      return;
+    }
+    if (!stream.isHeadersSent()) {
+      // They are in gRPC's queue, whose flush is scheduled.
+      context.executor().execute(() -> write(stream, part, written));
+      return;
+    }
+    ByteBuf data =
+        allocator().ioBuffer(part.length()).writeBytes(part.array(), part.offset(), part.length());
+    var unused =
+        handler
+            .encoder()
+            .writeData(context, stream.id(), data, 0, false, context.newPromise())
+            .addListener(
+                done ->
+                    context.executor().execute(done.isSuccess() ? written : () -> reset(stream)));
+    flushLater();
+  }
+
   void flushResponses() {
     GrpcWriteQueue.flush(handler);
   }
@@ -181,6 +206,10 @@ final class InboundConnection extends Http2FrameListenerDecorator {
   /** An immediate flush could close streams, and so reenter the budget. */
   private void flushLater() {
     context.executor().execute(context.channel()::flush);
+  }
+
+  EventExecutor thread() {
+    return context.executor();
   }
 
   ByteBufAllocator allocator() {

@@ -10,21 +10,22 @@ import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.ports.StreamControl;
 import raftkv.raft.Check;
 
-/** Applies a node's {@link InboundLimits} to all its incoming connections. */
+/** Applies a node's {@link InboundLimits} to all its incoming connections. Thread-safe. */
 public final class InboundControl {
   /** The interval at which {@link #check} has to be called. */
   public static final int CHECK_SECONDS = 5;
 
   final InboundLimits limits;
   final InboundBudget budget;
-  final CallCounts calls = new CallCounts();
+
   final Consumer<String> dropped;
 
-  /** The number of streams that can still get a wide window. */
-  long wideWindows;
+  /** The call whose headers this thread is handling at this moment. */
+  static final ThreadLocal<@Nullable StartingCall> STARTING = new ThreadLocal<>();
 
-  /** The call whose headers are being handled at this moment. */
-  @Nullable StartingCall starting;
+  // Guarded by this.
+  private final CallCounts calls = new CallCounts();
+  private long wideWindows;
 
   /**
    * Creates the control of a node without connections.
@@ -35,7 +36,6 @@ public final class InboundControl {
     this.limits = limits;
     this.budget = new InboundBudget(limits);
     this.dropped = dropped;
-    this.wideWindows = limits.backlogBytes() / 4 / InboundCall.WIDE_WINDOW_BYTES;
   }
 
   /** A handler for a new connection, to be placed after TLS and before gRPC. */
@@ -54,14 +54,62 @@ public final class InboundControl {
     };
   }
 
+  /** Runs the guards of a call, which find it through {@link raftkv.ports.ConnectionLimit}. */
+  void whileStarting(StartingCall call, Runnable guards) {
+    STARTING.set(call);
+    try {
+      guards.run();
+    } finally {
+      STARTING.set(null);
+    }
+  }
+
+  /** Counts a new call for the node and its connection, or describes the limit that it exceeds. */
+  synchronized @Nullable String tryCount(CallKind kind, CallCounts connection) {
+    String exceeded = connection.exceededBy(kind, calls, limits);
+    if (exceeded == null) {
+      connection.add(kind, 1);
+      calls.add(kind, 1);
+    }
+    return exceeded;
+  }
+
+  synchronized void uncount(CallKind kind, CallCounts connection) {
+    connection.add(kind, -1);
+    calls.add(kind, -1);
+  }
+
+  synchronized boolean tryTakeWideWindow() {
+    if (wideWindows >= limits.backlogBytes() / 4 / InboundCall.WIDE_WINDOW_BYTES) {
+      return false;
+    }
+    wideWindows++;
+    return true;
+  }
+
+  synchronized void returnWideWindow() {
+    wideWindows--;
+  }
+
+  /** Whether no call is counted, and none holds or awaits memory. */
+  public boolean isIdle() {
+    synchronized (this) {
+      if (!calls.isEmpty() || wideWindows != 0) {
+        return false;
+      }
+    }
+    return budget.isEmpty();
+  }
+
   /** Implements {@link raftkv.ports.ConnectionLimit#admit}. */
   public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
-    return Check.present(starting, "calls start while their headers are read").admit(kind, reject);
+    return Check.present(STARTING.get(), "calls start while their headers are read")
+        .admit(kind, reject);
   }
 
   /** Implements {@link raftkv.ports.ConnectionLimit#startingStream}. */
   public @Nullable StreamControl startingStream() {
-    return starting;
+    return STARTING.get();
   }
 
   /** Reclaims memory from stalled calls. */

@@ -51,12 +51,22 @@ final class DryRunTest extends DryRunFixture {
     assertThat(run.options())
         .containsExactly(
             "id = 2",
-            "port = 2379",
+            "port = 2380",
+            "client-port = 2379",
             "listen = 0.0.0.0",
-            "advertise = kv2:2379",
-            "peers = 1=10.0.0.1:2379,2=10.0.0.2:2379,3=10.0.0.3:2379",
+            "advertise = kv2:2380",
+            "peers = 1=10.0.0.1:2380,2=10.0.0.2:2380,3=10.0.0.3:2380",
             "data-dir = /var/lib/raftkv",
             "cluster-secret-file = /etc/raftkv/cluster.secret");
+  }
+
+  @Test
+  void memberBehindAPortMappingKeepsOnePort() throws IOException {
+    Run run = withFlags(three(), MEMBER_B + " --listen-client-urls http://0.0.0.0:4001");
+
+    assertThat(run.options())
+        .contains("port = 4001", "advertise = kv2:2379")
+        .noneMatch(option -> option.startsWith("client-port"));
   }
 
   @Test
@@ -70,7 +80,7 @@ final class DryRunTest extends DryRunFixture {
 
     assertThat(run.code()).isEqualTo(ExitCode.CLEAN);
     assertThat(run.options())
-        .contains("id = 4", "join = 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379", "replica = yes");
+        .contains("id = 4", "join = 10.0.0.1:2380,10.0.0.2:2380,10.0.0.3:2380", "replica = yes");
     assertThat(run.section("Changed")).contains("never started");
   }
 

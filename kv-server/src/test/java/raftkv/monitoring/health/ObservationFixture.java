@@ -54,7 +54,8 @@ final class ObservationFixture {
               certificateEndMillis,
               new BackupStatus(
                   lastBackupMillis, BackupStatus.NONE.maxAge(), BackupStatus.NONE.archive()),
-              acceptsPlaintextPasswords)
+              acceptsPlaintextPasswords,
+              false)
           : null;
     }
   }

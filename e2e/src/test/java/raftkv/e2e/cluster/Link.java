@@ -1,0 +1,89 @@
+package raftkv.e2e.cluster;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+
+/** Forwards TCP connections to a loopback port, at a rate that a test can lower. */
+public final class Link implements AutoCloseable {
+  private static final int BUFFER_BYTES = 32 << 10;
+
+  private final ServerSocket listener;
+  private final int target;
+  private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+  private volatile long bytesPerSecond = Long.MAX_VALUE;
+
+  /** Starts to listen on a free port. */
+  public Link(int target) throws IOException {
+    this.listener =
+        new ServerSocket(Installation.freePorts(1).get(0), 50, InetAddress.getLoopbackAddress());
+    this.target = target;
+    inBackground(this::accept);
+  }
+
+  public int port() {
+    return listener.getLocalPort();
+  }
+
+  /** Limits each direction of each connection. At 0, data stays where it is. */
+  public void limit(long rate) {
+    bytesPerSecond = rate;
+  }
+
+  private void accept() {
+    while (!listener.isClosed()) {
+      try {
+        connect(listener.accept());
+      } catch (IOException closedOrRefused) {
+        // The caller dials again.
+      }
+    }
+  }
+
+  private void connect(Socket caller) throws IOException {
+    try {
+      Socket callee = new Socket(InetAddress.getLoopbackAddress(), target);
+      sockets.addAll(List.of(caller, callee));
+      inBackground(() -> copy(caller, callee));
+      inBackground(() -> copy(callee, caller));
+    } catch (IOException refused) {
+      caller.close();
+    }
+  }
+
+  private void copy(Socket from, Socket to) {
+    byte[] buffer = new byte[BUFFER_BYTES];
+    try (from;
+        to) {
+      to.setTcpNoDelay(true);
+      for (int count; (count = from.getInputStream().read(buffer)) > 0; ) {
+        long rate;
+        while ((rate = bytesPerSecond) == 0 && !to.isClosed()) {
+          TimeUnit.MILLISECONDS.sleep(10);
+        }
+        TimeUnit.MICROSECONDS.sleep(count * 1_000_000L / Math.max(1, rate));
+        to.getOutputStream().write(buffer, 0, count);
+      }
+    } catch (IOException | InterruptedException ended) {
+      // Both sockets are closed.
+    }
+  }
+
+  private static void inBackground(Runnable task) {
+    Thread thread = new Thread(task, "link");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  @Override
+  public void close() throws IOException {
+    listener.close();
+    for (Socket socket : sockets) {
+      socket.close();
+    }
+  }
+}

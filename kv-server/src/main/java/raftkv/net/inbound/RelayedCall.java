@@ -1,0 +1,502 @@
+package raftkv.net.inbound;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Drainable;
+import io.grpc.KnownLength;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBufOutputStream;
+import io.grpc.netty.shaded.io.netty.buffer.CompositeByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.ArrayDeque;
+import java.util.function.Consumer;
+import org.apache.logging.log4j.LogManager;
+import org.apache.logging.log4j.Logger;
+import org.jspecify.annotations.Nullable;
+import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.raft.Bytes;
+
+/**
+ * A call of the client port as its guards and handler see it. This half is owned by the loop, so
+ * the call changes only between two of the loop's tasks, as one on {@code --port} does. {@link
+ * Transport} is owned by the I/O thread. Neither half reads a field that the other one writes.
+ *
+ * <p>Messages cross as bytes. A parsed request can take thirty times its size, so only the loop
+ * parses, one request at a time. A response is serialized by its sender, because its values are
+ * readable only there, and into direct memory, where the outbound budget counts it.
+ */
+final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
+  /**
+   * How far a stream of requests is read before its handler asks. Otherwise each request would wait
+   * for a round trip between the threads, and later calls of the connection would overtake it.
+   */
+  private static final int READ_AHEAD_BYTES = 16 << 10;
+
+  /** What a message takes besides its bytes. Empty ones must count too. */
+  private static final int MESSAGE_BYTES = 64;
+
+  /** gRPC's default. */
+  private static final int READY_THRESHOLD_BYTES = 32 << 10;
+
+  private static final Logger LOG = LogManager.getLogger(Relay.class);
+
+  private final ServerMethodDefinition<Q, A> method;
+  private final Relay.Link link;
+  private final Transport transport;
+  private final boolean hasOneRequest;
+  private final boolean isUnary;
+  private final Context context = Context.current();
+  private final Attributes attributes;
+  private final ByteBufAllocator allocator;
+
+  private final ArrayDeque<InputStream> requests = new ArrayDeque<>(1);
+  private Listener<Q> handler = AbortableCall.ignoring();
+  private @Nullable String exceeded;
+  private @Nullable Runnable reject;
+  private Runnable onProgress = () -> {};
+  private Consumer<String> onOversized = why -> {};
+  private long demand;
+  private boolean isDelivering;
+  private boolean isHalfCloseDue;
+  private long unsentBytes;
+  private int readyThreshold = READY_THRESHOLD_BYTES;
+  private boolean isClosed;
+  private boolean hasEnded;
+
+  /** Also read by a worker that sends a response. */
+  private volatile boolean isCancelled;
+
+  /** Called on the I/O thread, while the call's headers are read. */
+  RelayedCall(
+      ServerMethodDefinition<Q, A> method,
+      ServerCall<InputStream, InputStream> call,
+      InboundCall stream,
+      Relay.Link link,
+      boolean isUnary) {
+    this.method = method;
+    this.link = link;
+    this.transport = new Transport(call, stream);
+    this.hasOneRequest = method.getMethodDescriptor().getType().clientSendsOneMessage();
+    this.isUnary = isUnary;
+    this.attributes = call.getAttributes();
+    this.allocator = stream.connection.allocator();
+  }
+
+  /** Counts the call, and sends it to the loop. Called on the I/O thread. */
+  Listener<InputStream> start(InboundControl inbound, CallKind kind, Metadata headers) {
+    String verdict = transport.open(kind);
+    link.toLoopPaced(() -> startHandler(inbound, verdict, headers), 0);
+    transport.askForMore();
+    return transport;
+  }
+
+  private void startHandler(InboundControl inbound, @Nullable String verdict, Metadata headers) {
+    exceeded = verdict;
+    ServerCallHandler<Q, A> guarded = method.getServerCallHandler();
+    inbound.whileStarting(
+        this, () -> callHandler(() -> handler = guarded.startCall(this, headers)));
+    if (!isUnary && isReady()) {
+      callHandler(handler::onReady);
+    }
+  }
+
+  private void callHandler(Runnable callback) {
+    try {
+      context.run(callback);
+    } catch (RuntimeException failure) {
+      LOG.error("{} failed", getMethodDescriptor().getFullMethodName(), failure);
+      close(Status.UNKNOWN.withDescription("internal error; see the node's log"), new Metadata());
+    }
+  }
+
+  private void onRequest(InputStream request) {
+    requests.add(request);
+    deliver();
+  }
+
+  private void onRequestsEnded() {
+    isHalfCloseDue = true;
+    deliver();
+  }
+
+  private void deliver() {
+    isDelivering = true;
+    while (demand > 0 && !requests.isEmpty() && !hasEnded) {
+      demand--;
+      InputStream request = requests.remove();
+      callHandler(() -> handler.onMessage(getMethodDescriptor().parseRequest(request)));
+    }
+    isDelivering = false;
+    if (isHalfCloseDue && requests.isEmpty() && !hasEnded) {
+      isHalfCloseDue = false;
+      callHandler(handler::onHalfClose);
+    }
+  }
+
+  private void onWritten(long bytes) {
+    boolean wasReady = isReady();
+    unsentBytes -= bytes;
+    if (!wasReady && isReady()) {
+      callHandler(handler::onReady);
+    }
+  }
+
+  private void onEnd(boolean isComplete) {
+    hasEnded = true;
+    isCancelled = !isComplete;
+    requests.clear();
+    callHandler(isComplete ? handler::onComplete : handler::onCancel);
+  }
+
+  private void onDropped() {
+    if (reject != null) {
+      callHandler(reject);
+    }
+  }
+
+  @Override
+  public void request(int count) {
+    demand += count;
+    if (!hasOneRequest) {
+      link.toIo(() -> transport.onDemand(count));
+    }
+    if (!isDelivering && !requests.isEmpty()) {
+      // Callbacks never nest.
+      isDelivering = true;
+      link.later(this::deliver);
+    }
+  }
+
+  @Override
+  public void sendHeaders(Metadata headers) {
+    link.onLoop(
+        () -> {
+          if (!isClosed) {
+            link.toIo(() -> transport.call.sendHeaders(headers));
+          }
+        });
+  }
+
+  /** May be called on a worker. */
+  @Override
+  public void sendMessage(A message) {
+    if (isCancelled) {
+      return;
+    }
+    try {
+      Response response = Response.of(getMethodDescriptor().streamResponse(message), allocator);
+      link.onLoop(() -> send(response));
+    } catch (IOException | RuntimeException failure) {
+      LOG.warn("cannot serialize a response", failure);
+      link.onLoop(this::reset);
+    }
+  }
+
+  private void send(Response response) {
+    if (isClosed) {
+      response.close();
+    } else {
+      unsentBytes += MESSAGE_BYTES + response.available();
+      link.toIo(() -> transport.send(response));
+    }
+  }
+
+  @Override
+  public void close(Status status, Metadata trailers) {
+    if (!isClosed) {
+      isClosed = true;
+      link.toIo(() -> transport.call.close(status, trailers));
+    }
+  }
+
+  @Override
+  public boolean isReady() {
+    return !isClosed && !hasEnded && unsentBytes < readyThreshold;
+  }
+
+  @Override
+  public void setOnReadyThreshold(int bytes) {
+    readyThreshold = bytes;
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return isCancelled;
+  }
+
+  @Override
+  public Attributes getAttributes() {
+    return attributes;
+  }
+
+  @Override
+  public MethodDescriptor<Q, A> getMethodDescriptor() {
+    return method.getMethodDescriptor();
+  }
+
+  /** The I/O thread has counted the call already, before any of its data arrived. */
+  @Override
+  public @Nullable String admit(CallKind kind, @Nullable Runnable rejectCall) {
+    reject = rejectCall;
+    return exceeded;
+  }
+
+  @Override
+  public void onProgress(Runnable action) {
+    onProgress = action;
+  }
+
+  @Override
+  public void onOversizedRequest(Consumer<String> action) {
+    onOversized = action;
+  }
+
+  /** A response crosses only when it is complete. */
+  @Override
+  public void flush() {}
+
+  @Override
+  public void write(Bytes part, Runnable written) {
+    link.toIo(() -> transport.stream.write(part, () -> link.toLoop(written)));
+  }
+
+  @Override
+  public void reset() {
+    isClosed = true;
+    link.toIo(transport.stream::reset);
+  }
+
+  /** The half that gRPC talks to. Owned by the I/O thread. */
+  private final class Transport extends Listener<InputStream> {
+    final ServerCall<InputStream, InputStream> call;
+    final InboundCall stream;
+
+    /** The sizes of the requests that have crossed before the handler asked for them. */
+    private final ArrayDeque<Integer> ahead = new ArrayDeque<>(0);
+
+    private int aheadBytes;
+
+    /** The requests that the handler has asked for, and that have not arrived. */
+    private long wanted;
+
+    private boolean hasAsked;
+    private long unreportedBytes;
+
+    Transport(ServerCall<InputStream, InputStream> call, InboundCall stream) {
+      this.call = call;
+      this.stream = stream;
+    }
+
+    /** Returns null if the call is admitted, otherwise the limit that it exceeds. */
+    @Nullable String open(CallKind kind) {
+      call.setOnReadyThreshold(1);
+      stream.onProgress(() -> link.toLoopPaced(() -> onProgress.run(), 0));
+      stream.onOversizedRequest(
+          why -> link.toLoop(() -> callHandler(() -> onOversized.accept(why))));
+      return stream.admit(
+          kind, hasOneRequest ? () -> link.toLoop(RelayedCall.this::onDropped) : null);
+    }
+
+    void askForMore() {
+      if (!hasAsked && (wanted > 0 || aheadBytes < READ_AHEAD_BYTES)) {
+        hasAsked = true;
+        call.request(1);
+      }
+    }
+
+    @Override
+    public void onMessage(InputStream message) {
+      Request request = Request.of(message);
+      int bytes = request.bytes.length;
+      link.toLoopPaced(() -> onRequest(request.open()), bytes);
+      if (hasOneRequest) {
+        return;
+      }
+      if (wanted > 0) {
+        wanted--;
+      } else {
+        ahead.add(MESSAGE_BYTES + bytes);
+        addAhead(MESSAGE_BYTES + bytes);
+      }
+      hasAsked = false;
+      askForMore();
+    }
+
+    void onDemand(int count) {
+      wanted += count;
+      for (; wanted > 0 && !ahead.isEmpty(); wanted--) {
+        addAhead(-ahead.remove());
+      }
+      askForMore();
+    }
+
+    /** The last request may be of any size. What exceeds the limit counts as backlog. */
+    private void addAhead(int bytes) {
+      aheadBytes += bytes;
+      stream.hold(Math.max(0, aheadBytes - READ_AHEAD_BYTES));
+    }
+
+    @Override
+    public void onHalfClose() {
+      link.toLoop(RelayedCall.this::onRequestsEnded);
+    }
+
+    void send(Response response) {
+      try (response) {
+        unreportedBytes += MESSAGE_BYTES + response.available();
+        call.sendMessage(response);
+      }
+    }
+
+    /** With a threshold of one byte, gRPC is ready when everything has left. */
+    @Override
+    public void onReady() {
+      long bytes = unreportedBytes;
+      if (!isUnary && bytes > 0 && call.isReady()) {
+        unreportedBytes = 0;
+        link.toLoop(() -> onWritten(bytes));
+      }
+    }
+
+    @Override
+    public void onComplete() {
+      link.toLoop(() -> onEnd(true));
+    }
+
+    @Override
+    public void onCancel() {
+      link.toLoop(() -> onEnd(false));
+    }
+  }
+
+  /** The bytes of a request, or the reason why they could not be decompressed. */
+  private static final class Request {
+    final byte[] bytes;
+    private final @Nullable StatusRuntimeException failure;
+
+    private Request(byte[] bytes, @Nullable StatusRuntimeException failure) {
+      this.bytes = bytes;
+      this.failure = failure;
+    }
+
+    static Request of(InputStream message) {
+      try {
+        if (!(message instanceof KnownLength)) {
+          return new Request(message.readAllBytes(), null);
+        }
+        byte[] bytes = new byte[message.available()];
+        message.readNBytes(bytes, 0, bytes.length);
+        return new Request(bytes, null);
+      } catch (IOException malformed) {
+        return new Request(new byte[0], Status.INTERNAL.withCause(malformed).asRuntimeException());
+      } catch (StatusRuntimeException tooLarge) {
+        return new Request(new byte[0], tooLarge);
+      }
+    }
+
+    /** A failure reaches the parser as it would have from gRPC's own stream. */
+    InputStream open() {
+      StatusRuntimeException thrown = failure;
+      return thrown == null
+          ? new WireRequest(bytes)
+          : new InputStream() {
+            @Override
+            public int read() {
+              throw thrown;
+            }
+
+            @Override
+            public int read(byte[] into, int offset, int length) {
+              throw thrown;
+            }
+          };
+    }
+  }
+
+  /** A serialized response, which gRPC drains into its frames. Closing frees it. */
+  private static final class Response extends InputStream implements KnownLength, Drainable {
+    /**
+     * Like the smallest responses, which the outbound budget does not count, these skip the pool.
+     */
+    private static final int HEAP_BYTES = 1 << 10;
+
+    /** A larger response is freed while it is drained, so that it never takes its size twice. */
+    private static final int PIECE_BYTES = 1 << 20;
+
+    private ByteBuf bytes;
+
+    private Response(ByteBuf bytes) {
+      this.bytes = bytes;
+    }
+
+    static Response of(InputStream message, ByteBufAllocator allocator) throws IOException {
+      ByteBuf bytes = allocate(message.available(), allocator);
+      try (message) {
+        ((Drainable) message).drainTo(new ByteBufOutputStream(bytes));
+        return new Response(bytes.retain());
+      } finally {
+        bytes.release();
+      }
+    }
+
+    private static ByteBuf allocate(int size, ByteBufAllocator allocator) {
+      if (size <= HEAP_BYTES) {
+        return Unpooled.wrappedBuffer(new byte[size]).clear();
+      }
+      if (size <= PIECE_BYTES) {
+        return allocator.ioBuffer(size);
+      }
+      CompositeByteBuf pieces = allocator.compositeDirectBuffer(Integer.MAX_VALUE);
+      while (pieces.capacity() < size) {
+        pieces.capacity(pieces.capacity() + Math.min(PIECE_BYTES, size - pieces.capacity()));
+      }
+      return pieces;
+    }
+
+    @Override
+    public int drainTo(OutputStream frames) throws IOException {
+      int size = available();
+      while (bytes.isReadable()) {
+        bytes.readBytes(frames, Math.min(bytes.readableBytes(), PIECE_BYTES));
+        if (bytes instanceof CompositeByteBuf pieces) {
+          pieces.discardReadComponents();
+        }
+      }
+      return size;
+    }
+
+    @Override
+    public int available() {
+      return bytes.readableBytes();
+    }
+
+    @Override
+    public int read() {
+      return bytes.isReadable() ? bytes.readUnsignedByte() : -1;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) {
+      int count = Math.min(length, available());
+      bytes.readBytes(into, offset, count);
+      return count == 0 && length > 0 ? -1 : count;
+    }
+
+    @Override
+    public void close() {
+      bytes.release();
+      bytes = Unpooled.EMPTY_BUFFER;
+    }
+  }
+}
