@@ -2,15 +2,20 @@ package raftkv.bench.grpc;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
 import raftkv.bench.target.Failure;
@@ -25,6 +30,23 @@ public final class Channels implements AutoCloseable {
           1, new DefaultThreadFactory("bench-loop", true), NioIoHandler.newFactory());
 
   private final List<ManagedChannel> channels = new ArrayList<>();
+
+  private final @Nullable SslContext tls;
+
+  /** For connections without TLS. */
+  public Channels() {
+    this.tls = null;
+  }
+
+  /** For connections with the client certificate that {@code kv-server cert} has put there. */
+  public Channels(Path certificates) throws SSLException {
+    this.tls =
+        GrpcSslContexts.forClient()
+            .trustManager(certificates.resolve("ca.crt").toFile())
+            .keyManager(
+                certificates.resolve("tls.crt").toFile(), certificates.resolve("tls.key").toFile())
+            .build();
+  }
 
   /** A connection to {@code host:port}, made at the first call. */
   public ManagedChannel open(String endpoint) {
@@ -47,8 +69,9 @@ public final class Channels implements AutoCloseable {
   }
 
   private NettyChannelBuilder builder(String endpoint) {
-    return NodeResolver.channelTo(NodeAddress.parse(endpoint), NettyChannelBuilder::forTarget)
-        .usePlaintext()
+    NettyChannelBuilder builder =
+        NodeResolver.channelTo(NodeAddress.parse(endpoint), NettyChannelBuilder::forTarget);
+    return (tls == null ? builder.usePlaintext() : builder.sslContext(tls))
         .directExecutor()
         .disableRetry()
         .eventLoopGroup(loop)
