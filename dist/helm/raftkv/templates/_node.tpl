@@ -55,6 +55,7 @@ spec:
       {{- end }}
       ports:
         - {name: grpc, containerPort: 9001}
+        - {name: client, containerPort: 9201}
         - {name: monitoring, containerPort: 9101}
       env:
         - name: POD_NAME
@@ -62,6 +63,7 @@ spec:
         - name: KV_ID
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
         - {name: KV_PORT, value: "9001"}
+        - {name: KV_CLIENT_PORT, value: "9201"}
         - {name: KV_LISTEN, value: 0.0.0.0}
         - {name: KV_ADVERTISE, value: "$(POD_NAME).{{ include "raftkv.podDomain" . }}:9001"}
         - {name: KV_PEERS, value: "{{ include "raftkv.peers" . }}"}

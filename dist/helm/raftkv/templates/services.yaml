@@ -1,4 +1,5 @@
-# For clients. It leads to the ready nodes, each of which accepts reads and writes.
+# For clients. It leads to the ready nodes, each of which accepts reads and writes. Nodes join
+# through port 9001, which serves clients too.
 apiVersion: v1
 kind: Service
 metadata:
@@ -8,6 +9,7 @@ spec:
   selector: {{- include "raftkv.nodeLabels" . | nindent 4 }}
   ports:
     - {name: grpc, port: 9001, targetPort: grpc}
+    - {name: client, port: 9201, targetPort: client}
 ---
 # Gives each pod a DNS name.
 apiVersion: v1
@@ -22,4 +24,5 @@ spec:
   selector: {{- include "raftkv.nodeLabels" . | nindent 4 }}
   ports:
     - {name: grpc, port: 9001, targetPort: grpc}
+    - {name: client, port: 9201, targetPort: client}
     - {name: monitoring, port: 9101, targetPort: monitoring}
