@@ -28,6 +28,12 @@ final class Progress {
   static final long NEVER = Long.MIN_VALUE;
   private static final Flight NO_FLIGHT = new Flight(0, 0);
 
+  /**
+   * The window of a peer whose disk is full. If it cannot store these appends, it requests a
+   * snapshot, but only after they have stopped (ADR 74).
+   */
+  private static final int FULL_DISK_MESSAGES = 64;
+
   final NodeId peer;
   final LogCursor cursor = new LogCursor();
   final CatchUp catchUp = new CatchUp();
@@ -236,6 +242,7 @@ final class Progress {
       case PROBE -> hasNoProbe();
       case REPLICATE ->
           window.size() < config.flow().windowMessages()
+              && (abilities.mayAppend() || window.size() < FULL_DISK_MESSAGES)
               && windowBytes < config.flow().windowBytes();
       case SNAPSHOT -> false;
     };

@@ -99,6 +99,21 @@ class ProgressTest {
   }
 
   @Test
+  void aPeerWithAFullDiskHasASmallWindow() {
+    RaftConfig wide = TestConfigs.copy(CONFIG, 100, 2_048, 100);
+    replicating();
+    progress.heard(IDENTITY, new Abilities(false, false, false), 2, 2);
+    for (int sent = 0; sent < 64; sent++) {
+      assertThat(progress.mayReplicate(wide)).isTrue();
+      progress.sent(2, 1, 10);
+    }
+    assertThat(progress.mayReplicate(wide)).isFalse();
+
+    heard(3);
+    assertThat(progress.mayReplicate(wide)).isTrue();
+  }
+
+  @Test
   void goesBackToAProbeWhenRefused() {
     replicating();
     progress.sent(2, 1, 10);
