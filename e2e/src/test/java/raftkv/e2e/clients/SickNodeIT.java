@@ -6,6 +6,7 @@ import static raftkv.e2e.clients.JetcdClient.bytes;
 import static raftkv.e2e.cluster.Waiting.eventually;
 
 import io.etcd.jetcd.Client;
+import io.etcd.jetcd.KeyValue;
 import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
@@ -45,6 +46,7 @@ class SickNodeIT {
   private static final Duration OUTAGE = Duration.ofSeconds(Long.getLong("test.outage", 120));
   private static final List<String> TIMEOUTS =
       List.of("--election-timeout-min-ms", "700", "--election-timeout-max-ms", "1000");
+  private static final GetOption PREFIX = GetOption.builder().isPrefix(true).build();
   private static final int CALLS = 15;
   private static final int STREAMS = 6;
 
@@ -156,6 +158,10 @@ class SickNodeIT {
 
     cluster.startAll();
     cluster.awaitHealthy();
+    // Both clients stop renewing after one TTL without a response. The cluster has kept the leases.
+    for (KeyValue held : jetcd.getKVClient().get(bytes("leased/"), PREFIX).get().getKvs()) {
+      keepAlive(held.getLease());
+    }
     assertLeasesLive();
   }
 
@@ -219,8 +225,12 @@ class SickNodeIT {
           .put(
               bytes("leased/jetcd" + i), bytes("held"), PutOption.builder().withLeaseId(id).build())
           .get();
-      jetcd.getLeaseClient().keepAlive(id, Observers.<LeaseKeepAliveResponse>builder().build());
+      keepAlive(id);
     }
+  }
+
+  private void keepAlive(long lease) {
+    jetcd.getLeaseClient().keepAlive(lease, Observers.<LeaseKeepAliveResponse>builder().build());
   }
 
   private boolean hasShed() {
