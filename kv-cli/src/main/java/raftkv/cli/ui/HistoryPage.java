@@ -1,6 +1,7 @@
 package raftkv.cli.ui;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -248,9 +249,9 @@ final class HistoryPage {
   }
 
   private static String time(Timeline.Bounds bounds) {
-    Timeline.Mark after = bounds.after();
-    if (after != null) {
-      return (bounds.isTight() ? "" : "by ") + Units.time(after.millis());
+    Instant shown = bounds.shownTime();
+    if (shown != null) {
+      return (bounds.isTight() ? "" : "by ") + Units.time(shown.toEpochMilli());
     }
     return bounds.before() == null ? "" : "after " + Units.time(bounds.before().millis());
   }

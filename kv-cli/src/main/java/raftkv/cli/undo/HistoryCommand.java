@@ -2,7 +2,6 @@ package raftkv.cli.undo;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +30,7 @@ import raftkv.units.PointInTime;
     footer = {
       "",
       "Each line has the index, the time (UTC), create, update or delete, and the key."
-          + " <TIME means that only an upper bound is known.",
+          + " The time is just before the change; <TIME means that only an upper bound is known.",
       "",
       KeyOrPrefix.WHEN,
     })
@@ -118,11 +117,8 @@ public final class HistoryCommand implements Subcommand {
     KvEntry entry = event.entry();
     KvEntry previous = event.previous();
     String operation = entry == null ? "delete" : entry.version() == 1 ? "create" : "update";
-    Timeline.Mark mark = committed.after();
-    String time =
-        mark == null
-            ? null
-            : Instant.ofEpochMilli(mark.millis()).truncatedTo(ChronoUnit.SECONDS).toString();
+    Instant shown = committed.shownTime();
+    String time = shown == null ? null : shown.toString();
     Json json =
         new Json()
             .with("index", event.index())

@@ -1,6 +1,7 @@
 package raftkv.cli.undo;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -40,6 +41,18 @@ public final class Timeline {
    * @param isTight whether they determine it to within a few seconds
    */
   public record Bounds(@Nullable Mark before, @Nullable Mark after, boolean isTight) {
+    /**
+     * The time to show for the write between the marks, in whole seconds; null if there is none. If
+     * they are tight, it is before the write, so that going back to it undoes the write, whichever
+     * marks are used for that. Otherwise it is an upper bound.
+     */
+    public @Nullable Instant shownTime() {
+      if (isTight && before != null) {
+        return Instant.ofEpochSecond(Math.floorDiv(before.millis, 1_000));
+      }
+      return after == null ? null : Instant.ofEpochSecond(Math.floorDiv(after.millis + 999, 1_000));
+    }
+
     /**
      * Returns the index that has the state of some keys at this time, or null if it is unknown.
      *

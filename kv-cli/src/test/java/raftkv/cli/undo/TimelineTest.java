@@ -29,6 +29,17 @@ class TimelineTest {
     return new PointInTime.At(Instant.ofEpochMilli(millis));
   }
 
+  /** An archive has marks of its own, so any later time could already include the write. */
+  @Test
+  void theTimeOfAWriteIsBeforeItOrElseAnUpperBound() {
+    Timeline.Mark before = new Timeline.Mark(5, 100_300);
+    Timeline.Mark after = new Timeline.Mark(9, 101_300);
+
+    assertThat(new Bounds(before, after, true).shownTime()).isEqualTo(Instant.ofEpochSecond(100));
+    assertThat(new Bounds(null, after, false).shownTime()).isEqualTo(Instant.ofEpochSecond(102));
+    assertThat(new Bounds(before, null, false).shownTime()).isNull();
+  }
+
   @Test
   void aTimeSelectsTheLastMarkAtOrBeforeIt() {
     Timeline times = of(node(mark(5, 100), mark(9, 101), mark(12, 102)));

@@ -76,14 +76,14 @@ class UndoCommandsTest {
     assertThat(call("history --prefix app/ --since 500s").out())
         .isEqualTo(
             """
-            4\t1970-01-01T00:10:01Z\tdelete\tapp/a
+            4\t1970-01-01T00:10:00Z\tdelete\tapp/a
             5\t<1970-01-01T00:15:00Z\tupdate\tapp/b
             6\t-\tcreate\tapp/new
             """);
     assertThat(call("history app/b --since 5 --diff").out()).endsWith("app/b\n  -2\n  +bad\n");
     assertThat(call("history app/a --since 4 --diff -o json").out())
         .isEqualTo(
-            "{'index':4,'time':'1970-01-01T00:10:01Z','operation':'delete','key':'app/a','diff':['-1']}\n"
+            "{'index':4,'time':'1970-01-01T00:10:00Z','operation':'delete','key':'app/a','diff':['-1']}\n"
                 .replace('\'', '"'));
   }
 
