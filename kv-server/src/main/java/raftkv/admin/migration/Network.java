@@ -177,14 +177,17 @@ final class Network {
         || members.stream().map(this::peerAddress).distinct().count() < members.size()) {
       plan.block(
           "Several members have the same name or address. The snapshot may list members from before"
-              + " a restore. Correct id, peers and advertise to match 'etcdctl member list'.");
+              + " a restore. Correct id, peers, join and advertise to match 'etcdctl member list'.");
     }
     List<EtcdMember> voters = members.stream().filter(member -> !member.isLearner()).toList();
-    List<String> peers = new ArrayList<>();
-    for (EtcdMember voter : voters) {
-      peers.add((self.isLearner() ? "" : (peers.size() + 1) + "=") + peerAddress(voter));
+    List<String> addresses = voters.stream().map(voter -> peerAddress(voter).toString()).toList();
+    if (!self.isLearner()) {
+      List<String> peers = new ArrayList<>();
+      addresses.forEach(address -> peers.add((peers.size() + 1) + "=" + address));
+      plan.set("peers", String.join(",", peers));
     }
-    plan.set(self.isLearner() ? "join" : "peers", String.join(",", peers));
+    // Also for a founder, which needs it to join the first node after a later restore.
+    plan.set("join", String.join(",", addresses));
     if (self.isLearner()) {
       plan.set("replica", "yes");
       plan.change(

@@ -56,6 +56,7 @@ final class DryRunTest extends DryRunFixture {
             "listen = 0.0.0.0",
             "advertise = kv2:2380",
             "peers = 1=10.0.0.1:2380,2=10.0.0.2:2380,3=10.0.0.3:2380",
+            "join = 10.0.0.1:2380,10.0.0.2:2380,10.0.0.3:2380",
             "data-dir = /var/lib/raftkv",
             "cluster-secret-file = /etc/raftkv/cluster.secret");
   }
